@@ -218,7 +218,7 @@ const fn info(
 
 /// Codes of the HTTP API itself.
 #[rustfmt::skip]
-const INTERFACE: &[CodeInfo] = &[
+const HTTP_API: &[CodeInfo] = &[
     info(MALFORMED_BODY, 400, "Malformed body", "Send JSON as /v1/openapi.json describes it; unknown fields are refused."),
     info(INVALID_PARAMETER, 400, "Invalid parameter", "Correct the parameter or option that the message names."),
     info(INVALID_FIELD, 400, "Invalid field", "Correct the field named in the detail and send the request again."),
@@ -471,7 +471,7 @@ const GOVERNANCE: &[CodeInfo] = &[
 
 /// Every listed code.
 pub fn all() -> impl Iterator<Item = &'static CodeInfo> {
-    [INTERFACE, NODE, EXECUTION, CONTRACTS, GOVERNANCE].into_iter().flatten()
+    [HTTP_API, NODE, EXECUTION, CONTRACTS, GOVERNANCE].into_iter().flatten()
 }
 
 /// Returns the description of `code`. An unlisted code is described as a contract's rejection.

@@ -35,7 +35,7 @@ const NOT_PUBLISHED: &str = "not-published";
 const RESTORED: &str = "private:";
 
 /// Maximum number of decisions whose grounds a node stores for one channel.
-const MAX_KEPT: usize = 100_000;
+const MAX_STORED: usize = 100_000;
 
 /// The location of a decision's grounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -79,7 +79,7 @@ fn called_reference(claim: &Claim) -> Option<String> {
 
 /// The grounds of one decision, as the file has them.
 #[derive(Clone, Serialize, Deserialize)]
-struct Kept {
+struct StoredGrounds {
     /// Lookup tag of the operator, in hexadecimal.
     operator: String,
     class: String,
@@ -87,7 +87,7 @@ struct Kept {
     result: Option<String>,
 }
 
-impl Kept {
+impl StoredGrounds {
     fn put_into(&self, decision: &Withholding) -> Option<Withholding> {
         Some(Withholding {
             class: self.class.parse().ok()?,
@@ -121,19 +121,19 @@ impl Grounds {
         result: Option<RecordId>,
     ) -> Result<String, ApiError> {
         let placeholder = format!("{NOT_PUBLISHED}/{}", hex::encode(random_bytes::<8>()));
-        let kept = Kept {
+        let stored = StoredGrounds {
             operator: operator.to_hex(),
             class: class.to_string(),
             reference,
             result: result.map(|it| it.to_string()),
         };
         self.change(|all| {
-            if all.len() >= MAX_KEPT {
-                let detail = format!("a node keeps the grounds of up to {MAX_KEPT} decisions");
+            if all.len() >= MAX_STORED {
+                let detail = format!("a node keeps the grounds of up to {MAX_STORED} decisions");
                 return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
                     .with_hint("Erase the grounds of old withholdings first."));
             }
-            all.insert(placeholder.clone(), kept);
+            all.insert(placeholder.clone(), stored);
             Ok(())
         })?;
         Ok(placeholder)
@@ -171,10 +171,11 @@ impl Grounds {
         let Ok(all) = self.read() else { return ledger };
         let with_grounds = |entry: &RecordedWithholding| {
             let it = &entry.decision;
-            let kept = all.get(&it.reference);
-            let kept =
-                kept.filter(|kept| it.party == party && kept.operator == it.operator.to_hex());
-            let decision = kept.and_then(|kept| kept.put_into(it)).unwrap_or_else(|| it.clone());
+            let stored = all.get(&it.reference);
+            let stored = stored
+                .filter(|stored| it.party == party && stored.operator == it.operator.to_hex());
+            let decision =
+                stored.and_then(|stored| stored.put_into(it)).unwrap_or_else(|| it.clone());
             RecordedWithholding { decision, ..*entry }
         };
         let mut entries = Vec::from_iter(ledger.logs().flatten().map(with_grounds));
@@ -186,7 +187,7 @@ impl Grounds {
     /// file is on disk.
     fn change<T>(
         &self,
-        change: impl FnOnce(&mut BTreeMap<String, Kept>) -> Result<T, ApiError>,
+        change: impl FnOnce(&mut BTreeMap<String, StoredGrounds>) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
         let mut restored = self.restored.lock();
         let mut all = self.read()?;
@@ -200,7 +201,7 @@ impl Grounds {
         Ok(result)
     }
 
-    fn read(&self) -> Result<BTreeMap<String, Kept>, ApiError> {
+    fn read(&self) -> Result<BTreeMap<String, StoredGrounds>, ApiError> {
         let path = self.path();
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
     }

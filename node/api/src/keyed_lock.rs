@@ -8,18 +8,18 @@ use tokio::sync::Notify;
 
 /// A lock for each hash. Only the keys that are held take memory.
 #[derive(Default)]
-pub struct KeyedLock(Arc<Held>);
+pub struct KeyedLock(Arc<LockState>);
 
 #[derive(Default)]
-struct Held {
+struct LockState {
     keys: Mutex<HashSet<Hash>>,
     released: Notify,
 }
 
 /// Holds keys of a [`KeyedLock`] until it is dropped.
-pub struct KeyGuard(Arc<Held>, Vec<Hash>);
+pub struct KeyGuard(Arc<LockState>, Vec<Hash>);
 
-impl Held {
+impl LockState {
     fn try_take(&self, wanted: &[Hash]) -> bool {
         let mut keys = self.keys.lock();
         let are_free = !wanted.iter().any(|it| keys.contains(it));

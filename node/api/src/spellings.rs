@@ -38,12 +38,12 @@ pub(crate) type Decisions = BTreeMap<String, Stored>;
 pub(crate) struct Spellings {
     directory: PathBuf,
     /// Held from reading the file to replacing it.
-    changing: Mutex<()>,
+    change_lock: Mutex<()>,
 }
 
 impl Spellings {
     pub(crate) fn new(directory: PathBuf) -> Spellings {
-        Spellings { directory, changing: Mutex::default() }
+        Spellings { directory, change_lock: Mutex::default() }
     }
 
     /// Returns the decisions that still hold.
@@ -70,7 +70,7 @@ impl Spellings {
             let detail = "the node has no operators' names until it has caught up";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
-        let _changing = self.changing.lock();
+        let _guard = self.change_lock.lock();
         let path = self.directory.join("spellings.json");
         let failure = |error: std::io::Error| json_file::failure(&path, &error);
         let before: Decisions = json_file::read(&path).map_err(failure)?.unwrap_or_default();

@@ -14,7 +14,9 @@ use crate::{
     grounds::Grounds,
     http::{
         channels::{FurtherChannels, Siblings},
-        limits::{MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
+        limits::{
+            MAX_ANONYMOUS_REQUESTS, MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS,
+        },
         metrics::HttpMetrics,
         shedding::Shedder,
     },
@@ -108,7 +110,7 @@ pub(crate) struct Shared {
     pub(crate) metrics_open_on_loopback: bool,
     pub(crate) requests: Semaphore,
     pub(crate) shedder: Shedder,
-    pub(crate) strangers: Arc<Semaphore>,
+    pub(crate) anonymous_requests: Arc<Semaphore>,
     pub(crate) event_streams: Arc<Semaphore>,
     pub(crate) previews: Arc<Semaphore>,
     pub(crate) checks: Semaphore,
@@ -156,7 +158,7 @@ impl AppState {
             metrics_open_on_loopback: config.metrics_open_on_loopback,
             requests: Semaphore::new(MAX_REQUESTS),
             shedder: Shedder::default(),
-            strangers: Arc::new(Semaphore::new(MAX_STRANGERS)),
+            anonymous_requests: Arc::new(Semaphore::new(MAX_ANONYMOUS_REQUESTS)),
             event_streams: Arc::new(Semaphore::new(MAX_EVENT_STREAMS)),
             checks: Semaphore::new(MAX_CHECKS),
             previews: Arc::new(Semaphore::new(MAX_PREVIEWS)),

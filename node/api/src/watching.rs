@@ -54,12 +54,12 @@ pub(crate) struct Watch {
 pub(crate) struct Watching {
     directory: PathBuf,
     /// Held from reading a file to replacing it.
-    changing: Mutex<()>,
+    change_lock: Mutex<()>,
 }
 
 impl Watching {
     pub(crate) fn new(directory: PathBuf) -> Watching {
-        Watching { directory, changing: Mutex::default() }
+        Watching { directory, change_lock: Mutex::default() }
     }
 
     /// Returns an account's watch list.
@@ -74,7 +74,7 @@ impl Watching {
         account: &str,
         change: impl FnOnce(&mut Watch) -> Result<(), ApiError>,
     ) -> Result<Watch, ApiError> {
-        let _changing = self.changing.lock();
+        let _guard = self.change_lock.lock();
         let before = self.read(account)?;
         let mut watch = before.clone();
         let path = self.path(account);

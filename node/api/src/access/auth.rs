@@ -113,7 +113,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Caller, ApiError> {
         // The caller is absent only if a route was registered without `require_account`. Refuse the
         // request in that case.
-        parts.extensions.get::<Caller>().cloned().ok_or_else(|| missing("no token was sent"))
+        parts.extensions.get::<Caller>().cloned().ok_or_else(|| unauthorized("no token was sent"))
     }
 }
 
@@ -152,18 +152,20 @@ fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
     let headers = request.headers();
     let is_activity = headers.get(BACKGROUND).is_none_or(|value| value != "1");
     let Some(header) = headers.get(header::AUTHORIZATION) else {
-        let token = cookie::token(headers).ok_or_else(|| missing("no token was sent"))?;
+        let token = cookie::token(headers).ok_or_else(|| unauthorized("no token was sent"))?;
         cookie::check_origin(request.method(), headers)?;
         // A browser reopens an event stream automatically, and cannot add a header to that request.
         let is_activity = is_activity && request.uri().path() != "/v1/events";
         let login = state.accounts.authenticate(token, is_activity);
         let login = login.filter(|it| matches!(it.by, Credential::Session(..)));
-        return login.map(Caller).ok_or_else(|| missing("the session is unknown or has expired"));
+        return login
+            .map(Caller)
+            .ok_or_else(|| unauthorized("the session is unknown or has expired"));
     };
     let token = bearer_token(header)
-        .ok_or_else(|| missing("the Authorization header is not `Bearer <token>`"))?;
+        .ok_or_else(|| unauthorized("the Authorization header is not `Bearer <token>`"))?;
     let login = state.accounts.authenticate(token, is_activity);
-    login.map(Caller).ok_or_else(|| missing("the token is unknown or has expired"))
+    login.map(Caller).ok_or_else(|| unauthorized("the token is unknown or has expired"))
 }
 
 /// Returns the token of an `Authorization` header.
@@ -193,6 +195,6 @@ fn peer(extensions: &Extensions) -> Option<IpAddr> {
     extensions.get::<ConnectInfo<SocketAddr>>().map(|ConnectInfo(peer)| peer.ip().to_canonical())
 }
 
-fn missing(detail: &str) -> ApiError {
+fn unauthorized(detail: &str) -> ApiError {
     ApiError::new(codes::UNAUTHORIZED, detail)
 }

@@ -33,7 +33,7 @@ use crate::{
 };
 
 /// Idle time after which an account's next request for a chunk counts as a new read of the file.
-const FILE_PAUSE: Duration = Duration::from_secs(10 * 60);
+const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may
 /// be reported twice.
@@ -48,13 +48,13 @@ pub(crate) type FileRead = (String, RecordRef, Hash);
 pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
 
 impl FilesRead {
-    /// Whether the account has received a chunk of the file within [`FILE_PAUSE`].
-    pub(crate) fn is_under_way(&self, read: &FileRead) -> bool {
-        self.0.lock().get(read).is_some_and(|last| last.elapsed() < FILE_PAUSE)
+    /// Whether the account has received a chunk of the file within [`FILE_READ_TIMEOUT`].
+    pub(crate) fn is_in_progress(&self, read: &FileRead) -> bool {
+        self.0.lock().get(read).is_some_and(|last| last.elapsed() < FILE_READ_TIMEOUT)
     }
 
     /// Records that the account receives a chunk.
-    pub(crate) fn goes_on(&self, read: FileRead) {
+    pub(crate) fn touch(&self, read: FileRead) {
         let mut reads = self.0.lock();
         if reads.len() >= MAX_FILES_READ {
             reads.clear();
@@ -65,12 +65,12 @@ impl FilesRead {
 
 /// Whether the request's audit entry has been written.
 #[derive(Clone, Default)]
-struct Receipt(Arc<AtomicBool>);
+struct AuditedFlag(Arc<AtomicBool>);
 
 /// The audit entry that a request must write before it responds.
 pub(crate) struct Reading {
     trail: Trail,
-    receipt: Receipt,
+    audited: AuditedFlag,
     act: Act,
 }
 
@@ -92,7 +92,7 @@ impl Reading {
         let results = results.into().map(|count| count as u64);
         let act = Act { asked, height: height.into(), results, ..self.act };
         self.trail.record(act)?;
-        self.receipt.0.store(true, Ordering::Relaxed);
+        self.audited.0.store(true, Ordering::Relaxed);
         Ok(())
     }
 }
@@ -104,8 +104,8 @@ impl FromRequestParts<AppState> for Reading {
         let caller = Caller::from_request_parts(parts, state).await?;
         // The flag is absent only if a route was registered without `require_reading`, in which
         // case nothing would enforce the audit entry.
-        let receipt = parts.extensions.get::<Receipt>().cloned().ok_or_else(unaudited)?;
-        Ok(Reading { trail: state.trail.clone(), receipt, act: act(parts, &caller, Kind::Read) })
+        let audited = parts.extensions.get::<AuditedFlag>().cloned().ok_or_else(unaudited)?;
+        Ok(Reading { trail: state.trail.clone(), audited, act: act(parts, &caller, Kind::Read) })
     }
 }
 
@@ -132,7 +132,7 @@ impl FromRequestParts<AppState> for OccasionalReading {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
-        parts.extensions.insert(Receipt::default());
+        parts.extensions.insert(AuditedFlag::default());
         <Reading as FromRequestParts<AppState>>::from_request_parts(parts, state).await.map(Self)
     }
 }
@@ -165,10 +165,10 @@ pub(crate) fn anonymous_act(parts: &Parts, kind: Kind) -> Act {
 
 /// Replaces a successful response with an internal error unless its handler wrote an audit entry.
 pub(crate) async fn require_reading(mut request: Request, next: Next) -> Response {
-    let receipt = Receipt::default();
-    request.extensions_mut().insert(receipt.clone());
+    let audited = AuditedFlag::default();
+    request.extensions_mut().insert(audited.clone());
     let response = next.run(request).await;
-    if response.status().is_success() && !receipt.0.load(Ordering::Relaxed) {
+    if response.status().is_success() && !audited.0.load(Ordering::Relaxed) {
         return unaudited().into_response();
     }
     response

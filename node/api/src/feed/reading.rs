@@ -24,7 +24,7 @@ use crate::{
 
 /// Interval at which a waiting request checks for changes. It is also the longest wait for an
 /// index, so that a change of status is not delayed while the node scans all records.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Maximum time that a node waits to reach the state that a consumer has seen at another node.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
@@ -38,12 +38,12 @@ pub(crate) struct StateFeed {
     pub(crate) findings: Linker,
     authorizations: Mutex<precinto_register::Rows>,
     /// Randomly keyed, so that a cursor is valid only for these journals.
-    run: RandomState,
+    cursor_hasher: RandomState,
 }
 
 /// A cursor: the last change of each journal that the consumer has.
 #[derive(Clone, Copy, Default, Encode, Decode)]
-struct Place {
+struct FeedCursor {
     /// Identifies the journals and the selection.
     #[n(0)]
     feed: u64,
@@ -61,12 +61,12 @@ struct Place {
     first_findings: Option<u64>,
     /// The newest state that the consumer has seen at any node.
     #[n(6)]
-    seen: Option<Seen>,
+    seen: Option<LedgerPosition>,
 }
 
 /// A state of a channel's ledger.
 #[derive(Clone, Copy, Encode, Decode)]
-struct Seen {
+struct LedgerPosition {
     /// The first bytes of the genesis hash.
     #[n(0)]
     channel: u32,
@@ -77,20 +77,20 @@ struct Seen {
     /// The time of the last scheduled change. A node that is cut off applies such changes by its
     /// clock.
     #[n(3)]
-    turn_ms: u64,
+    scheduled_change_ms: u64,
 }
 
 /// A page that is being filled.
-struct Filling<'a> {
+struct PageBuilder<'a> {
     wanted: &'a Selection,
-    place: Place,
+    cursor: FeedCursor,
     items: Vec<FeedItem>,
     /// Number of items that the page can still take. Markers do not count.
     remaining: usize,
     more: bool,
 }
 
-impl Filling<'_> {
+impl PageBuilder<'_> {
     /// Adds an item if it fits, and returns whether it did.
     fn add(&mut self, item: impl FnOnce() -> FeedItem) -> bool {
         let fits = self.remaining > 0;
@@ -101,7 +101,7 @@ impl Filling<'_> {
     }
 }
 
-fn behind(state: String) -> ApiError {
+fn not_caught_up(state: String) -> ApiError {
     let detail = format!("the consumer has seen a newer state: this node {state}");
     ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable()
 }
@@ -115,8 +115,8 @@ impl StateFeed {
     ) -> StateFeed {
         let findings = Linker::new(node.clone(), search.clone(), records.clone(), extender.clone());
         let authorizations = Mutex::default();
-        let run = RandomState::new();
-        StateFeed { node, search, records, extender, findings, authorizations, run }
+        let cursor_hasher = RandomState::new();
+        StateFeed { node, search, records, extender, findings, authorizations, cursor_hasher }
     }
 
     /// Returns up to `limit` items after a cursor, and waits up to `wait` for the first.
@@ -127,41 +127,41 @@ impl StateFeed {
         limit: usize,
         wait: Duration,
     ) -> Result<FeedPage, ApiError> {
-        let read = |text| cbor::decode::<Place>(&hex::decode(text).ok()?).ok();
+        let read = |text| cbor::decode::<FeedCursor>(&hex::decode(text).ok()?).ok();
         let bad = || ApiError::parameter("after", "must be the `next` value of a page of the feed");
-        let place = after.map(|it| read(it).ok_or_else(bad)).transpose()?;
+        let cursor = after.map(|it| read(it).ok_or_else(bad)).transpose()?;
         // A restored node would otherwise replace a consumer's state with an older one.
         if !self.search.is_ready().await {
             let detail = "the node has not caught up with the ledger since its start";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
-        let mut seen = self.reach(place.and_then(|it| it.seen)).await?;
-        let feed = self.run.hash_one(fingerprint(wanted));
-        let place = place.filter(|it| it.feed == feed);
-        let items = Vec::from_iter(place.is_none().then(|| FeedItem::mark("reset")));
-        let place = place.unwrap_or(Place { feed, ..Place::default() });
-        let mut page = Filling { wanted, place, items, remaining: limit, more: false };
+        let mut seen = self.catch_up_to(cursor.and_then(|it| it.seen)).await?;
+        let feed = self.cursor_hasher.hash_one(fingerprint(wanted));
+        let cursor = cursor.filter(|it| it.feed == feed);
+        let items = Vec::from_iter(cursor.is_none().then(|| FeedItem::mark("reset")));
+        let cursor = cursor.unwrap_or(FeedCursor { feed, ..FeedCursor::default() });
+        let mut page = PageBuilder { wanted, cursor, items, remaining: limit, more: false };
         let until = Instant::now() + wait;
         let heights = self.node.heights();
         loop {
             // Read first: the items are at least this new.
             let as_of = AsOf::newest(&*self.node).await?;
             page.more = false;
-            self.add_authorizations(&mut page, &mut seen.turn_ms).await?;
+            self.add_authorizations(&mut page, &mut seen.scheduled_change_ms).await?;
             self.add_findings(&mut page).await?;
             self.add_records(&mut page).await?;
-            if !page.more && !std::mem::replace(&mut page.place.is_synced, true) {
+            if !page.more && !std::mem::replace(&mut page.cursor.is_synced, true) {
                 page.items.push(FeedItem::mark("synced"));
             }
             let left = until.saturating_duration_since(Instant::now());
             if !page.items.is_empty() || left.is_zero() || heights.has_changed().is_err() {
                 seen.height = self.node.status().await?.height;
-                page.place.seen = Some(seen);
-                let next = hex::encode(cbor::encode(&page.place));
+                page.cursor.seen = Some(seen);
+                let next = hex::encode(cbor::encode(&page.cursor));
                 let channel = self.node.channel().to_hex();
                 return Ok(FeedPage { items: page.items, next, more: page.more, channel, as_of });
             }
-            sleep(left.min(LOOK_EVERY)).await;
+            sleep(left.min(POLL_INTERVAL)).await;
         }
     }
 
@@ -171,12 +171,17 @@ impl StateFeed {
     /// # Errors
     /// `not-caught-up`, so that a node never moves a copy back in time. Only a recovery, which
     /// raises the epoch, does that.
-    async fn reach(&self, seen: Option<Seen>) -> Result<Seen, ApiError> {
+    async fn catch_up_to(&self, seen: Option<LedgerPosition>) -> Result<LedgerPosition, ApiError> {
         let until = Instant::now() + CATCH_UP_WITHIN;
         loop {
             let status = self.node.status().await?;
             let channel = u32::from_be_bytes(std::array::from_fn(|at| status.channel.0[at]));
-            let own = Seen { channel, epoch: status.epoch, height: status.height, turn_ms: 0 };
+            let own = LedgerPosition {
+                channel,
+                epoch: status.epoch,
+                height: status.height,
+                scheduled_change_ms: 0,
+            };
             let Some(seen) = seen.filter(|it| it.channel == channel && it.epoch >= own.epoch)
             else {
                 return Ok(own);
@@ -185,19 +190,19 @@ impl StateFeed {
                 return Ok(seen);
             }
             if Instant::now() >= until {
-                return Err(behind(format!(
+                return Err(not_caught_up(format!(
                     "is at height {}, and the cursor at {}",
                     own.height, seen.height
                 )));
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     async fn add_authorizations(
         &self,
-        page: &mut Filling<'_>,
-        turn_ms: &mut u64,
+        page: &mut PageBuilder<'_>,
+        scheduled_change_ms: &mut u64,
     ) -> Result<(), ApiError> {
         if !page.wanted.authorizations {
             return Ok(());
@@ -208,39 +213,39 @@ impl StateFeed {
         let now = AsOf::new(&*self.node, height, time_ms).present();
         let rows = Rows { names: Names::default(), removals, as_of: now };
         let view = View { register: &register, removals: &rows.removals, party: &party, now };
-        if now.effective_ms < *turn_ms {
-            return Err(behind(
+        if now.effective_ms < *scheduled_change_ms {
+            return Err(not_caught_up(
                 "has not reached the time of a scheduled change that the cursor has".into(),
             ));
         }
-        *turn_ms = view.last_turn_ms().max(*turn_ms);
+        *scheduled_change_ms = view.last_turn_ms().max(*scheduled_change_ms);
         let mut journal = self.authorizations.lock();
-        for (number, verdict, transitions) in journal.after(&view, page.place.authorizations) {
+        for (number, verdict, transitions) in journal.after(&view, page.cursor.authorizations) {
             let tags = view.tags(&verdict);
             if !page.add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
                 break;
             }
-            page.place.authorizations = number;
+            page.cursor.authorizations = number;
         }
         Ok(())
     }
 
-    async fn add_findings(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
+    async fn add_findings(&self, page: &mut PageBuilder<'_>) -> Result<(), ApiError> {
         if !page.wanted.findings || page.more {
             return Ok(());
         }
-        let read = self.findings.read(LOOK_EVERY, |it| {
-            let first = *page.place.first_findings.get_or_insert(it.links.newest());
+        let read = self.findings.read(POLL_INTERVAL, |it| {
+            let first = *page.cursor.first_findings.get_or_insert(it.links.newest());
             let view = it.view();
             let mut audience =
                 Audience { watched: page.wanted.watched.clone(), ..Audience::default() };
             let mut shown = Vec::new();
-            for (number, key, linked) in it.links.after(page.place.findings) {
+            for (number, key, linked) in it.links.after(page.cursor.findings) {
                 let may_have_key = number > first && !it.links.is_new(key);
                 // The node no longer knows which firms an erased finding named, so any consumer may
                 // have received that finding.
-                let may_be_told = may_have_key || it.links.is_erased(key);
-                audience.told = may_be_told.then(|| key.clone()).into_iter().collect();
+                let may_have_received = may_have_key || it.links.is_erased(key);
+                audience.told = may_have_received.then(|| key.clone()).into_iter().collect();
                 let revised =
                     it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
                 // A retraction is sent even after a reset, when the consumer has no key to delete.
@@ -267,7 +272,7 @@ impl StateFeed {
                 if !fits {
                     break;
                 }
-                page.place.findings = number;
+                page.cursor.findings = number;
             }
             shown
         });
@@ -282,19 +287,19 @@ impl StateFeed {
         }
     }
 
-    async fn add_records(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
+    async fn add_records(&self, page: &mut PageBuilder<'_>) -> Result<(), ApiError> {
         if page.wanted.records.is_empty() || (page.more && page.remaining == 0) {
             return Ok(());
         }
-        let question = ChangesQuestion {
-            after: page.place.records,
+        let query = ChangesQuestion {
+            after: page.cursor.records,
             types: page.wanted.records.clone(),
             purpose: page.wanted.purpose,
             limit: page.remaining,
-            within: LOOK_EVERY,
+            within: POLL_INTERVAL,
         };
-        let found = self.records.changes(question).await?;
-        page.place.records = found.until;
+        let found = self.records.changes(query).await?;
+        page.cursor.records = found.until;
         page.more = page.more || !found.is_current;
         for (record, shown) in found.changes {
             page.items.push(match shown {

@@ -51,15 +51,15 @@ impl Shared {
 /// The HTTP APIs of a node's channels.
 pub struct Channels {
     main: Router,
-    served: RwLock<Served>,
+    routers: RwLock<Routers>,
     /// Publishes the list of channels to their APIs. The APIs must not hold strong references to
     /// each other, because a node stops only once all are dropped.
-    told: watch::Sender<FurtherChannels>,
+    announcer: watch::Sender<FurtherChannels>,
 }
 
 /// The routers that are currently served.
-struct Served {
-    further: BTreeMap<String, Router>,
+struct Routers {
+    additional: BTreeMap<String, Router>,
     /// The routers of `additional` and `main`, combined.
     all: Router,
 }
@@ -67,42 +67,42 @@ struct Served {
 impl Channels {
     /// Serves only `main` at first. Channels that are added later are announced to all APIs through
     /// `announcer`.
-    pub fn new(main: Router, told: watch::Sender<FurtherChannels>) -> Arc<Channels> {
-        let served = RwLock::new(Served { further: BTreeMap::new(), all: main.clone() });
-        Arc::new(Channels { main, served, told })
+    pub fn new(main: Router, announcer: watch::Sender<FurtherChannels>) -> Arc<Channels> {
+        let routers = RwLock::new(Routers { additional: BTreeMap::new(), all: main.clone() });
+        Arc::new(Channels { main, routers, announcer })
     }
 
     /// Starts serving an additional channel, or reporting that it failed to open.
     pub fn add(&self, name: &str, opened: Result<(Hash, Router), String>) {
-        let (told, interface) = match opened {
-            Ok((genesis, interface)) => (Ok(genesis), interface),
+        let (status, router) = match opened {
+            Ok((genesis, router)) => (Ok(genesis), router),
             Err(reason) => (Err(reason), closed(name)),
         };
-        self.change(|further| drop(further.insert(name.to_owned(), interface)));
-        self.told.send_modify(|all| drop(all.insert(name.to_owned(), told)));
+        self.change(|additional| drop(additional.insert(name.to_owned(), router)));
+        self.announcer.send_modify(|all| drop(all.insert(name.to_owned(), status)));
     }
 
     /// Stops serving an additional channel. Requests in progress finish normally.
     pub fn remove(&self, name: &str) {
-        self.change(|further| drop(further.remove(name)));
-        self.told.send_modify(|all| drop(all.remove(name)));
+        self.change(|additional| drop(additional.remove(name)));
+        self.announcer.send_modify(|all| drop(all.remove(name)));
     }
 
     fn change(&self, change: impl FnOnce(&mut BTreeMap<String, Router>)) {
-        let mut served = self.served.write();
-        change(&mut served.further);
-        let nest = |all: Router, (name, interface): (&String, &Router)| {
-            all.nest_service(&format!("/channels/{name}"), interface.clone())
+        let mut routers = self.routers.write();
+        change(&mut routers.additional);
+        let nest = |all: Router, (name, router): (&String, &Router)| {
+            all.nest_service(&format!("/channels/{name}"), router.clone())
         };
-        served.all = served.further.iter().fold(self.main.clone(), nest);
+        routers.all = routers.additional.iter().fold(self.main.clone(), nest);
     }
 
     /// Returns a router for all channels, including those that are added later.
     pub fn router(self: &Arc<Self>) -> Router {
         let channels = self.clone();
         Router::new().fallback(move |request: Request| {
-            let served = channels.served.read();
-            served.all.clone().oneshot(request)
+            let routers = channels.routers.read();
+            routers.all.clone().oneshot(request)
         })
     }
 }

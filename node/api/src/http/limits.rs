@@ -121,10 +121,10 @@ pub const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum concurrent unauthenticated requests. They count towards [`MAX_REQUESTS`], and this limit
 /// keeps readers of the public log from crowding out officers.
-pub const MAX_STRANGERS: usize = 16;
+pub const MAX_ANONYMOUS_REQUESTS: usize = 16;
 
 /// Requests that wait for the identity provider concurrently. The count is separate from
-/// [`MAX_STRANGERS`], so that readers of the open log cannot block logins.
+/// [`MAX_ANONYMOUS_REQUESTS`], so that readers of the open log cannot block logins.
 pub const MAX_SSO_LOGINS: usize = 16;
 
 /// Maximum size of a response of the identity provider, in bytes: enough for a token with thousands
@@ -192,7 +192,7 @@ pub const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Write timeout: the connection of a client that reads nothing for this long is closed, which
 /// frees its slot.
-pub const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
+pub const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Time that open requests may take to finish after shutdown has begun.
 pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(5);

@@ -83,7 +83,7 @@ pub(crate) async fn for_account(
     if cut_off::is_query(&request) {
         cut_off::check_age(request.headers(), state.node.cut_off())?;
     }
-    Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
+    Ok(with_limits(&state, idempotency::serve(&state, request, next)).await)
 }
 
 /// Serves an authenticated request that must add an entry to the audit trail.
@@ -94,7 +94,7 @@ pub(crate) async fn for_reader(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    Ok(bounded(&state, require_reading(request, next)).await)
+    Ok(with_limits(&state, require_reading(request, next)).await)
 }
 
 /// Serves the preview of an import: a read that may take minutes.
@@ -105,7 +105,7 @@ pub(crate) async fn for_preview(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let served = within(&state, PREVIEW_TIMEOUT, require_reading(request, next)).await;
+    let served = with_deadline(&state, PREVIEW_TIMEOUT, require_reading(request, next)).await;
     served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 
@@ -132,7 +132,7 @@ pub(crate) async fn for_writer(
         let _ = timeout(DISCARD_TIMEOUT, discard(request.into_body())).await;
         return Ok(overloaded("too many writes are waiting at this node; nothing was submitted"));
     };
-    Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
+    Ok(with_limits(&state, idempotency::serve(&state, request, next)).await)
 }
 
 /// Whether a write is small and comes from an admin. The CLI submits governance calls as ordinary
@@ -157,21 +157,25 @@ async fn discard(body: Body) {
 }
 
 /// Serves a request that needs no account.
-pub(crate) async fn bound(State(state): State<AppState>, request: Request, next: Next) -> Response {
-    bounded(&state, next.run(request)).await
+pub(crate) async fn for_anonymous(
+    State(state): State<AppState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    with_limits(&state, next.run(request)).await
 }
 
 /// Limits the number of concurrent requests and the duration of each. A streaming response counts
 /// until it begins.
-async fn bounded(state: &AppState, serve: impl Future<Output = Response>) -> Response {
-    within(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
+async fn with_limits(state: &AppState, serve: impl Future<Output = Response>) -> Response {
+    with_deadline(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
         let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
         ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable().into_response()
     })
 }
 
 /// Serves a request if the node has capacity. Returns `None` after `limit`.
-async fn within(
+async fn with_deadline(
     state: &AppState,
     limit: Duration,
     serve: impl Future<Output = Response>,
@@ -184,12 +188,12 @@ async fn within(
 
 /// Limits unauthenticated requests, each until its last byte is sent, so slow readers cannot take
 /// unbounded memory.
-pub(crate) async fn bound_strangers(
+pub(crate) async fn limit_anonymous(
     State(state): State<AppState>,
     request: Request,
     next: Next,
 ) -> Response {
-    let Ok(permit) = state.strangers.clone().try_acquire_owned() else {
+    let Ok(permit) = state.anonymous_requests.clone().try_acquire_owned() else {
         return overloaded("too many concurrent unauthenticated requests");
     };
     next.run(request).await.map(|body| {

@@ -12,4 +12,4 @@ pub(crate) mod request_id;
 pub(crate) mod serve;
 pub(crate) mod shedding;
 pub(crate) mod tls;
-pub(crate) mod unread;
+pub(crate) mod write_timeout;

@@ -19,9 +19,9 @@ use crate::{
     codes,
     error::ApiError,
     http::{
-        limits::{HEADER_TIMEOUT, MAX_CONNECTIONS, SHUTDOWN_GRACE, UNREAD_TIMEOUT},
+        limits::{HEADER_TIMEOUT, MAX_CONNECTIONS, SHUTDOWN_GRACE, WRITE_TIMEOUT},
         tls::Tls,
-        unread::Impatient,
+        write_timeout::WriteTimeout,
     },
 };
 
@@ -34,7 +34,7 @@ const TLS_HANDSHAKE: u8 = 22;
 
 /// A TCP connection with a deadline for writes. TLS is layered on top, so its flushes have the
 /// deadline too.
-type Socket = Impatient<TokioIo<TcpStream>>;
+type Socket = WriteTimeout<TokioIo<TcpStream>>;
 
 /// Serves `router` until `shutdown` completes, then gives open requests [`SHUTDOWN_GRACE`] to
 /// finish.
@@ -112,10 +112,10 @@ async fn serve_connection(
         _ = stopping.changed() => return,
     };
     match opened {
-        Ok(Ok(Opened::Tls(stream))) => {
+        Ok(Ok(Connection::Tls(stream))) => {
             serve_http(TokioIo::new(stream), peer, router, stopping).await
         }
-        Ok(Ok(Opened::Plain(stream))) => {
+        Ok(Ok(Connection::Plain(stream))) => {
             let router = Router::new().fallback(tls_required);
             serve_http(socket(stream), peer, router, stopping).await;
         }
@@ -125,23 +125,23 @@ async fn serve_connection(
 }
 
 fn socket(stream: TcpStream) -> Socket {
-    Impatient::new(TokioIo::new(stream), UNREAD_TIMEOUT)
+    WriteTimeout::new(TokioIo::new(stream), WRITE_TIMEOUT)
 }
 
 /// A new connection to the TLS port.
-enum Opened {
+enum Connection {
     Tls(Box<TlsStream<TokioIo<Socket>>>),
     /// The client did not start a handshake.
     Plain(TcpStream),
 }
 
-async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Opened> {
+async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Connection> {
     let mut first = [0];
     stream.peek(&mut first).await?;
     if first != [TLS_HANDSHAKE] {
-        return Ok(Opened::Plain(stream));
+        return Ok(Connection::Plain(stream));
     }
-    Ok(Opened::Tls(Box::new(tls.accept(TokioIo::new(socket(stream))).await?)))
+    Ok(Connection::Tls(Box::new(tls.accept(TokioIo::new(socket(stream))).await?)))
 }
 
 /// Responds to a plain HTTP request on the TLS port. A redirect would let a client keep sending its

@@ -100,14 +100,18 @@ pub(crate) struct Shedder {
 }
 
 /// An admitted request, which counts as in progress until this value is dropped.
-pub(crate) struct Admitted<'a>(&'a AtomicUsize);
+pub(crate) struct WritePermit<'a>(&'a AtomicUsize);
 
 impl Shedder {
     /// Admits a write request, or returns `None` if the node is overloaded. A privileged request
     /// may be a governance call.
-    pub(crate) fn admit(&self, node: &dyn NodePort, is_privileged: bool) -> Option<Admitted<'_>> {
+    pub(crate) fn admit(
+        &self,
+        node: &dyn NodePort,
+        is_privileged: bool,
+    ) -> Option<WritePermit<'_>> {
         let writes = self.writes.fetch_add(1, Ordering::Relaxed);
-        let admitted = Admitted(&self.writes);
+        let admitted = WritePermit(&self.writes);
         let backlog = node.backlog();
         let mut history = self.history.lock();
         let now = Instant::now();
@@ -124,7 +128,7 @@ impl Shedder {
     }
 }
 
-impl Drop for Admitted<'_> {
+impl Drop for WritePermit<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }

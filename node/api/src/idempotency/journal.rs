@@ -72,6 +72,13 @@ impl Entry {
     }
 }
 
+/// The bytes that one line occupies in its file.
+#[derive(Clone, Copy)]
+struct LineSpan {
+    offset: u64,
+    length: usize,
+}
+
 /// One file of the journal.
 struct Segment {
     file: Arc<File>,
@@ -79,8 +86,8 @@ struct Segment {
     /// End of the last whole line. The next line overwrites what a crash or a failed write has left
     /// after it.
     end: u64,
-    /// Offset and length of each key's newest line.
-    lines: HashMap<Hash, (u64, usize)>,
+    /// The location of each key's newest line.
+    lines: HashMap<Hash, LineSpan>,
 }
 
 impl Segment {
@@ -99,7 +106,9 @@ impl Segment {
             } else if let Some(entry) = Entry::parse(&line) {
                 // Damaged lines are skipped. A power failure can damage only the lines after the
                 // last sync, and no submission has relied on those.
-                segment.lines.insert(entry.key, (segment.end, line.len()));
+                segment
+                    .lines
+                    .insert(entry.key, LineSpan { offset: segment.end, length: line.len() });
             }
             segment.end += line.len() as u64;
             line.clear();
@@ -112,12 +121,12 @@ impl Segment {
         Ok(segment)
     }
 
-    fn append(&mut self, text: &str) -> io::Result<(u64, usize)> {
+    fn append(&mut self, text: &str) -> io::Result<LineSpan> {
         let line = format!("{text}\n");
         let offset = self.end;
         self.file.write_all_at(line.as_bytes(), offset)?;
         self.end += line.len() as u64;
-        Ok((offset, line.len()))
+        Ok(LineSpan { offset, length: line.len() })
     }
 }
 
@@ -154,7 +163,7 @@ impl Journal {
     pub(super) fn find(&self, key: &Hash) -> io::Result<Option<Entry>> {
         let mut segments = [&self.current].into_iter().chain(&self.previous);
         let found = segments.find_map(|it| Some((&it.file, *it.lines.get(key)?)));
-        let Some((file, (offset, length))) = found else { return Ok(None) };
+        let Some((file, LineSpan { offset, length })) = found else { return Ok(None) };
         let mut line = vec![0; length];
         file.read_exact_at(&mut line, offset)?;
         Entry::parse(&line).map(Some).ok_or_else(|| io::Error::other("an entry is damaged"))

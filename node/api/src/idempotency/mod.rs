@@ -60,7 +60,7 @@ use tracing::Instrument;
 use self::{
     journal::{Entry, Journal},
     nonces::{COMMAND, Nonces},
-    rounds::{Open, Results, Rounds, is_overtaken},
+    rounds::{Results, Rounds, UnsentCall, is_overtaken},
 };
 use crate::{
     access::auth::Caller,
@@ -163,7 +163,7 @@ struct Attempt {
     /// The part of `wait` that the submission has already used.
     spent: OnceLock<Duration>,
     /// Excludes other attempts until this one has submitted.
-    turn: Mutex<Option<KeyGuard>>,
+    key_guard: Mutex<Option<KeyGuard>>,
 }
 
 /// Runs the handler of an authenticated request, under its key if it has one.
@@ -183,7 +183,7 @@ async fn serve_with_key(
     let ApiBytes(body) =
         ApiBytes::from_request(Request::from_parts(parts.clone(), body), state).await?;
     let (key, request) = identify(&parts, &body)?;
-    let turn = state.keys.in_use.lock(vec![key]).await;
+    let key_guard = state.keys.in_use.lock(vec![key]).await;
     let earlier = state.keys.find(key).await?.filter(Entry::is_used);
     let mut entry = earlier.unwrap_or_else(|| Entry { key, request, ..Entry::default() });
     if entry.request != request {
@@ -191,7 +191,7 @@ async fn serve_with_key(
     }
     let caller = parts.extensions.get::<Caller>().expect("the request is authenticated");
     let nonces = Nonces::new(&caller.login().account, &state.node.channel(), &key, &request);
-    complete(&*state.node, &nonces, &mut entry).await?;
+    update_from_ledger(&*state.node, &nonces, &mut entry).await?;
     if entry.is_submitting {
         let detail =
             "the node stopped or failed while it submitted the first request with this key";
@@ -200,7 +200,7 @@ async fn serve_with_key(
     }
     // Skip the handler, because its checks may refuse a command that is already applied.
     if let (true, &[Some(id)]) = (entry.is_command, &entry.calls[..]) {
-        drop(turn);
+        drop(key_guard);
         let Query(wait) = Query::<WaitParams>::try_from_uri(&parts.uri)
             .map_err(|error| ApiError::new(codes::INVALID_PARAMETER, error.body_text()))?;
         let limit = wait.limit()?.or(Some(NO_WAIT));
@@ -208,8 +208,8 @@ async fn serve_with_key(
     }
     let wait = wait_of(&parts);
     let spent = OnceLock::new();
-    let turn = Mutex::new(Some(turn));
-    let attempt = Arc::new(Attempt { state: state.clone(), entry, nonces, wait, spent, turn });
+    let key_guard = Mutex::new(Some(key_guard));
+    let attempt = Arc::new(Attempt { state: state.clone(), entry, nonces, wait, spent, key_guard });
     Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
 }
 
@@ -232,7 +232,11 @@ fn wait_of(parts: &Parts) -> Option<Duration> {
 
 /// Updates a journal entry from the ledger. Removes the guarded calls that must be signed again,
 /// and adds the calls that were executed.
-async fn complete(node: &dyn NodePort, nonces: &Nonces, entry: &mut Entry) -> Result<(), ApiError> {
+async fn update_from_ledger(
+    node: &dyn NodePort,
+    nonces: &Nonces,
+    entry: &mut Entry,
+) -> Result<(), ApiError> {
     if entry.is_guarded == Some(true) {
         let views = node.wait(entry.calls.iter().flatten().copied().collect(), NO_WAIT).await?;
         for (call, view) in entry.calls.iter_mut().filter(|it| it.is_some()).zip(views) {
@@ -319,12 +323,13 @@ pub(crate) async fn submit(
     reply: Reply,
 ) -> Vec<Result<TransactionId, ApiError>> {
     let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
-        return call_valid(node, officer, calls).await;
+        return submit_valid_calls(node, officer, calls).await;
     };
     let count = calls.len();
     let own = attempt.clone();
-    let submission = attempt
-        .take_turn(move |_, entry| async move { own.send(entry, officer, calls, reply).await });
+    let submission = attempt.run_exclusively(move |_, entry| async move {
+        own.send(entry, officer, calls, reply).await
+    });
     submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
 }
 
@@ -352,13 +357,13 @@ where
         return change(items).await;
     };
     let count = items.len();
-    let submission = attempt.take_turn(move |state, mut entry| async move {
+    let submission = attempt.run_exclusively(move |state, mut entry| async move {
         entry.records.resize(count, None);
         forget_lost(&*state.node, &mut entry.records).await?;
         let missing = missing(items, &entry.records);
-        let made = if missing.is_empty() { Vec::new() } else { change(missing).await };
-        let has_changed = made.iter().any(Result::is_ok);
-        let results = merge(&mut entry.records, made);
+        let filed = if missing.is_empty() { Vec::new() } else { change(missing).await };
+        let has_changed = filed.iter().any(Result::is_ok);
+        let results = merge(&mut entry.records, filed);
         if has_changed {
             // The failure is logged, and the content still identifies a repetition.
             let _ = state.keys.store(entry).await;
@@ -388,20 +393,21 @@ impl Attempt {
     ) -> Result<Vec<Result<TransactionId, ApiError>>, NodeError> {
         entry.is_command = reply == Reply::Transaction;
         let mut results = Results::new();
-        let mut open = Vec::new();
+        let mut unsent = Vec::new();
         for (index, call) in (0..).zip(calls) {
             let position = if entry.is_command { COMMAND } else { index };
             match (*entry.slot(position), call) {
                 (Some(id), _) => drop(results.insert(position, Ok(id))),
                 (None, Err(error)) => drop(results.insert(position, Err(error))),
-                (None, Ok(call)) => open.push(Open::new(position, call)),
+                (None, Ok(call)) => unsent.push(UnsentCall::new(position, call)),
             }
         }
-        if open.is_empty() {
+        if unsent.is_empty() {
             return Ok(results.into_values().collect());
         }
         let was_guarded = entry.is_guarded == Some(true) || !entry.is_used();
-        entry.is_guarded = (was_guarded && open.iter().all(Open::is_guarded)).then_some(true);
+        entry.is_guarded =
+            (was_guarded && unsent.iter().all(UnsentCall::is_guarded)).then_some(true);
         if entry.is_guarded.is_none() {
             self.state.keys.store(Entry { is_submitting: true, ..entry.clone() }).await?;
         }
@@ -416,13 +422,13 @@ impl Attempt {
         let began = Instant::now();
         let until = began + self.wait.unwrap_or(DEFAULT_WAIT);
         let rounds = Rounds { node, officer, nonces, until, is_awaited: self.wait.is_some() };
-        results.extend(rounds.run(open, store).await);
+        results.extend(rounds.run(unsent, store).await);
         self.spent.get_or_init(|| began.elapsed());
         Ok(results.into_values().collect())
     }
 
     /// Runs a submission in its own task, which holds the key and outlives a disconnected client.
-    async fn take_turn<T: Send + 'static, F>(
+    async fn run_exclusively<T: Send + 'static, F>(
         self: Arc<Attempt>,
         submission: impl FnOnce(AppState, Entry) -> F,
     ) -> Result<T, NodeError>
@@ -430,11 +436,12 @@ impl Attempt {
         F: Future<Output = Result<T, NodeError>> + Send + 'static,
     {
         let failed = |message: &str| NodeError::new(codes::INTERNAL, message);
-        let turn = self.turn.lock().take();
-        let turn = turn.ok_or_else(|| failed("the request has already submitted its changes"))?;
+        let key_guard = self.key_guard.lock().take();
+        let key_guard =
+            key_guard.ok_or_else(|| failed("the request has already submitted its changes"))?;
         let submission = submission(self.state.clone(), self.entry.clone());
         let task = async move {
-            let _turn = turn;
+            let _key_guard = key_guard;
             submission.await
         };
         tokio::spawn(task.in_current_span())
@@ -443,7 +450,7 @@ impl Attempt {
     }
 }
 
-async fn call_valid(
+async fn submit_valid_calls(
     node: &dyn NodePort,
     officer: OnBehalf,
     calls: Vec<Result<OfficerCall, ApiError>>,

@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Bytes of the two digests.
-const DIGESTS: usize = 10;
+const DIGEST_BYTES: usize = 10;
 
 /// The special position that marks a command: a request with one call, whose response is that
 /// call's transaction.
@@ -28,10 +28,10 @@ pub(super) const COMMAND: u16 = u16::MAX;
 
 /// The nonces of one request.
 #[derive(Clone, Copy)]
-pub(super) struct Nonces([u8; DIGESTS]);
+pub(super) struct Nonces([u8; DIGEST_BYTES]);
 
 /// The calls of a request that the node has executed.
-pub(super) struct Executed {
+pub(super) struct ExecutedCalls {
     /// The transactions, by the positions of their calls.
     pub(super) calls: BTreeMap<u16, TransactionId>,
     /// See [`crate::ports::keyed::KeyedCalls::unseen`].
@@ -55,15 +55,15 @@ impl Nonces {
     ///
     /// # Errors
     /// `idempotency-key-reused` if the key's transactions belong to another request.
-    pub(super) async fn executed(&self, node: &dyn NodePort) -> Result<Executed, ApiError> {
+    pub(super) async fn executed(&self, node: &dyn NodePort) -> Result<ExecutedCalls, ApiError> {
         let found = node.keyed_calls(std::array::from_fn(|at| self.0[at])).await?;
         let mut calls = BTreeMap::new();
         for (nonce, id) in found.calls {
-            if nonce[..DIGESTS] != self.0 {
+            if nonce[..DIGEST_BYTES] != self.0 {
                 return Err(super::reused());
             }
-            calls.insert(u16::from_be_bytes([nonce[DIGESTS], nonce[DIGESTS + 1]]), id);
+            calls.insert(u16::from_be_bytes([nonce[DIGEST_BYTES], nonce[DIGEST_BYTES + 1]]), id);
         }
-        Ok(Executed { calls, unseen: found.unseen })
+        Ok(ExecutedCalls { calls, unseen: found.unseen })
     }
 }

@@ -20,15 +20,15 @@ use crate::{
 pub(super) type Results = BTreeMap<u16, Result<TransactionId, ApiError>>;
 
 /// A call that has no transaction yet.
-pub(super) struct Open {
+pub(super) struct UnsentCall {
     position: u16,
     call: OfficerCall,
     change: Option<Change>,
 }
 
-impl Open {
-    pub(super) fn new(position: u16, call: OfficerCall) -> Open {
-        Open { position, change: Change::of(&call), call }
+impl UnsentCall {
+    pub(super) fn new(position: u16, call: OfficerCall) -> UnsentCall {
+        UnsentCall { position, change: Change::of(&call), call }
     }
 
     /// Whether the contract commits at most one attempt of the call.
@@ -58,31 +58,31 @@ impl Rounds<'_> {
     /// the results so far.
     pub(super) async fn run<F: Future<Output = ()>>(
         &self,
-        mut open: Vec<Open>,
-        sent: impl Fn(&Results) -> F,
+        mut unsent: Vec<UnsentCall>,
+        on_sent: impl Fn(&Results) -> F,
     ) -> Results {
         let mut results = Results::new();
-        while !open.is_empty() {
-            let (round, later) = split(open);
+        while !unsent.is_empty() {
+            let (round, later) = split(unsent);
             let needs_outcome =
                 !later.is_empty() || round.iter().any(|it| it.versioned().is_some());
             if let Err(error) = self.send(&round, &mut results).await {
                 results
                     .extend(round.iter().chain(&later).map(|it| (it.position, Err(error.clone()))));
-                sent(&results).await;
+                on_sent(&results).await;
                 break;
             }
-            sent(&results).await;
-            if !(needs_outcome || self.is_awaited && round.iter().all(Open::is_guarded)) {
+            on_sent(&results).await;
+            if !(needs_outcome || self.is_awaited && round.iter().all(UnsentCall::is_guarded)) {
                 break;
             }
-            let (again, is_final) = self.settle(round, &mut results).await;
-            open = again.into_iter().chain(later).collect();
-            open.sort_by_key(|it| it.position);
+            let (to_retry, is_final) = self.await_outcomes(round, &mut results).await;
+            unsent = to_retry.into_iter().chain(later).collect();
+            unsent.sort_by_key(|it| it.position);
             if !is_final || Instant::now() >= self.until {
                 let detail = "the time ran out before the node could submit this change after the preceding one";
                 let error = ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable();
-                results.extend(open.iter().map(|it| (it.position, Err(error.clone()))));
+                results.extend(unsent.iter().map(|it| (it.position, Err(error.clone()))));
                 break;
             }
         }
@@ -90,7 +90,7 @@ impl Rounds<'_> {
     }
 
     /// Submits the calls that the ledger does not have.
-    async fn send(&self, round: &[Open], results: &mut Results) -> Result<(), ApiError> {
+    async fn send(&self, round: &[UnsentCall], results: &mut Results) -> Result<(), ApiError> {
         let mut calls = Vec::with_capacity(round.len());
         for it in round {
             let mut call = it.call.clone();
@@ -124,7 +124,11 @@ impl Rounds<'_> {
     }
 
     /// Waits for a round. Returns the calls to sign again, and whether all outcomes are final.
-    async fn settle(&self, round: Vec<Open>, results: &mut Results) -> (Vec<Open>, bool) {
+    async fn await_outcomes(
+        &self,
+        round: Vec<UnsentCall>,
+        results: &mut Results,
+    ) -> (Vec<UnsentCall>, bool) {
         let ids = round.iter().filter_map(|it| results[&it.position].as_ref().ok().copied());
         let within = self.until.saturating_duration_since(Instant::now());
         let Ok(views) = self.node.wait(ids.collect(), Wait { attested: false, within }).await
@@ -137,7 +141,7 @@ impl Rounds<'_> {
         if views.values().any(|it| it.status == Status::Rejected) {
             executed = self.nonces.executed(self.node).await.map(|it| it.calls).unwrap_or_default();
         }
-        let mut again = Vec::new();
+        let mut to_retry = Vec::new();
         for it in round {
             let is_stale = match &results[&it.position] {
                 Ok(id) => views.get(id).is_some_and(is_overtaken),
@@ -146,10 +150,10 @@ impl Rounds<'_> {
             if let Some(id) = executed.get(&it.position) {
                 results.insert(it.position, Ok(*id));
             } else if is_stale && it.versioned().is_some() {
-                again.push(it);
+                to_retry.push(it);
             }
         }
-        (again, views.values().all(|it| !matches!(it.status, Status::Pending | Status::Unknown)))
+        (to_retry, views.values().all(|it| !matches!(it.status, Status::Pending | Status::Unknown)))
     }
 }
 
@@ -160,10 +164,10 @@ pub(super) fn is_overtaken(view: &TransactionView) -> bool {
 
 /// Returns the calls of the next round, and those that must wait for an earlier call of the request
 /// on the same log.
-fn split(open: Vec<Open>) -> (Vec<Open>, Vec<Open>) {
+fn split(unsent: Vec<UnsentCall>) -> (Vec<UnsentCall>, Vec<UnsentCall>) {
     let mut changing = BTreeSet::new();
     let mut waiting = BTreeSet::new();
-    open.into_iter().partition(|it| {
+    unsent.into_iter().partition(|it| {
         let Some((operator, name)) = it.change.as_ref().map(Change::log) else { return true };
         let log = (operator, name.to_vec());
         if !changing.insert(log.clone()) && it.versioned().is_some() {

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_path_of_a_tile_is_refused() {
+    fn invalid_tile_paths_are_refused() {
         for bad in [
             "",
             "0",

@@ -11,23 +11,23 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     let types = |terms: &Terms| Vec::from_iter(terms.shares.iter().map(|it| it.record_type));
     let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
     let old = &old.terms;
-    let mut of_parties = of_list("parties", &old_parties, parties);
+    let mut party_changes = list_changes("parties", &old_parties, parties);
     // A successor replaces an agreement only between its own parties, so a missing party is
     // omitted, not removed.
-    of_parties
+    party_changes
         .iter_mut()
         .filter(|it| it.effect == "removes")
         .for_each(|it| it.effect = "omits".into());
     let mut all = [
-        of_parties,
-        of_list("purposes", &old.purposes, &new.purposes),
-        of_list("records", &types(old), &types(new)),
+        party_changes,
+        list_changes("purposes", &old.purposes, &new.purposes),
+        list_changes("records", &types(old), &types(new)),
     ]
     .concat();
     for share in &new.shares {
         let before = old.shares.iter().find(|it| it.record_type == share.record_type);
         let record_type = Some(share.record_type.to_string());
-        let changes = before.map(|it| of_share(it, share)).unwrap_or_default();
+        let changes = before.map(|it| share_changes(it, share)).unwrap_or_default();
         all.extend(
             changes.into_iter().map(|it| TermChange { record_type: record_type.clone(), ..it }),
         );
@@ -56,7 +56,7 @@ fn change(effect: &str, term: &str, values: Vec<String>) -> TermChange {
     TermChange { effect: effect.into(), term: term.into(), values, ..TermChange::default() }
 }
 
-fn both(term: &str, added: Vec<String>, removed: Vec<String>) -> Vec<TermChange> {
+fn added_and_removed(term: &str, added: Vec<String>, removed: Vec<String>) -> Vec<TermChange> {
     let all = [change("adds", term, added), change("removes", term, removed)];
     all.into_iter().filter(|it| !it.values.is_empty()).collect()
 }
@@ -65,26 +65,26 @@ fn only_in<T: PartialEq + ToString>(list: &[T], other: &[T]) -> Vec<String> {
     list.iter().filter(|it| !other.contains(it)).map(ToString::to_string).collect()
 }
 
-fn of_list<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
-    both(term, only_in(new, old), only_in(old, new))
+fn list_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
+    added_and_removed(term, only_in(new, old), only_in(old, new))
 }
 
 /// Compares two lists that restrict a share. An empty list means no restriction.
-fn of_limit<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
+fn limit_changes<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
     let (effect, limit) = match (old, new) {
         ([], [_, ..]) => ("removes", new),
         ([_, ..], []) => ("adds", old),
-        _ => return of_list(term, old, new),
+        _ => return list_changes(term, old, new),
     };
     vec![TermChange { except: true, ..change(effect, term, only_in(limit, &[])) }]
 }
 
-fn of_share(old: &Share, new: &Share) -> Vec<TermChange> {
+fn share_changes(old: &Share, new: &Share) -> Vec<TermChange> {
     let [old, new] = [old, new].map(with_photos_as_field);
     let shared_by = |other: &Share, of: &Share| {
         Vec::from_iter(of.withheld.iter().filter(|it| !other.withholds(it)).cloned())
     };
-    let mut fields = both("fields", shared_by(&new, &old), shared_by(&old, &new));
+    let mut fields = added_and_removed("fields", shared_by(&new, &old), shared_by(&old, &new));
     // If a newly shared field has nested fields that stay withheld, list those too.
     if let Some(added) = fields.iter_mut().find(|it| it.effect == "adds") {
         let wider = Share { withheld: added.values.clone(), ..new.clone() };
@@ -92,10 +92,10 @@ fn of_share(old: &Share, new: &Share) -> Vec<TermChange> {
     }
     [
         fields,
-        of_limit("chapters", &old.chapters, &new.chapters),
-        of_limit("categories", &old.categories, &new.categories),
-        of_limit("aeo_types", &old.aeo_types, &new.aeo_types),
-        of_limit("aeo_roles", &old.aeo_roles, &new.aeo_roles),
+        limit_changes("chapters", &old.chapters, &new.chapters),
+        limit_changes("categories", &old.categories, &new.categories),
+        limit_changes("aeo_types", &old.aeo_types, &new.aeo_types),
+        limit_changes("aeo_roles", &old.aeo_roles, &new.aeo_roles),
     ]
     .concat()
 }
@@ -139,7 +139,7 @@ mod tests {
             };
             format!("{} {}{except} {}{staying}", it.effect, it.term, it.values.join(" "))
         };
-        of_share(old, new).into_iter().map(words).collect()
+        share_changes(old, new).into_iter().map(words).collect()
     }
 
     #[test]

@@ -177,17 +177,19 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
     }
 
     let now_ms = main.time_ms.max(here.time_ms);
-    let lasts = |it: &Identity| it.status == IdentityStatus::Active && now_ms < it.valid_until_ms;
+    let is_valid =
+        |it: &Identity| it.status == IdentityStatus::Active && now_ms < it.valid_until_ms;
     let is_admin = |it: &&Identity| it.roles.contains(&Role::Admin);
-    let valid = || here.identities.iter().filter(|it| lasts(it));
-    let ended: Vec<_> = valid().filter(|it| main.find(it).is_some_and(|it| !lasts(it))).collect();
+    let valid = || here.identities.iter().filter(|it| is_valid(it));
+    let ended: Vec<_> =
+        valid().filter(|it| main.find(it).is_some_and(|it| !is_valid(it))).collect();
     // A revoked or expired admin key may have enrolled other keys. All admin keys must then be
     // replaced, unless one of them is also valid in `main`.
     let mut replace_admins = ended.iter().any(is_admin)
-        && !valid().filter(is_admin).any(|it| main.find(it).is_some_and(lasts));
+        && !valid().filter(is_admin).any(|it| main.find(it).is_some_and(is_valid));
     let mut admins_replaced = false;
     let admins = main.identities.iter().filter(is_admin);
-    for admin in admins.filter(|it| lasts(it) && it.valid_until_ms == NO_END_MS) {
+    for admin in admins.filter(|it| is_valid(it) && it.valid_until_ms == NO_END_MS) {
         // A key that is older than the channel is not missing: the member chose among those keys
         // when it joined.
         if here.find(admin).is_none() && (replace_admins || admin.valid_from_ms > here.founded_ms) {

@@ -98,7 +98,7 @@ pub(crate) async fn download(
     });
     let record = RecordRef { owner, record_type, id };
     let response = match size {
-        None => whole(&state, record.clone(), file).await?,
+        None => stream_file(&state, record.clone(), file).await?,
         Some(size) => {
             let png = state.library.preview(record.clone(), file, size).await?;
             ([(CONTENT_TYPE, "image/png")], png).into_response()
@@ -112,7 +112,11 @@ pub(crate) async fn download(
 
 /// Streams a file. The first chunk is read before the response begins, so that a refusal has a
 /// status.
-async fn whole(state: &AppState, record: RecordRef, file: Hash) -> Result<Response, ApiError> {
+async fn stream_file(
+    state: &AppState,
+    record: RecordRef,
+    file: Hash,
+) -> Result<Response, ApiError> {
     let records = state.records.clone();
     let first = records.chunk(record.clone(), file, 0).await?;
     let stored = records.file_state(file).await?;

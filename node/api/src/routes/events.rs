@@ -188,7 +188,7 @@ pub(crate) async fn follow(
         true => EventSource::Received(state.records.clone()),
         false => EventSource::Ledger(state.node.clone()),
     };
-    let cursor = begin(&source, &params, &headers)?;
+    let cursor = start_position(&source, &params, &headers)?;
     // Fail before the stream opens if the node lacks these events. After a `closed` message, the
     // client would only reconnect at the same position.
     source.events(cursor, 1).await?;
@@ -202,20 +202,20 @@ pub(crate) async fn follow(
     // event still resumes here.
     let opening = cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
-    let outlet = Outlet { filter: params, events, patience: SLOW_CLIENT };
+    let sender = EventSender { filter: params, events, send_timeout: SLOW_CLIENT };
     let accounts = state.accounts.clone();
     let by = caller.login().by.clone();
     let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
     let node = state.node.clone();
     let outage_from = Instant::now() + grace;
-    let feeder = Feeder { accounts, by, node, outage_from, source, cursor, outlet };
+    let task = StreamTask { accounts, by, node, outage_from, source, cursor, sender };
     let open = state.metrics.stream();
-    let feeding = tokio::spawn(async move {
-        let closing = feeder.run().await;
+    let running = tokio::spawn(async move {
+        let closing = task.run().await;
         drop((permit, open));
         closing
     });
-    let closing = stream::once(feeding).filter_map(|closing| async { closing.ok().flatten() });
+    let closing = stream::once(running).filter_map(|closing| async { closing.ok().flatten() });
     let messages = stream::iter(opening)
         .chain(ReceiverStream::new(buffer).map(message))
         .chain(closing.map(|data| closed(&data)));
@@ -224,7 +224,7 @@ pub(crate) async fn follow(
 }
 
 /// Returns the position at which a stream starts.
-fn begin(
+fn start_position(
     source: &EventSource,
     params: &EventsParams,
     headers: &HeaderMap,
@@ -251,7 +251,7 @@ fn closed(data: &ClosedData) -> sse::Event {
 }
 
 /// Reads events into one stream's buffer.
-struct Feeder {
+struct StreamTask {
     accounts: Accounts,
     /// The session or token that opened the stream.
     by: Credential,
@@ -262,14 +262,14 @@ struct Feeder {
     source: EventSource,
     /// The position of the next event to read.
     cursor: Cursor,
-    outlet: Outlet,
+    sender: EventSender,
 }
 
 /// The reason why a stream ends.
 #[derive(Debug, PartialEq, Eq)]
-enum End {
+enum StreamEnd {
     /// The client disconnected.
-    Gone,
+    Disconnected,
     /// The client does not read.
     Slow,
     /// The client's session or token has ended.
@@ -282,49 +282,49 @@ enum End {
     Failed(NodeError),
 }
 
-impl Feeder {
+impl StreamTask {
     /// Fills the buffer until the stream ends. Returns the data of the `closed` message, or `None`
     /// if the client disconnected.
     async fn run(mut self) -> Option<ClosedData> {
-        let (code, hint) = match self.feed().await {
-            End::Gone => return None,
-            End::Slow => (codes::SLOW_CLIENT.to_owned(), None),
-            End::LoggedOut => (codes::UNAUTHORIZED.to_owned(), None),
-            End::Stopping => (codes::NODE_STOPPING.to_owned(), None),
-            End::CutOff => (codes::CUT_OFF.to_owned(), None),
-            End::Failed(error) => (error.code, error.hint),
+        let (code, hint) = match self.forward_events().await {
+            StreamEnd::Disconnected => return None,
+            StreamEnd::Slow => (codes::SLOW_CLIENT.to_owned(), None),
+            StreamEnd::LoggedOut => (codes::UNAUTHORIZED.to_owned(), None),
+            StreamEnd::Stopping => (codes::NODE_STOPPING.to_owned(), None),
+            StreamEnd::CutOff => (codes::CUT_OFF.to_owned(), None),
+            StreamEnd::Failed(error) => (error.code, error.hint),
         };
         let hint = hint.unwrap_or_else(|| codes::lookup(&code).hint.to_owned());
         Some(ClosedData { code, hint, resume: self.cursor.to_string() })
     }
 
-    async fn feed(&mut self) -> End {
+    async fn forward_events(&mut self) -> StreamEnd {
         let mut heights = self.source.heights();
         loop {
             if !self.accounts.is_in_force(&self.by) {
-                return End::LoggedOut;
+                return StreamEnd::LoggedOut;
             }
             // Marked as seen before reading: a block that is applied meanwhile wakes us again.
             heights.mark_unchanged();
             let page = match self.source.events(self.cursor, EVENT_PAGE).await {
                 Ok(page) => page,
-                Err(error) => return End::Failed(error),
+                Err(error) => return StreamEnd::Failed(error),
             };
             let caught_up = page.len() < EVENT_PAGE;
             for view in page {
                 let after = view.cursor.next();
-                if let Err(end) = self.outlet.offer(view).await {
+                if let Err(end) = self.sender.offer(view).await {
                     return end;
                 }
                 self.cursor = after;
             }
             if caught_up && Instant::now() >= self.outage_from && self.node.cut_off().is_some() {
-                return End::CutOff;
+                return StreamEnd::CutOff;
             }
             if caught_up {
                 tokio::select! {
-                    changed = heights.changed() => if changed.is_err() { return End::Stopping },
-                    () = self.outlet.events.closed() => return End::Gone,
+                    changed = heights.changed() => if changed.is_err() { return StreamEnd::Stopping },
+                    () = self.sender.events.closed() => return StreamEnd::Disconnected,
                     () = sleep(STREAM_CHECK) => {}
                 }
             }
@@ -333,23 +333,23 @@ impl Feeder {
 }
 
 /// The sending side of a stream's buffer.
-struct Outlet {
+struct EventSender {
     filter: EventsParams,
     events: mpsc::Sender<EventView>,
     /// Time for which the buffer may stay full.
-    patience: Duration,
+    send_timeout: Duration,
 }
 
-impl Outlet {
+impl EventSender {
     /// Passes an event on if the client wants it.
-    async fn offer(&self, view: EventView) -> Result<(), End> {
+    async fn offer(&self, view: EventView) -> Result<(), StreamEnd> {
         if !self.filter.wants(&view) {
             return Ok(());
         }
-        match timeout(self.patience, self.events.send(view)).await {
+        match timeout(self.send_timeout, self.events.send(view)).await {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(_)) => Err(End::Gone),
-            Err(_) => Err(End::Slow),
+            Ok(Err(_)) => Err(StreamEnd::Disconnected),
+            Err(_) => Err(StreamEnd::Slow),
         }
     }
 }
@@ -368,7 +368,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_client_that_does_not_read_is_told_from_one_that_is_gone() {
+    async fn a_slow_client_is_distinguished_from_a_disconnected_one() {
         let view = EventView {
             cursor: Cursor { height: 1, index: 0 },
             time_ms: 1,
@@ -377,11 +377,11 @@ mod tests {
             event: outcome::Event { contract: "aeo".into(), topic: "t".into(), payload: vec![] },
         };
         let (events, buffer) = mpsc::channel(1);
-        let patience = Duration::from_millis(1);
-        let outlet = Outlet { filter: EventsParams::default(), events, patience };
-        assert_eq!(outlet.offer(view.clone()).await, Ok(()));
-        assert_eq!(outlet.offer(view.clone()).await, Err(End::Slow));
+        let send_timeout = Duration::from_millis(1);
+        let sender = EventSender { filter: EventsParams::default(), events, send_timeout };
+        assert_eq!(sender.offer(view.clone()).await, Ok(()));
+        assert_eq!(sender.offer(view.clone()).await, Err(StreamEnd::Slow));
         drop(buffer);
-        assert_eq!(outlet.offer(view).await, Err(End::Gone));
+        assert_eq!(sender.offer(view).await, Err(StreamEnd::Disconnected));
     }
 }

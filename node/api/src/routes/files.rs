@@ -178,10 +178,10 @@ pub(crate) async fn read(
     reading.record(asked, None, 1)?;
     let read = (caller.name().to_owned(), record.clone(), digest);
     // A client may start at any chunk, so the read is also reported if none is in progress.
-    if chunk == 0 || !state.files_read.is_under_way(&read) {
+    if chunk == 0 || !state.files_read.is_in_progress(&read) {
         let reader = if params.training { Reader::training(&caller) } else { Reader::of(&caller) };
         state.records.note_reads(reader, Content::Attachment, vec![record]).await?;
     }
-    state.files_read.goes_on(read);
+    state.files_read.touch(read);
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }

@@ -54,26 +54,27 @@ pub(super) async fn check_contract(
 pub(super) fn check_known(
     name: &str,
     value: &str,
-    what: &str,
+    expected: &str,
     known: &[impl AsRef<str>],
 ) -> Result<(), ApiError> {
     match known.iter().any(|it| it.as_ref() == value) {
         true => Ok(()),
         false => {
-            Err(ApiError::parameter(name, unknown(value, what, known)).because(Cause::UnknownValue))
+            Err(ApiError::parameter(name, unknown(value, expected, known))
+                .because(Cause::UnknownValue))
         }
     }
 }
 
 /// Formats the message for an unknown value. It suggests all known values, or the most similar ones
 /// if there are many.
-pub(super) fn unknown(value: &str, what: &str, known: &[impl AsRef<str>]) -> String {
+pub(super) fn unknown(value: &str, expected: &str, known: &[impl AsRef<str>]) -> String {
     let value: String = value.chars().take(100).collect();
     let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
     let offered = if known.len() <= MAX_LISTED { known } else { nearest(&value, &known) };
     match offered.is_empty() {
-        true => format!("{value:?} is not {what}"),
-        false => format!("{value:?} is not {what}; try {}", offered.join(", ")),
+        true => format!("{value:?} is not {expected}"),
+        false => format!("{value:?} is not {expected}; try {}", offered.join(", ")),
     }
 }
 

@@ -75,7 +75,7 @@ pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Read
         clock_off,
         ..
     } = app.node.health();
-    let problems: Vec<_> = problems::at_hand(&app)
+    let problems: Vec<_> = problems::known_in_memory(&app)
         .into_keys()
         .filter(|it| it.stops_service())
         .map(|it| it.kind().name)

@@ -17,7 +17,7 @@ use serde_json::{Value, json, value::RawValue};
 use tokio::task::spawn_blocking;
 use utoipa::{IntoParams, ToSchema};
 
-use super::imports::{check_importer, check_worker};
+use super::imports::{check_importer, check_responsible};
 use crate::{
     access::{
         audit::{Act, Kind},
@@ -134,7 +134,7 @@ pub(crate) async fn save(
     parts: Parts,
     ApiJson(form): ApiJson<SaveMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    check_worker(&kind, &caller)?;
+    check_responsible(&kind, &caller)?;
     let name = read_name(&form.name)?;
     check_mapping(form.mapping.get())?;
     let new = (form.mapping, caller.name().to_owned());
@@ -159,7 +159,7 @@ pub(crate) async fn delete(
     parts: Parts,
     ApiJson(form): ApiJson<DeleteMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    check_worker(&kind, &caller)?;
+    check_responsible(&kind, &caller)?;
     let name = read_name(&form.name)?;
     let follows = form.follows;
     let record = recorder(&state, &parts, &caller);
@@ -229,7 +229,7 @@ fn recorder(
 }
 
 async fn respond(
-    work: impl FnOnce() -> Result<Stored, ApiError> + Send + 'static,
+    work: impl FnOnce() -> Result<MappingsFile, ApiError> + Send + 'static,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     let done = spawn_blocking(work).await;
     let stored = done.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))??;
@@ -266,7 +266,7 @@ fn check_mapping(json: &str) -> Result<(), ApiError> {
 
 /// The content of the file that holds the mappings for one kind of import.
 #[derive(Default, Serialize, Deserialize)]
-struct Stored {
+struct MappingsFile {
     /// The last version number that was assigned. Numbers are never reused, even if a deleted
     /// mapping's name is.
     version: u64,
@@ -274,23 +274,23 @@ struct Stored {
 }
 
 /// The saved mappings of one channel. A `kind` becomes a file name, so [`check_importer`] or
-/// [`check_worker`] must have accepted it.
+/// [`check_responsible`] must have accepted it.
 pub(crate) struct Mappings {
     directory: PathBuf,
     /// Held from reading a file to replacing it.
-    changing: Mutex<()>,
+    change_lock: Mutex<()>,
 }
 
 impl Mappings {
     pub(crate) fn new(directory: PathBuf) -> Mappings {
-        Mappings { directory, changing: Mutex::default() }
+        Mappings { directory, change_lock: Mutex::default() }
     }
 
     fn path(&self, kind: &str) -> PathBuf {
         self.directory.join(format!("{kind}.json"))
     }
 
-    fn read(&self, kind: &str) -> Result<Stored, ApiError> {
+    fn read(&self, kind: &str) -> Result<MappingsFile, ApiError> {
         let path = self.path(kind);
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
     }
@@ -305,8 +305,8 @@ impl Mappings {
         follows: Option<u64>,
         new: Option<(Box<RawValue>, String)>,
         record: impl FnOnce(Value) -> Result<(), ApiError>,
-    ) -> Result<Stored, ApiError> {
-        let _changing = self.changing.lock();
+    ) -> Result<MappingsFile, ApiError> {
+        let _guard = self.change_lock.lock();
         let mut stored = self.read(kind)?;
         let present = stored.mappings.iter().find(|it| it.name == name);
         if present.map(|it| it.version) != follows {

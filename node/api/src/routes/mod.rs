@@ -82,7 +82,8 @@ use crate::{
     http::{
         limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
         middleware::{
-            bound, bound_strangers, for_account, for_preview, for_reader, for_writer, observe,
+            for_account, for_anonymous, for_preview, for_reader, for_writer, limit_anonymous,
+            observe,
         },
     },
     state::{ApiConfig, AppState},
@@ -371,19 +372,19 @@ pub fn router(config: ApiConfig) -> Router {
 
 /// Builds the routes over a channel's state.
 pub(crate) fn router_of(state: AppState, tlog_open: bool) -> Router {
-    let (strangers, known, recorded) = match tlog_open {
-        true => (tlog::frame().merge(tlog::tiles()), Router::new(), Router::new()),
-        false => (Router::new(), tlog::frame(), tlog::tiles()),
+    let (public, authenticated, audited) = match tlog_open {
+        true => (tlog::metadata_routes().merge(tlog::tile_routes()), Router::new(), Router::new()),
+        false => (Router::new(), tlog::metadata_routes(), tlog::tile_routes()),
     };
     let writes: Router<AppState> = write_routes().into();
     let writes = writes.route_layer(from_fn_with_state(state.clone(), for_writer));
-    let records = Router::from(record_routes()).merge(recorded);
+    let records = Router::from(record_routes()).merge(audited);
     let previews =
         Router::from(import_routes()).route_layer(from_fn_with_state(state.clone(), for_preview));
     let records =
         records.route_layer(from_fn_with_state(state.clone(), for_reader)).merge(previews);
     let accounts = Router::from(account_routes())
-        .merge(known)
+        .merge(authenticated)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))
         .route("/v1/openapi-integration.json", axum::routing::get(INTEGRATION))
         .route_layer(from_fn_with_state(state.clone(), for_account));
@@ -391,9 +392,9 @@ pub(crate) fn router_of(state: AppState, tlog_open: bool) -> Router {
     let metrics = metrics.route_layer(from_fn_with_state(state.clone(), require_metrics_access));
     let login: Router<AppState> = login_routes().into();
     let login = login.layer(DefaultBodyLimit::max(MAX_LOGIN_BYTES));
-    let strangers = strangers.layer(from_fn_with_state(state.clone(), bound_strangers));
-    let bounded = metrics.merge(login).merge(strangers);
-    let bounded = bounded.layer(from_fn_with_state(state.clone(), bound));
+    let public = public.layer(from_fn_with_state(state.clone(), limit_anonymous));
+    let bounded = metrics.merge(login).merge(public);
+    let bounded = bounded.layer(from_fn_with_state(state.clone(), for_anonymous));
     let open: Router<AppState> = open_routes().into();
     open.merge(writes)
         .merge(accounts)

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The contracts of records, whose earlier modules lack [`WithdrawNewest::QUERY`].
-const NOTARIES: [&str; 6] = [
+const RECORD_CONTRACTS: [&str; 6] = [
     "aeo-details",
     "control-results",
     "document-details",
@@ -95,7 +95,7 @@ pub(crate) async fn list(State(app): State<AppState>) -> Json<ProblemsAnswer> {
 }
 
 /// Returns the problems that need no read of the ledger. They include all that stop service.
-pub(super) fn at_hand(channel: &Shared) -> BTreeMap<Code, String> {
+pub(super) fn known_in_memory(channel: &Shared) -> BTreeMap<Code, String> {
     let health = channel.node.health();
     let cut_off = channel.node.cut_off();
     let mut found = health.problems;
@@ -109,10 +109,10 @@ pub(super) fn at_hand(channel: &Shared) -> BTreeMap<Code, String> {
         let cause = health.obstacle.as_deref().unwrap_or("it has not caught up with the leader");
         add(Code::CutOff, true, format!("this node is cut off since {since}: {cause}"));
     }
-    let is_led = health.leader_known && health.leader_settled;
+    let has_leader = health.leader_known && health.leader_settled;
     add(
         Code::NoLeader,
-        !is_led && cut_off.is_none(),
+        !has_leader && cut_off.is_none(),
         "no leader has committed a block in its term".into(),
     );
     add(
@@ -155,7 +155,7 @@ pub(super) fn at_hand(channel: &Shared) -> BTreeMap<Code, String> {
 
 /// Returns all problems of the request's channel and, in `main`, those of the additional channels.
 pub(super) async fn all(app: &AppState) -> Vec<NodeProblem> {
-    let own = at_hand(app)
+    let own = known_in_memory(app)
         .into_iter()
         .map(|(code, detail)| NodeProblem::new(code, None, detail, Vec::new()));
     let mut found: Vec<_> = own.collect();
@@ -211,7 +211,7 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
         if !is_main && channel.node.channel() != app.node.channel() {
             continue;
         }
-        let place = is_main.then_some(name.as_str());
+        let channel_name = is_main.then_some(name.as_str());
         let configuration = channel.governance.state().await?.configuration;
         for former in main
             .node
@@ -223,13 +223,13 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
             let detail = format!("{} is still a member of channel {name}", former.member.id);
             add(
                 Code::FormerMember,
-                place,
+                channel_name,
                 detail,
                 removal(&name, &configuration, &former.member.id),
             );
         }
         if is_main {
-            let mut problems = at_hand(&channel);
+            let mut problems = known_in_memory(&channel);
             problems.remove(&Code::AuditUnavailable);
             problems.extend(
                 unfinished_upgrade(&channel).await?.map(|it| (Code::UpgradeUnfinished, it)),
@@ -237,7 +237,7 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
             for (code, detail) in problems {
                 add(
                     if code.stops_service() { Code::ChannelStopped } else { code },
-                    place,
+                    channel_name,
                     detail,
                     Vec::new(),
                 );
@@ -290,7 +290,7 @@ async fn outdated_contracts(
             outdated.push(name);
         }
     }
-    for name in NOTARIES.into_iter().filter(|it| configuration.contract(it).is_some()) {
+    for name in RECORD_CONTRACTS.into_iter().filter(|it| configuration.contract(it).is_some()) {
         let call = QueryCall {
             contract: name.into(),
             method: WithdrawNewest::QUERY.into(),

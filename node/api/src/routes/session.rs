@@ -70,8 +70,8 @@ pub(crate) struct WhoAnswer {
 
 impl WhoAnswer {
     fn new(state: &AppState, login: &Login) -> WhoAnswer {
-        let (by, rest) = match &login.by {
-            Credential::Session(_, rest) => ("session", Some(rest)),
+        let (by, remaining) = match &login.by {
+            Credential::Session(_, remaining) => ("session", Some(remaining)),
             Credential::Token(_) => ("token", None),
         };
         WhoAnswer {
@@ -80,8 +80,8 @@ impl WhoAnswer {
             pseudonym: hex::encode(login.account.pseudonym(&state.node.channel())),
             by: by.into(),
             sso: login.account.uses_sso(),
-            expires_ms: rest.map(|rest| now_ms() + rest.as_millis() as u64),
-            idle_ms: rest.map(|_| state.accounts.idle_limit().as_millis() as u64),
+            expires_ms: remaining.map(|remaining| now_ms() + remaining.as_millis() as u64),
+            idle_ms: remaining.map(|_| state.accounts.idle_limit().as_millis() as u64),
         }
     }
 }
@@ -141,7 +141,7 @@ pub(super) fn record_login(
         }
         return Err(unavailable.into());
     }
-    state.accounts.note_use(session.login.account.name());
+    state.accounts.record_use(session.login.account.name());
     Ok(session)
 }
 

@@ -23,15 +23,15 @@ use crate::{
 const TEXT: &str = "text/plain; charset=utf-8";
 
 /// The `Cache-Control` value of tiles, which never change once a checkpoint covers them.
-const FOR_EVER: &str = "max-age=31536000, immutable";
+const CACHE_FOREVER: &str = "max-age=31536000, immutable";
 
 /// Returns the routes for the checkpoint and the policy, which contain no records.
-pub(crate) fn frame() -> Router<AppState> {
+pub(crate) fn metadata_routes() -> Router<AppState> {
     Router::new().route("/tlog/checkpoint", get(checkpoint)).route("/tlog/policy", get(policy))
 }
 
 /// Returns the route for tiles, which contain hashes or the log's entries.
-pub(crate) fn tiles() -> Router<AppState> {
+pub(crate) fn tile_routes() -> Router<AppState> {
     Router::new().route("/tlog/tile/{*tile}", get(tile))
 }
 
@@ -53,8 +53,10 @@ async fn tile(
     if let Some(reading) = reading {
         reading.record(json!({ "tile": path }), None, None)?;
     }
-    let headers =
-        [(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, FOR_EVER)];
+    let headers = [
+        (header::CONTENT_TYPE, "application/octet-stream"),
+        (header::CACHE_CONTROL, CACHE_FOREVER),
+    ];
     Ok((headers, bytes).into_response())
 }
 

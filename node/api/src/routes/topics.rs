@@ -34,7 +34,7 @@ pub(super) struct Topics {
     /// Whether the source has events of a contract that is not built in, whose topics the node
     /// cannot know.
     has_custom: bool,
-    what: String,
+    expected: String,
 }
 
 impl Topics {
@@ -53,11 +53,11 @@ impl Topics {
             }
             names.retain(|it| is_wanted(it));
             let known = names.iter().map(|it| format!("{it}.received")).collect();
-            let what = "a topic of received records".into();
-            return Ok(Topics { known, has_custom: false, what });
+            let expected = "a topic of received records".into();
+            return Ok(Topics { known, has_custom: false, expected });
         }
         check_contract(node, only).await?;
-        let what = format!("a topic of {}", only.unwrap_or("this channel's ledger"));
+        let expected = format!("a topic of {}", only.unwrap_or("this channel's ledger"));
         let mut known = Vec::new();
         let mut has_custom = false;
         for installed in node.contracts().await?.iter().filter(|it| is_wanted(&it.name)) {
@@ -68,7 +68,7 @@ impl Topics {
                 None => has_custom = true,
             }
         }
-        Ok(Topics { known, has_custom, what })
+        Ok(Topics { known, has_custom, expected })
     }
 
     /// Refuses a topic, or a prefix that ends with a dot, that matches no event. Returns the cause.
@@ -88,7 +88,7 @@ impl Topics {
         {
             Err(format!("{topic:?} requires the option `received`"))
         } else {
-            Err(unknown(topic, &self.what, &self.known))
+            Err(unknown(topic, &self.expected, &self.known))
         }
     }
 }
@@ -117,7 +117,7 @@ mod tests {
     #[test]
     fn a_custom_contract_may_have_any_topic_outside_the_built_in_prefixes() {
         let known = vec!["aeo.suspended".into()];
-        let topics = Topics { known, has_custom: true, what: String::new() };
+        let topics = Topics { known, has_custom: true, expected: String::new() };
         let accepted = ["quota.drawn", "aeo.suspend", "Quota"].map(|it| topics.check(it).is_ok());
         assert_eq!(accepted, [true, false, false]);
     }

@@ -365,9 +365,9 @@ pub(crate) async fn add_token(
     if form.days.is_some_and(|days| !(1..=MAX_TOKEN_DAYS).contains(&days)) {
         return Err(ApiError::field("days", format!("must be between 1 and {MAX_TOKEN_DAYS}")));
     }
-    let lives = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
+    let lifetime = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
     let asked = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
-    let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lives);
+    let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lifetime);
     let (token, kept) = audited(&state, &parts, &caller, asked, work).await?;
     Ok(Json(NewTokenAnswer { token, kept: TokenAnswer::from(&kept) }))
 }

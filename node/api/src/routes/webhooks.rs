@@ -27,7 +27,7 @@ const MAX_TOPICS: usize = 32;
 /// Maximum length of a topic, in bytes.
 const MAX_TOPIC_BYTES: usize = 64;
 
-/// Hours for which a replaced secret still signs: by default, and at most.
+/// Hours for which a replaced secret still signs by default.
 const DEFAULT_OVERLAP_HOURS: u32 = 24;
 const MAX_OVERLAP_HOURS: u32 = 720;
 

@@ -130,7 +130,7 @@ async fn read_output(stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
     let mut stream = stream.take(MAX_OUTPUT_BYTES);
     let mut output = Vec::new();
     stream.read_to_end(&mut output).await?;
-    check_rest(stream.limit()).map(|()| output)
+    check_output_limit(stream.limit()).map(|()| output)
 }
 
 /// Passes the progress to `report`, and returns the command's error.
@@ -153,10 +153,10 @@ async fn read_reports(
         }
         line.clear();
     }
-    check_rest(stream.limit()).map(|()| error)
+    check_output_limit(stream.limit()).map(|()| error)
 }
 
-fn check_rest(bytes: u64) -> io::Result<()> {
+fn check_output_limit(bytes: u64) -> io::Result<()> {
     let exceeded = || io::Error::other(format!("more than {} MiB", MAX_OUTPUT_BYTES >> 20));
     if bytes > 0 { Ok(()) } else { Err(exceeded()) }
 }

@@ -36,7 +36,7 @@ use crate::{
 };
 
 /// Maximum time that a cancellation waits for the job to end.
-const END_WITHIN: Duration = Duration::from_secs(10);
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A training job.
 #[serde_with::skip_serializing_none]
@@ -131,7 +131,8 @@ impl Trainer {
     pub(crate) async fn cancel(&self) -> Option<TrainingJob> {
         let Handle { mut job, cancel } = self.latest.lock().clone()?;
         cancel.notify_one();
-        let _ = timeout(END_WITHIN, job.wait_for(|it| it.status != TrainingStatus::Running)).await;
+        let _ =
+            timeout(CANCEL_TIMEOUT, job.wait_for(|it| it.status != TrainingStatus::Running)).await;
         Some(job.borrow().clone())
     }
 }

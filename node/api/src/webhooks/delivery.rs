@@ -41,7 +41,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_secs(60 * 60);
 
 /// Longest wait for events that the node is still fetching. Newer events wait behind them.
-const HISTORY_WITHIN: Duration = Duration::from_secs(5 * 60);
+const HISTORY_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 
 /// The receiver answered 410 Gone: it wants no more deliveries.
 pub(super) struct Gone;
@@ -68,7 +68,7 @@ impl Progress {
         self.0.lock().clone()
     }
 
-    pub(super) fn arrived(&self) {
+    pub(super) fn record_success(&self) {
         *self.0.lock() = DeliveryState { delivered_ms: Some(now_ms()), ..DeliveryState::default() };
     }
 
@@ -94,12 +94,12 @@ struct Body {
     events: Vec<BodyEvent>,
     /// Sent instead of events: the range of events that the node cannot deliver.
     #[serde(skip_serializing_if = "Option::is_none")]
-    missed: Option<Missed>,
+    missed: Option<MissedRange>,
 }
 
 /// A range of event ids that the node lacks, because it started from a snapshot of a later height.
 #[derive(Serialize)]
-struct Missed {
+struct MissedRange {
     /// Id of the first missing event.
     from: String,
     /// The position at which the next delivery continues.
@@ -177,7 +177,7 @@ impl Delivery {
 
     /// Waits for the events at the cursor. Returns the node's first position if they do not arrive.
     async fn await_history(&self) -> Result<Option<Cursor>, NodeError> {
-        let until = Instant::now() + HISTORY_WITHIN;
+        let until = Instant::now() + HISTORY_TIMEOUT;
         loop {
             let first = self.source.first().await?;
             if first.height <= self.webhook.cursor.height.max(1) {
@@ -201,7 +201,8 @@ impl Delivery {
         let to = first.to_string();
         // The delivery id must not be an event's id. Another node may deliver these events, and the
         // receiver would drop that delivery as a duplicate.
-        self.deliver(&format!("missed-{from}-{to}"), vec![], Some(Missed { from, to })).await?;
+        self.deliver(&format!("missed-{from}-{to}"), vec![], Some(MissedRange { from, to }))
+            .await?;
         self.advance(first).await;
         Ok(())
     }
@@ -261,7 +262,7 @@ impl Delivery {
         &self,
         id: &str,
         events: Vec<BodyEvent>,
-        missed: Option<Missed>,
+        missed: Option<MissedRange>,
     ) -> Result<(), Gone> {
         let body = Body { channel: self.channel.to_hex(), events, missed };
         self.send(id, serde_json::to_vec(&body).expect("plain fields have JSON")).await
@@ -273,7 +274,7 @@ impl Delivery {
         loop {
             let (problem, requested) = match self.post(id, body.clone()).await {
                 Ok(response) if response.status().is_success() => {
-                    self.progress.arrived();
+                    self.progress.record_success();
                     return Ok(());
                 }
                 Ok(response) if response.status() == StatusCode::GONE => return Err(Gone),
@@ -285,7 +286,7 @@ impl Delivery {
             let url = &self.webhook.url;
             tracing::warn!(webhook, url, problem, "failed to deliver to a webhook; retrying");
             self.progress.refused(problem);
-            sleep(spread(pause).max(requested.unwrap_or_default())).await;
+            sleep(with_jitter(pause).max(requested.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
@@ -339,7 +340,7 @@ fn reason(error: &dyn std::error::Error) -> String {
 
 /// Returns a random 75 to 100 percent of `pause`, so that the nodes do not all retry at the same
 /// moment when a receiver recovers.
-fn spread(pause: Duration) -> Duration {
+fn with_jitter(pause: Duration) -> Duration {
     let [byte] = signature::random();
     pause - pause / 4 * u32::from(byte) / 256
 }

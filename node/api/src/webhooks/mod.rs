@@ -51,7 +51,7 @@ const GONE: &str = "disabled, because the receiver returned 410 Gone; remove the
 
 /// Time for which a receiver may fail before the node lists a problem: enough for the receiver to
 /// restart.
-const TOLERATED: Duration = Duration::from_secs(3 * 60);
+const FAILURE_GRACE_PERIOD: Duration = Duration::from_secs(3 * 60);
 
 /// The reason why the webhooks cannot be started.
 #[derive(Debug, thiserror::Error)]
@@ -70,17 +70,17 @@ pub struct Webhooks {
     records: Arc<dyn RecordsPort>,
     client: Outbound,
     store: Arc<Store>,
-    running: Mutex<BTreeMap<String, Running>>,
+    running: Mutex<BTreeMap<String, DeliveryTask>>,
     /// The feed and the audit trail, once [`Webhooks::follow`] has supplied them.
     state: OnceLock<(Arc<StateFeed>, Trail)>,
 }
 
-struct Running {
+struct DeliveryTask {
     progress: Arc<Progress>,
     task: AbortHandle,
 }
 
-impl Drop for Running {
+impl Drop for DeliveryTask {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -95,7 +95,7 @@ pub(crate) struct WebhookView {
 impl WebhookView {
     fn problem(&self, now: Instant) -> Option<String> {
         let WebhookView { webhook, state } = self;
-        let is_failing = state.refused_since.is_some_and(|it| now >= it + TOLERATED);
+        let is_failing = state.refused_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
         let cause = state.problem.as_ref().filter(|_| is_failing || webhook.gone_ms.is_some())?;
         // Every account reads the problems, and the rest of the URL may hold a secret of the
         // receiver.
@@ -230,7 +230,7 @@ impl Webhooks {
             delivery.run(self.state.get().filter(|_| webhook.feed.is_some()).cloned()),
         )
         .abort_handle();
-        self.running.lock().insert(webhook.id.clone(), Running { progress, task });
+        self.running.lock().insert(webhook.id.clone(), DeliveryTask { progress, task });
     }
 
     fn event_source(&self, received: bool) -> EventSource {
@@ -268,14 +268,14 @@ mod tests {
         let problem =
             |now| WebhookView { webhook: webhook(), state: progress.state() }.problem(now);
         progress.refused("first".into());
-        let due = Instant::now() + TOLERATED;
+        let due = Instant::now() + FAILURE_GRACE_PERIOD;
         progress.refused("the receiver returned 401".into());
         assert_eq!(problem(Instant::now()), None);
         assert_eq!(
             problem(due).unwrap(),
             "webhook 1 to https://risk.example: the receiver returned 401"
         );
-        progress.arrived();
+        progress.record_success();
         assert_eq!(problem(due), None);
     }
 

@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn new_secrets_are_secrets() {
+    fn new_secrets_are_well_formed_and_distinct() {
         assert!(is_secret(&new_secret()));
         assert_ne!(new_secret(), new_secret());
         for bad in ["", "whsec_", "whsec_AAAA", "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "whsec_é"] {

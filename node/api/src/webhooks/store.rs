@@ -87,7 +87,7 @@ pub enum StoreError {
     },
     /// Other users can read the file.
     #[error("{0} contains secrets and is readable by other users: run `chmod 600` on the file")]
-    Open(PathBuf),
+    ReadableByOthers(PathBuf),
     /// The file's content is invalid.
     #[error("{path}: {problem}")]
     Damaged {
@@ -202,7 +202,7 @@ fn read(path: &Path, key: Option<&FileKey>) -> Result<BTreeMap<String, Webhook>,
         metadata => metadata.map_err(failed)?,
     };
     if metadata.permissions().mode() & 0o077 != 0 {
-        return Err(StoreError::Open(path.into()));
+        return Err(StoreError::ReadableByOthers(path.into()));
     }
     let damaged = |problem: String| StoreError::Damaged { path: path.into(), problem };
     let stored = fs::read_to_string(path).map_err(failed)?;

@@ -289,7 +289,7 @@ async fn a_strict_batch_with_a_bad_row_submits_nothing() {
 }
 
 #[tokio::test]
-async fn a_tin_is_as_long_as_the_channel_says() {
+async fn the_channel_limits_the_length_of_a_tin() {
     let api = api();
     let path = |length: usize| format!("/v1/aeo/operators/tin/UY{}", "7".repeat(length - 2));
     let nobody = FindAnswer { as_of: AsOf { effective_ms: 1, recorded_ms: 1 }, operators: vec![] };

@@ -67,13 +67,13 @@ async fn the_days_that_an_old_last_day_does_not_reach_are_named_and_stay_valid()
     assert_eq!(reason(&api, 0, day("2025-06-29")).await, "due");
     assert_eq!(reason(&api, 0, day("2025-06-30")).await, "expired");
 
-    executing::pass_to(day("2026-08-01"));
+    executing::advance_to(day("2026-08-01"));
     amend(&api, "2024-12-31", false).await;
     assert_eq!(kept(&api).await, expected);
     assert_expired_since(&api, end_ms).await;
 
     // An extension a month later no longer reaches the start of the expiry.
-    executing::pass_to(day("2026-08-02"));
+    executing::advance_to(day("2026-08-02"));
     amend(&api, "2029-03-31", false).await;
     assert_eq!(kept(&api).await, json!([span("expired", end_ms, noon_ms("2025-08-01"))]));
 }
@@ -102,7 +102,7 @@ async fn a_suspension_among_the_kept_days_is_not_called_valid() {
     let (api, _) = granted(1, "2029-03-31").await;
     let suspension = json!({ "action": "suspend", "number": "N-0", "class": "security", "effective": "2025-08-01" });
     send(&api, &suspension).await;
-    executing::pass_to(day("2026-10-01"));
+    executing::advance_to(day("2026-10-01"));
     amend(&api, "2024-12-31", true).await;
     let valid = span("valid", start_ms("2025-01-01"), start_ms("2025-08-01"));
     let suspended = span("suspended", start_ms("2025-08-01"), noon_ms("2025-09-30"));

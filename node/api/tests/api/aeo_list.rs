@@ -74,7 +74,7 @@ async fn pages_fit_together_by_the_times_and_the_filter_in_the_cursor() {
 }
 
 #[tokio::test]
-async fn a_page_looks_on_until_it_is_full_or_has_looked_long_enough() {
+async fn a_page_is_filled_until_it_is_full_or_the_call_limit_is_reached() {
     let api = api();
     page(&api, vec![authorization("UY-1", "2028-12-31")], &[1]);
     let full = api.get(&format!("{PATH}?limit=3")).await.json();
@@ -106,7 +106,7 @@ async fn a_node_behind_the_cursor_says_so() {
 }
 
 #[tokio::test]
-async fn what_ends_soon_has_not_ended_yet() {
+async fn ends_within_days_omits_expired_authorizations() {
     let api = api();
     let ends = ["2026-11-21", "2026-11-22", "2026-11-29"];
     page(&api, ends.map(|until| authorization("UY-1", until)).into(), &[]);

@@ -79,7 +79,7 @@ fn found(as_of: AsOf, operators: Vec<FoundOperator>) -> FindAnswer {
 }
 
 #[tokio::test]
-async fn an_identifier_is_answered_with_what_it_leads_to_and_as_of_when() {
+async fn a_lookup_returns_the_operators_and_the_ledger_state() {
     let api = api();
     let via = vec![Via { member: "br-rfb".into(), mode: AliasMode::Receiver }];
     let authorizations =
@@ -104,7 +104,7 @@ async fn an_identifier_is_answered_with_what_it_leads_to_and_as_of_when() {
 }
 
 #[tokio::test]
-async fn nobody_is_an_answer_and_a_typing_error_is_a_problem() {
+async fn no_match_is_an_empty_result_and_a_mistyped_identifier_is_an_error() {
     let api = api();
     api.node.answer("find", &found(now(), vec![]));
     let nobody = api.get(OPERATOR).await;
@@ -226,7 +226,7 @@ fn alias() -> Alias {
 }
 
 #[tokio::test]
-async fn declarations_are_told_as_they_were_known() {
+async fn aliases_are_listed_as_of_the_recorded_time() {
     let api = api();
     api.node.answer("aliases", &vec![alias()]);
     let path = format!("{OPERATOR}/aliases");
@@ -265,7 +265,7 @@ fn pending(expires_ms: u64) -> PendingAction {
 }
 
 #[tokio::test]
-async fn what_is_pending_is_listed_for_the_nodes_member() {
+async fn pending_proposals_are_listed_for_the_nodes_member() {
     let api = api();
     let items = vec![pending(TIME_MS), pending(TIME_MS - 1)];
     api.node.answer("pending", &PendingPage { items, next: vec![1, 2] });

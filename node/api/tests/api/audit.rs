@@ -186,7 +186,7 @@ async fn only_auditors_read_the_trail() {
 }
 
 #[tokio::test]
-async fn logins_and_changes_of_accounts_leave_lines_with_what_became_of_them() {
+async fn logins_and_account_changes_are_audited_with_their_outcomes() {
     let api = api_with_password().await;
     log_in_from(&api, 1, "olga", "wrong").await.problem(401, "wrong-password");
     log_in_from(&api, 1, "hunter2hunter2", "olga").await.problem(401, "wrong-password");

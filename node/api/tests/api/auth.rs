@@ -9,7 +9,7 @@ use precinto_api::Health;
 use serde_json::json;
 
 use crate::support::{
-    ADMIN, AUDITOR, OFFICER, SUPERVISOR, again, api, api_with, request, transaction,
+    ADMIN, AUDITOR, OFFICER, SUPERVISOR, api, api_with, request, restart, transaction,
 };
 
 /// Paths that need no account, besides the password logins.
@@ -166,7 +166,7 @@ async fn a_restore_token_relays_no_other_query_or_transaction() {
     }
     let form = json!({ "name": "uy", "roles": [], "days": 1, "restore": true });
     let created = api.post_as(ADMIN, tokens, form).await.json();
-    let api = again(api);
+    let api = restart(api);
     let token = created["token"].as_str().unwrap();
     assert_eq!(api.call(Method::GET, token, "/v1/status", None).await.status, StatusCode::OK);
     for path in ["/v1/pseudonyms", "/v1/records/reference-data", "/v1/records/v1/status"] {
@@ -193,7 +193,7 @@ async fn a_monitoring_token_reads_only_metrics_status_and_problems() {
     // With an expiry, a token without roles would otherwise be a restore token.
     let form = json!({ "name": "scrape", "roles": [], "days": 1, "monitoring": true });
     let created = api.post_as(ADMIN, tokens, form).await.json();
-    let api = again(api);
+    let api = restart(api);
     let token = created["token"].as_str().unwrap();
     let mut permitted = Vec::new();
     for (method, path) in operations() {
@@ -220,7 +220,7 @@ async fn a_monitoring_token_reads_only_metrics_status_and_problems() {
 async fn the_list_of_accounts_has_the_last_use_also_after_a_restart() {
     let api = api();
     api.call(Method::GET, OFFICER, "/v1/status", None).await;
-    let listed = again(api).call(Method::GET, ADMIN, "/v1/users", None).await.json();
+    let listed = restart(api).call(Method::GET, ADMIN, "/v1/users", None).await.json();
     let used = listed["users"].as_array().unwrap().iter().filter(|it| it["last_used_ms"].is_u64());
     assert_eq!(Vec::from_iter(used.map(|it| &it["name"])), ["adam", "olga"]);
 }

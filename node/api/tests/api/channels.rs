@@ -17,7 +17,7 @@ use crate::{
 const OPERATOR: &str = "/v1/aeo/operators/uy-rut/214033020011";
 
 #[tokio::test]
-async fn another_channel_has_the_whole_interface_below_its_name() {
+async fn an_additional_channel_serves_the_whole_api_under_its_name() {
     let main = api();
     let drugs = api();
     let as_of = AsOf { effective_ms: TIME_MS, recorded_ms: TIME_MS };

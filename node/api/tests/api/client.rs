@@ -30,7 +30,7 @@ use crate::{
 
 const WAIT: Option<Duration> = Some(Duration::from_secs(1));
 /// Longer than any step of a test takes.
-const PATIENCE: Duration = Duration::from_secs(10);
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) struct Server {
     pub(crate) address: SocketAddr,
@@ -56,7 +56,7 @@ impl Server {
 
     pub(crate) async fn stop(self) {
         self.stop.notify_one();
-        timeout(PATIENCE, self.running).await.expect("the server ends").unwrap();
+        timeout(STEP_TIMEOUT, self.running).await.expect("the server ends").unwrap();
     }
 }
 
@@ -104,7 +104,7 @@ async fn a_signed_transaction_is_submitted_and_found() {
     });
     let accepted = client.submit(&transaction, None).await.unwrap();
     assert_eq!((accepted.id, accepted.status), (transaction.id(), Status::Pending));
-    let committed = client.wait(accepted.id, PATIENCE).await.unwrap();
+    let committed = client.wait(accepted.id, STEP_TIMEOUT).await.unwrap();
     assert_eq!(committed.status, Status::Committed);
     assert_eq!(committed.author, Some(signer.key_id().to_string()));
     assert_eq!(client.transaction(accepted.id).await.unwrap(), committed);
@@ -279,7 +279,7 @@ async fn events_are_followed_across_a_restart_of_the_node() {
     let filter = EventFilter { from: Some("0".into()), ..EventFilter::default() };
     let mut events = server.client(AUDITOR).events(filter);
     before.node.emit(121, 0, "aeo.certified");
-    let first = timeout(PATIENCE, events.next()).await.unwrap().unwrap().unwrap();
+    let first = timeout(STEP_TIMEOUT, events.next()).await.unwrap().unwrap().unwrap();
     assert_eq!((first.height, first.topic.as_str()), (121, "aeo.certified"));
     before.node.stop();
     server.stop().await;
@@ -287,7 +287,7 @@ async fn events_are_followed_across_a_restart_of_the_node() {
     after.node.emit(121, 0, "aeo.certified");
     after.node.emit(122, 0, "aeo.suspended");
     let (next, server) =
-        tokio::join!(timeout(PATIENCE, events.next()), Server::start(&after, &address));
+        tokio::join!(timeout(STEP_TIMEOUT, events.next()), Server::start(&after, &address));
     let next = next.unwrap().unwrap().unwrap();
     assert_eq!((next.height, next.topic.as_str()), (122, "aeo.suspended"));
     after.node.stop();
@@ -301,7 +301,7 @@ async fn a_refused_event_stream_ends_with_the_reason() {
     let server = Server::start(&api, "127.0.0.1:0").await;
     let filter = EventFilter { from: Some("soon".into()), ..EventFilter::default() };
     let mut events = server.client(AUDITOR).events(filter);
-    let error = timeout(PATIENCE, events.next()).await.unwrap().unwrap().unwrap_err();
+    let error = timeout(STEP_TIMEOUT, events.next()).await.unwrap().unwrap().unwrap_err();
     assert_eq!(error.code(), Some("invalid-parameter"));
     assert!(events.next().await.is_none());
     server.stop().await;

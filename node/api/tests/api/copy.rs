@@ -9,7 +9,7 @@ use crate::{
 };
 
 #[tokio::test]
-async fn an_auditor_takes_the_whole_ledger_with_what_executed_it() {
+async fn an_auditor_downloads_the_ledger_and_its_modules() {
     let api = api();
     let server = Server::start(&api, "127.0.0.1:0").await;
     let auditor = server.client(AUDITOR);

@@ -73,7 +73,7 @@ async fn hand_over(client: &Client, to: Option<u8>) -> TransactionAnswer {
 }
 
 #[tokio::test]
-async fn what_is_done_with_documents_reaches_their_contract() {
+async fn document_commands_reach_the_contract() {
     let api = api();
     let server = Server::start(&api, "127.0.0.1:0").await;
     let client = server.client(OFFICER);

@@ -49,7 +49,7 @@ async fn listed(api: &Api, question: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn documents_are_filtered_by_all_that_is_asked() {
+async fn documents_match_all_specified_filters() {
     let api = api();
     api.node.answer("issued", &two_documents());
     api.node.answer("held", &two_documents());

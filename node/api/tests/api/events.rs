@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Longer than any step of a test takes.
-const PATIENCE: Duration = Duration::from_secs(10);
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An open event stream, read as text.
 struct Stream {
@@ -45,7 +45,8 @@ impl Stream {
                 self.text = rest.to_owned();
                 return Some(fields);
             }
-            let bytes = timeout(PATIENCE, self.body.next()).await.expect("a message in time")?;
+            let bytes =
+                timeout(STEP_TIMEOUT, self.body.next()).await.expect("a message in time")?;
             self.text += std::str::from_utf8(&bytes.unwrap()).unwrap();
         }
     }
@@ -115,7 +116,7 @@ async fn from_is_inclusive_and_yields_to_the_last_event_id() {
 }
 
 #[tokio::test]
-async fn a_topic_with_a_full_stop_at_its_end_is_the_beginning_of_many() {
+async fn a_topic_that_ends_with_a_dot_matches_as_a_prefix() {
     let api = api();
     three_events(&api);
     let mut stream = Stream::open(&api, "?from=0&topic=aeo.", None).await;
@@ -166,7 +167,7 @@ async fn events_that_the_node_does_not_have_are_a_problem_not_a_gap() {
     let api = api();
     api.node.seen().first_height = 121;
     three_events(&api);
-    let refused = timeout(PATIENCE, api.get("/v1/events?from=7")).await.unwrap();
+    let refused = timeout(STEP_TIMEOUT, api.get("/v1/events?from=7")).await.unwrap();
     refused.problem(404, "history-not-held");
 }
 

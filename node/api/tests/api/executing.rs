@@ -71,7 +71,7 @@ pub(crate) fn start() {
 }
 
 /// Sets the ledger's time to noon of a day.
-pub(crate) fn pass_to(day: Date) {
+pub(crate) fn advance_to(day: Date) {
     with(|it| it.time_ms = day.start_ms() + 12 * 3_600_000);
 }
 

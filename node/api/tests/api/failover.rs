@@ -14,7 +14,7 @@ use crate::{
     fake::{FakeNode, TIME_MS},
     idempotency::post,
     national::day,
-    support::{ADMIN, Answer, Api, OFFICER, SUPERVISOR, again, api},
+    support::{ADMIN, Answer, Api, OFFICER, SUPERVISOR, api, restart},
     withholdings::{call, granted, tag},
 };
 
@@ -22,7 +22,7 @@ const PATH: &str = "/v1/aeo/authorizations";
 
 fn other_node(api: Api) -> Api {
     std::fs::remove_dir_all(api.directory.path().join("saved/idempotency")).unwrap();
-    again(api)
+    restart(api)
 }
 
 async fn change(api: &Api, key: &str, action: &str) -> Answer {
@@ -115,7 +115,7 @@ async fn a_lost_change_is_signed_again() {
     drop(granted());
     api.node.seen().views.clear();
     api.node.seen().keyed.clear();
-    assert_eq!(change(&again(api), "k", "suspend").await.json()["status"], "committed");
+    assert_eq!(change(&restart(api), "k", "suspend").await.json()["status"], "committed");
     assert_eq!(actions(), [Action::Suspend]);
 }
 
@@ -145,12 +145,12 @@ async fn a_node_that_is_behind_a_cursor_serves_no_page() {
         let after = after.as_str().map(|it| format!("&after={it}")).unwrap_or_default();
         api.get(&format!("/v1/feed?types=authorization{after}")).await
     };
-    executing::pass_to(day("2026-07-02"));
+    executing::advance_to(day("2026-07-02"));
     let cursor = read(&api, &Value::Null).await.json()["next"].clone();
     let api = other_node(api);
     assert_eq!(read(&api, &cursor).await.json()["items"][0]["kind"], "reset");
     // This node has the same blocks, but has not applied the scheduled suspension.
-    executing::pass_to(day("2026-07-01"));
+    executing::advance_to(day("2026-07-01"));
     read(&api, &cursor).await.problem(503, "not-caught-up");
 }
 

@@ -31,7 +31,7 @@ use precinto_protocol::{
 };
 use tokio::sync::{Semaphore, watch};
 
-use crate::keeper::TRANSACTION;
+use crate::fake_records::TRANSACTION;
 
 pub(crate) const CHANNEL: Hash = Hash([7; 32]);
 pub(crate) const LOOKUP_KEY: [u8; 32] = [9; 32];
@@ -51,7 +51,7 @@ pub(crate) const DUPLICATE: &str = "DUP";
 pub(crate) const QUEUE_FULL: &str = "FULL";
 pub(crate) const NEVER_FINAL: &str = "SLOW";
 
-type Interlude = Box<dyn FnOnce(&FakeNode) + Send>;
+type LedgerHook = Box<dyn FnOnce(&FakeNode) + Send>;
 
 #[derive(Default)]
 pub(crate) struct Seen {
@@ -73,7 +73,7 @@ pub(crate) struct Seen {
     /// The times of the blocks that the node lacks.
     pub(crate) unseen: Option<std::ops::RangeInclusive<u64>>,
     /// An action that runs on the ledger just before the next keyed calls.
-    pub(crate) before_keyed: Option<Interlude>,
+    pub(crate) before_keyed: Option<LedgerHook>,
     events: Vec<EventView>,
 }
 

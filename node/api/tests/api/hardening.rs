@@ -79,7 +79,7 @@ async fn every_form_refuses_fields_that_it_does_not_name() {
 }
 
 #[tokio::test]
-async fn errors_tell_no_paths_types_or_tokens() {
+async fn errors_reveal_no_paths_types_or_tokens() {
     let api = api();
     let secret = "ab".repeat(32);
     let attempts = [

@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 
 use crate::{
     fake::{DUPLICATE, QUEUE_FULL},
-    keeper::TRANSACTION,
+    fake_records::TRANSACTION,
     records::{PATH as RESULTS, RICE},
-    support::{Answer, Api, OFFICER, SUPERVISOR, again, api, request},
+    support::{Answer, Api, OFFICER, SUPERVISOR, api, request, restart},
 };
 
 const CERTIFY: &str = "/v1/aeo/authorizations";
@@ -44,7 +44,7 @@ async fn a_repetition_gets_the_first_transaction_also_after_a_restart() {
     let id = attempts[0].json()["id"].clone();
     assert!(id.is_string() && attempts.iter().all(|it| it.json()["id"] == id));
 
-    let api = again(api);
+    let api = restart(api);
     for path in [CERTIFY, WAITING] {
         let repeated = post(&api, OFFICER, "k", path, &body).await.json();
         assert_eq!((&repeated["id"], &repeated["status"]), (&id, &json!("committed")));
@@ -106,7 +106,7 @@ async fn a_crash_during_the_submission_leaves_the_outcome_unknown() {
     let journal = std::fs::read_to_string(&file).unwrap();
     std::fs::write(&file, &journal[..journal.len() - 9]).unwrap();
 
-    let api = again(api);
+    let api = restart(api);
     assert_eq!(post(&api, OFFICER, "k", path, &body).await.json()["id"], first["id"]);
     api.node.seen().keyed.clear();
     let repeated = post(&api, OFFICER, "k", path, &body).await;
@@ -131,7 +131,7 @@ async fn a_filing_is_repeated_only_if_the_node_has_lost_its_transaction() {
 
     // The restart loses the transaction and the record, but not the key.
     api.node.seen().views.clear();
-    assert_eq!(file_and_count(&again(api)).await, 1, "a lost filing must be repeated");
+    assert_eq!(file_and_count(&restart(api)).await, 1, "a lost filing must be repeated");
 }
 
 /// Serves the API, and answers the first write with a proxy's error after the node has processed

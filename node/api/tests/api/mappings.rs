@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::{
     audit::trail,
-    support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, again, api},
+    support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api, restart},
 };
 
 /// Officers and supervisors import tables.
@@ -31,7 +31,7 @@ async fn a_mapping_is_stored_as_it_was_sent_for_those_who_may_import() {
     let form = json!({ "name": format!(" {NAME} "), "mapping": mapping });
     api.post_as(AUDITOR, path, form.clone()).await.problem(403, "role-required");
     assert_eq!(api.post(path, form).await.status, StatusCode::OK);
-    let api = again(api);
+    let api = restart(api);
     let saved = &list(&api, path).await[0];
     assert_eq!([&saved["name"], &saved["saved_by"]], [NAME, "olga"]);
     assert_eq!(saved["mapping"], mapping);

@@ -88,7 +88,7 @@ pub(crate) async fn granted(count: usize, until: &str) -> (Api, Vec<Value>) {
     let rows: Vec<_> =
         (0..count).map(|it| row(it, (day("2023-04-01"), day(until)), "valid")).collect();
     import(&api, &rows, json!({})).await;
-    executing::pass_to(day("2026-07-01"));
+    executing::advance_to(day("2026-07-01"));
     (api, rows)
 }
 
@@ -245,7 +245,7 @@ async fn an_undated_row_ends_only_a_suspension_that_an_import_made() {
     let end = json!({ "action": "reinstate", "number": "N-2", "class": "security" });
     send(&api, &with(end, "effective", "2026-09-01")).await;
     import(&api, &[2, 3].map(|it| held(it, it, "suspended")), json!({})).await;
-    executing::pass_to(day("2026-07-02"));
+    executing::advance_to(day("2026-07-02"));
 
     let plans = import(&api, &rows, json!({})).await;
     assert_eq!(
@@ -270,12 +270,12 @@ async fn an_absence_does_not_turn_a_scheduled_suspension_into_an_imports() {
     let suspension = json!({ "action": "suspend", "number": "N-3", "class": "security" });
     send(&api, &with(suspension, "effective", "2026-08-01")).await;
     suspend_missing(&api, &rows[..3], json!({})).await;
-    executing::pass_to(day("2026-07-02"));
+    executing::advance_to(day("2026-07-02"));
     let decided = with(held(3, 3, "valid"), "decision", "reinstate");
     for row in [decided, held(3, 3, "valid 2026-07-02")] {
         assert_eq!(imported(&api, row).await, "status-scheduled");
     }
-    executing::pass_to(day("2026-08-02"));
+    executing::advance_to(day("2026-08-02"));
     let plans = import(&api, &rows, json!({ "suspend_missing": "criteria" })).await;
     assert_eq!(outcome(&plans[3]), "status-undated");
     assert!(plans[3].to_string().contains("the suspension of 2026-08-01"), "{}", plans[3]);

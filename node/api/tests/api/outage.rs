@@ -76,8 +76,8 @@ fn status(api: &Api, server: &Server, options: &[&str]) -> (i32, String) {
 
 /// Raises or ends a problem at its source.
 fn set(api: &Api, code: Code, is_present: bool) {
-    let (mut health, mut page) =
-        (api.node.health.lock().unwrap(), api.governance.0.lock().unwrap());
+    let mut health = api.node.health.lock().unwrap();
+    let mut page = api.governance.0.lock().unwrap();
     match code {
         Code::CutOff => *api.node.cut_off.lock().unwrap() = is_present.then_some(OUTAGE),
         Code::NoLeader => health.leader_known = !is_present,

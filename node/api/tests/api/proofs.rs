@@ -123,7 +123,7 @@ async fn a_number_is_proven_without_a_query_only_if_a_local_read_finds_it() {
 }
 
 #[tokio::test]
-async fn what_an_alias_leads_to_is_proven_with_the_declarations() {
+async fn the_proof_for_an_alias_includes_its_declarations() {
     let api = api();
     let mut other = authorization("UY-1", "2027-01-01");
     other.authorization.operator = Hash([5; 32]);

@@ -61,7 +61,7 @@ async fn a_total_counts_beyond_the_page_and_reports_no_further_read() {
     file(&api, OFFICER, &[RICE, COCAINE], "strict").await;
     let page = api.get(&format!("{PATH}?limit=1&total=true")).await.json();
     assert_eq!(page["total"], json!({ "count": 2, "exact": true }));
-    assert_eq!(*api.keeper.reads.lock().unwrap(), [Content::Document]);
+    assert_eq!(*api.records.reads.lock().unwrap(), [Content::Document]);
     assert_eq!(api.get(&format!("{PATH}?hs=0803&total=true")).await.json()["total"]["count"], 1);
     assert_eq!(api.get(PATH).await.json().get("total"), None);
     let changes = api.get(&format!("{PATH}?total=true&changed_since=2026-01-01")).await;
@@ -91,7 +91,7 @@ async fn records_are_listed_without_their_documents_and_proven_together() {
 }
 
 #[tokio::test]
-async fn everything_wrong_with_a_document_is_told_and_good_ones_wait_for_it() {
+async fn an_invalid_document_gets_all_its_errors_and_blocks_the_valid_ones() {
     let api = api();
     let bad = r#"{"reference":"X","result":"Z9"}"#;
     let strict = file(&api, OFFICER, &[RICE, bad], "strict").await.json();
@@ -112,7 +112,7 @@ async fn everything_wrong_with_a_document_is_told_and_good_ones_wait_for_it() {
 }
 
 #[tokio::test]
-async fn who_may_not_does_not() {
+async fn callers_without_the_required_role_are_refused() {
     let api = api();
     for account in [SUPERVISOR, AUDITOR, ADMIN] {
         file(&api, account, &[RICE], "strict").await.problem(403, "role-required");
@@ -159,9 +159,9 @@ async fn every_version_stays_with_what_it_changed() {
 }
 
 #[tokio::test]
-async fn owners_are_told_of_whatever_is_read_first() {
+async fn a_read_is_reported_to_the_owner_whichever_part_comes_first() {
     let api = api();
-    let told = || std::mem::take(&mut *api.keeper.reads.lock().unwrap());
+    let told = || std::mem::take(&mut *api.records.reads.lock().unwrap());
     let id = "ab".repeat(16);
     let file_digest = "08".repeat(32);
     for (chunk, expected) in [(1, 1), (2, 0), (0, 1), (1, 0)] {
@@ -172,14 +172,14 @@ async fn owners_are_told_of_whatever_is_read_first() {
 
     let filed = file(&api, OFFICER, &[COCAINE], "strict").await.json();
     file(&api, OFFICER, &[&COCAINE.replace("62.4", "62.1")], "strict").await;
-    api.keeper.lose_newest();
+    api.records.lose_newest();
     let id = filed["results"][0]["id"].as_str().unwrap();
     assert_eq!(api.get(&format!("{PATH}/{id}/versions")).await.status.as_u16(), 200);
     assert_eq!(told(), [Content::Document], "the first version was shown");
 }
 
 #[tokio::test]
-async fn what_needs_approval_waits_for_another_person() {
+async fn a_proposal_waits_for_four_eyes_approval() {
     let api = api();
     let filed = file(&api, OFFICER, &[RICE], "strict").await.json();
     let id = filed["results"][0]["id"].as_str().unwrap();
@@ -214,7 +214,7 @@ async fn what_needs_approval_waits_for_another_person() {
 }
 
 #[tokio::test]
-async fn only_supervisors_drop_what_a_colleague_proposed_and_it_leaves_a_line() {
+async fn only_supervisors_decline_a_colleagues_proposal_and_that_is_audited() {
     let api = api();
     let filed = file(&api, OFFICER, &[RICE], "strict").await.json();
     let id = filed["results"][0]["id"].as_str().unwrap();

@@ -11,7 +11,7 @@ use crate::{
     executing,
     fake::LOOKUP_KEY,
     national::{day, import, row},
-    support::{ADMIN, AUDITOR, Answer, Api, SUPERVISOR, again, api},
+    support::{ADMIN, AUDITOR, Answer, Api, SUPERVISOR, api, restart},
 };
 
 const PATH: &str = "/v1/aeo/spellings";
@@ -30,7 +30,7 @@ async fn with_operators() -> Api {
 }
 
 fn set_names(api: &Api, names: &[(&'static str, &'static str)]) {
-    *api.keeper.names.lock().unwrap() = names.into();
+    *api.records.names.lock().unwrap() = names.into();
 }
 
 fn file(api: &Api) -> PathBuf {
@@ -58,7 +58,7 @@ async fn a_decision_holds_for_all_accounts_and_after_a_restart_until_it_is_delet
         (&open["spelling"], &json!("olga"))
     );
 
-    let api = again(api);
+    let api = restart(api);
     set_names(&api, &NAMES);
     let row = check(&api, "LANAZ DEL ESTE.").await;
     assert_eq!((&row["match"], &row["confirmed"]), (&json!("name"), &decision));

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::{
     audit::trail,
     sso_provider::{Provider, SECRET, fields, merged},
-    support::{ADMIN, Answer, Api, again_with, api, unaudited_api},
+    support::{ADMIN, Answer, Api, api, restart_with, unaudited_api},
 };
 
 const FINISH: &str = "POST /v1/sso/finish";
@@ -48,7 +48,7 @@ fn node(provider: &Provider, confidential: bool) -> Api {
     write_secret(&file, 0o600);
     let client_secret_file = confidential.then_some(file);
     let settings = SsoSettings { client_secret_file, ..settings(provider) };
-    again_with(api, Some(Sso::new(settings, [7; 32], None, Outbound::new().unwrap()).unwrap()))
+    restart_with(api, Some(Sso::new(settings, [7; 32], None, Outbound::new().unwrap()).unwrap()))
 }
 
 async fn setup() -> (Api, Provider) {
@@ -210,7 +210,7 @@ async fn a_shared_desk_requests_and_verifies_a_new_authentication() {
     let (usual, provider) = setup().await;
     let settings = SsoSettings { reauthenticate: true, ..settings(&provider) };
     let sso = Sso::new(settings, [7; 32], None, Outbound::new().unwrap()).unwrap();
-    let api = again_with(unaudited_api(false), Some(sso));
+    let api = restart_with(unaudited_api(false), Some(sso));
     for (api, prompts) in [(&usual, false), (&api, true)] {
         let started = browse(api, START, "", Value::Null).await.json();
         assert_eq!(started["url"].as_str().unwrap().contains("prompt=login"), prompts);

@@ -26,8 +26,8 @@ use tower::ServiceExt;
 
 use crate::{
     fake::{CHANNEL, FakeNode, TIME_MS},
+    fake_records::FakeRecords,
     governance::FakeGovernance,
-    keeper::FakeKeeper,
 };
 
 pub(crate) const OFFICER: &str = "token-of-the-officer";
@@ -37,7 +37,7 @@ pub(crate) const ADMIN: &str = "token-of-the-admin";
 
 pub(crate) struct Api {
     pub(crate) node: Arc<FakeNode>,
-    pub(crate) keeper: Arc<FakeKeeper>,
+    pub(crate) records: Arc<FakeRecords>,
     pub(crate) governance: Arc<FakeGovernance>,
     pub(crate) router: Router,
     /// Sets the additional channels that the API reports.
@@ -88,12 +88,12 @@ pub(crate) fn unaudited_api(open: bool) -> Api {
 }
 
 /// Restarts the API with the same node and directory.
-pub(crate) fn again(api: Api) -> Api {
-    again_with(api, None)
+pub(crate) fn restart(api: Api) -> Api {
+    restart_with(api, None)
 }
 
 /// Restarts the API with the specified single sign-on.
-pub(crate) fn again_with(api: Api, sso: Option<Sso>) -> Api {
+pub(crate) fn restart_with(api: Api, sso: Option<Sso>) -> Api {
     let Api { node, directory, router, writer, .. } = api;
     drop((router, writer));
     let mut api = start(node, directory, false, sso);
@@ -107,19 +107,19 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
     let (trail, writer) = Trail::open(&directory.path().join("audit"), false).unwrap();
     let registry = Registry::new();
     let channels = watch::Sender::new(FurtherChannels::new());
-    let keeper = Arc::new(FakeKeeper::new());
+    let records = Arc::new(FakeRecords::new());
     let webhooks = directory.path().join("webhooks.json");
     let governance = Arc::new(FakeGovernance::new());
     let router = router(ApiConfig {
         decoder: &crate::imports::DECODER,
-        webhooks: Webhooks::open(&webhooks, node.clone(), keeper.clone()).unwrap(),
+        webhooks: Webhooks::open(&webhooks, node.clone(), records.clone()).unwrap(),
         saved: directory.path().join("saved"),
         node: node.clone(),
         tlog: node.clone(),
-        records: keeper.clone(),
-        analytics: keeper.clone(),
-        search: keeper.clone(),
-        library: keeper.clone(),
+        records: records.clone(),
+        analytics: records.clone(),
+        search: records.clone(),
+        library: records.clone(),
         governance: governance.clone(),
         accounts: Accounts::open(&users, SessionLimits::default()).unwrap(),
         sso,
@@ -132,7 +132,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
         metrics_open_on_loopback: open,
         tlog_open: open,
     });
-    Api { node, keeper, governance, router, channels, directory, writer: Some(writer) }
+    Api { node, records, governance, router, channels, directory, writer: Some(writer) }
 }
 
 impl Api {

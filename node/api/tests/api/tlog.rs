@@ -4,7 +4,7 @@ use axum::{
     body::Body,
     http::{Request, StatusCode, header},
 };
-use precinto_api::limits::MAX_STRANGERS;
+use precinto_api::limits::MAX_ANONYMOUS_REQUESTS;
 use serde_json::json;
 use tower::ServiceExt;
 
@@ -36,7 +36,7 @@ async fn a_receipt_is_answered_as_cose_and_recorded() {
 }
 
 #[tokio::test]
-async fn consistency_is_proven_from_a_size_that_there_was() {
+async fn consistency_is_proven_from_an_earlier_log_size() {
     let api = api();
     let receipt = api.get("/v1/consistency?from=5").await;
     assert_eq!((receipt.status, &receipt.body[..]), (StatusCode::OK, &5_u64.to_be_bytes()[..]));
@@ -70,7 +70,7 @@ async fn evidence_is_listed_and_downloaded_and_both_are_recorded() {
 }
 
 #[tokio::test]
-async fn the_log_is_closed_to_strangers_and_every_tile_read_is_recorded() {
+async fn the_log_needs_an_account_and_every_tile_read_is_recorded() {
     let api = api();
     for path in ["/tlog/checkpoint", "/tlog/policy", "/tlog/tile/0/000", "/tlog/tile/entries/000"] {
         api.send(anonymous(path)).await.problem(401, "unauthorized");
@@ -99,7 +99,7 @@ async fn an_open_log_is_read_by_anybody_but_not_at_the_cost_of_others() {
     api.send(anonymous("/v1/status")).await.problem(401, "unauthorized");
 
     let mut unread = Vec::new();
-    for _ in 0..MAX_STRANGERS {
+    for _ in 0..MAX_ANONYMOUS_REQUESTS {
         let request = anonymous("/tlog/tile/0/000");
         unread.push(api.router.clone().oneshot(request).await.unwrap());
     }

@@ -38,7 +38,7 @@ async fn waiting_gives_the_final_status_and_the_call() {
 }
 
 #[tokio::test]
-async fn many_are_answered_one_by_one() {
+async fn each_transaction_of_a_batch_gets_its_own_result() {
     let api = api();
     let good: Vec<_> = [1, 2].map(transaction).iter().map(|t| t.encode()).collect();
     let items = [good[0].clone(), vec![0xff], good[1].clone()];
@@ -78,7 +78,7 @@ async fn endorsements_are_collected_only_where_that_is_asked_for() {
 }
 
 #[tokio::test]
-async fn what_is_no_submission_is_refused_as_a_whole() {
+async fn a_malformed_submission_is_refused_as_a_whole() {
     let api = api();
     for (content_type, body, status, code) in [
         ("application/octet-stream", b"\xff".to_vec(), 400, "malformed"),

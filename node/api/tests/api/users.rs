@@ -20,7 +20,7 @@ async fn post(api: &Api, path: &str, body: Option<Value>) -> Answer {
 }
 
 #[tokio::test]
-async fn an_account_lives_from_its_making_to_its_disabling_and_survives_a_restart() {
+async fn an_account_works_until_it_is_disabled_and_survives_a_restart() {
     let api = api();
     let form = json!({ "name": "eva", "roles": ["officer"], "password": PASSWORD });
     let made = post(&api, "/v1/users", Some(form.clone())).await.json();
@@ -53,7 +53,7 @@ async fn an_account_lives_from_its_making_to_its_disabling_and_survives_a_restar
 }
 
 #[tokio::test]
-async fn a_tokens_roles_are_of_the_accounts_and_it_ends_when_revoked() {
+async fn a_token_is_limited_to_its_accounts_roles_and_ends_when_revoked() {
     let api = api();
     put(&api, "/v1/users/olga/roles", json!({ "roles": ["officer", "auditor"] })).await;
     let path = "/v1/users/olga/tokens";

@@ -21,11 +21,11 @@ use tokio::{net::TcpListener, time::timeout};
 
 use crate::{
     fake::{CHANNEL, HEIGHT},
-    support::{ADMIN, AUDITOR, Api, again, api, request},
+    support::{ADMIN, AUDITOR, Api, api, request, restart},
 };
 
 /// Longer than any step of a test takes.
-const PATIENCE: Duration = Duration::from_secs(20);
+const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Headers and body of a delivery.
 type Delivery = (HeaderMap, Vec<u8>);
@@ -67,7 +67,7 @@ impl Receiver {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        timeout(PATIENCE, arrived).await.expect("deliveries in time");
+        timeout(STEP_TIMEOUT, arrived).await.expect("deliveries in time");
         self.ids()
     }
 }
@@ -136,7 +136,7 @@ async fn a_rotated_secret_overlaps_with_the_replaced_one_and_loses_no_event() {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        timeout(PATIENCE, moved).await.expect("the cursor moves");
+        timeout(STEP_TIMEOUT, moved).await.expect("the cursor moves");
         assert_eq!(receiver.ids().pop().unwrap(), [format!("{height}-0")]);
     };
     api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
@@ -147,7 +147,7 @@ async fn a_rotated_secret_overlaps_with_the_replaced_one_and_loses_no_event() {
     delivered(&api, HEIGHT + 1).await;
     assert!(is_signed(&receiver, &[&second, &first]), "a retry");
 
-    let api = again(api);
+    let api = restart(api);
     api.node.emit(HEIGHT + 2, 0, "aeo.reinstated");
     delivered(&api, HEIGHT + 2).await;
     assert!(is_signed(&receiver, &[&second, &first]), "after stored progress and a restart");
@@ -163,7 +163,7 @@ async fn a_rotated_secret_overlaps_with_the_replaced_one_and_loses_no_event() {
 }
 
 #[tokio::test]
-async fn what_is_not_taken_is_sent_again_and_nothing_overtakes_it() {
+async fn a_refused_delivery_is_retried_before_later_ones() {
     let receiver = Receiver::default();
     let bad = [StatusCode::SERVICE_UNAVAILABLE, StatusCode::FOUND];
     receiver.bad.lock().unwrap().extend(bad);
@@ -193,11 +193,11 @@ async fn what_a_receiver_missed_arrives_after_a_restart_of_the_node() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(PATIENCE, failing).await.expect("a failure is told");
+    timeout(STEP_TIMEOUT, failing).await.expect("a failure is told");
     let problem = list(&api).await[0]["problem"].as_str().unwrap().to_owned();
     assert!(problem.contains("refused"), "{problem}");
 
-    let api = again(api);
+    let api = restart(api);
     let receiver = Receiver::default();
     let listener = TcpListener::bind(address).await.unwrap();
     let router = Router::new().route("/hook", post(receive)).with_state(receiver.clone());
@@ -210,15 +210,15 @@ async fn what_a_receiver_missed_arrives_after_a_restart_of_the_node() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(PATIENCE, delivered).await.expect("the cursor moves");
-    let api = again(api);
+    timeout(STEP_TIMEOUT, delivered).await.expect("the cursor moves");
+    let api = restart(api);
     api.node.emit(HEIGHT + 2, 0, "aeo.reinstated");
     let ids = receiver.until(2).await;
     assert_eq!(ids[1], [format!("{}-0", HEIGHT + 2)]);
 }
 
 #[tokio::test]
-async fn what_the_node_does_not_have_is_told_as_missed_and_the_rest_follows() {
+async fn missing_events_are_reported_as_missed_and_later_ones_follow() {
     let receiver = Receiver::default();
     let url = format!("http://{}/hook", receiver.start().await);
     let api = api();
@@ -260,7 +260,7 @@ async fn many_events_come_in_few_deliveries() {
 }
 
 #[tokio::test]
-async fn a_removed_webhook_is_told_nothing() {
+async fn a_removed_webhook_gets_no_deliveries() {
     let receiver = Receiver::default();
     let url = format!("http://{}/hook", receiver.start().await);
     let api = api();
@@ -277,7 +277,7 @@ async fn a_removed_webhook_is_told_nothing() {
 }
 
 #[tokio::test]
-async fn only_administrators_and_only_sensible_addresses() {
+async fn a_webhook_needs_an_admin_and_a_valid_url() {
     let api = api();
     let good = json!({ "url": "https://risk.example/hook" });
     api.post_as(AUDITOR, "/v1/webhooks", good.clone()).await.problem(403, "role-required");
@@ -306,7 +306,7 @@ async fn only_administrators_and_only_sensible_addresses() {
 }
 
 #[tokio::test]
-async fn the_client_speaks_the_same_language() {
+async fn the_rust_client_manages_webhooks() {
     let api = api();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let base = format!("http://{}", listener.local_addr().unwrap());
@@ -343,7 +343,7 @@ async fn a_delivery_that_is_repeated_after_a_restart_has_the_same_events() {
         let first = receiver.until(1).await.remove(0);
         assert_eq!(first.len(), events as usize);
         api.node.emit(HEIGHT + 2, 0, "aeo.revoked");
-        let _api = again(api);
+        let _api = restart(api);
         let later = vec![format!("{}-0", HEIGHT + 2)];
         assert_eq!(receiver.until(3).await, [first.clone(), first, later]);
         let seen = receiver.seen.lock().unwrap();
@@ -370,7 +370,7 @@ async fn a_repetition_is_not_sent_before_the_time_in_retry_after() {
 }
 
 #[tokio::test]
-async fn a_receiver_that_is_gone_disables_its_webhook_for_good() {
+async fn a_receiver_that_is_gone_disables_its_webhook_permanently() {
     let gone = Receiver::default();
     let other = Receiver::default();
     let api = api();
@@ -382,8 +382,8 @@ async fn a_receiver_that_is_gone_disables_its_webhook_for_good() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(PATIENCE, disabled).await.expect("the list shows it");
-    let api = again(api);
+    timeout(STEP_TIMEOUT, disabled).await.expect("the list shows it");
+    let api = restart(api);
     let problems = api.get("/v1/problems").await.json()["problems"].to_string();
     let id = list(&api).await[0]["id"].as_str().unwrap().to_owned();
     assert!(

@@ -52,7 +52,7 @@ pub(crate) fn granted() -> Api {
     executing::start();
     grant("br-rfb", 1, "BR-1");
     grant("uy-dna", 2, "UY-2");
-    executing::pass_to(day("2026-07-01"));
+    executing::advance_to(day("2026-07-01"));
     api()
 }
 
@@ -105,7 +105,7 @@ async fn every_route_shows_a_withholding_for_its_days() {
     let found = api.get("/v1/search?q=BR-1").await.json();
     assert_eq!(found["operators"][0]["withheld"]["reference"], "RES-7", "{found}");
 
-    executing::pass_to(day("2026-07-05"));
+    executing::advance_to(day("2026-07-05"));
     decide(&api, "/lift", json!({ "number": "BR-1" })).await.json();
     for (on, reason) in [("2026-06-19", "due"), ("2026-07-04", "withheld"), ("2026-07-05", "due")] {
         for it in decisions(&api, on).await {
@@ -173,7 +173,7 @@ async fn the_issuer_is_told_until_it_dismisses_that_very_decision() {
     let seen = json!({ "party": "br-rfb", "operator": notice["operator"], "recorded_ms": notice["recorded_ms"] });
     dismiss(json!({ "withholdings": [seen] })).await;
     assert_eq!(told().await["total_withholdings"], 0);
-    executing::pass_to(day("2026-07-02"));
+    executing::advance_to(day("2026-07-02"));
     executing::withhold("br-rfb", tag(2), false, None);
     assert_eq!(told().await["withholdings"][0]["action"], "lift");
 }
@@ -187,12 +187,12 @@ async fn linked(revision: u32) -> Api {
     grant("br-rfb", 4, "BR-4");
     for number in ["BR-1", "BR-4"] {
         decide(&api, "", json!({ "number": number, "effective": "2026-06-20" })).await.json();
-        executing::pass_to(day("2026-07-02"));
+        executing::advance_to(day("2026-07-02"));
     }
     let alias =
         DeclareAlias { alias: tag(1), operator: tag(3), mode: AliasMode::Sender, identifier: None };
     call("br-rfb", "declare-alias", cbor::encode(&alias));
-    executing::pass_to(day("2026-07-03"));
+    executing::advance_to(day("2026-07-03"));
     api
 }
 
@@ -319,7 +319,7 @@ async fn a_reinstatement_repeats_the_backdated_period_unless_that_was_dismissed(
             let form = json!({ "changes": [seen] });
             assert_eq!(api.post_as(AUDITOR, "/v1/aeo/changes/dismiss", form).await.status, 204);
         }
-        executing::pass_to(day("2026-07-02"));
+        executing::advance_to(day("2026-07-02"));
         call("br-rfb", "reinstate", change(None));
         let changes = api.get("/v1/aeo/changes").await.json()["changes"].clone();
         let period =

@@ -70,10 +70,10 @@ impl Model {
 
     /// Lets Brazil withhold now and then, or lift a withholding, with effect from up to 50 days
     /// ago.
-    fn decide(&mut self, operator: usize, today: u32, dice: &[u8; 32]) {
+    fn decide(&mut self, operator: usize, today: u32, random: &[u8; 32]) {
         let open = self.withheld.last().filter(|it| it.1).map(|it| it.0);
-        if dice[0] < if open.is_some() { 48 } else { 8 } {
-            let from = (today - u32::from(dice[1] % 50)).max(open.unwrap_or(0));
+        if random[0] < if open.is_some() { 48 } else { 8 } {
+            let from = (today - u32::from(random[1] % 50)).max(open.unwrap_or(0));
             let tag = lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(operator));
             executing::withhold("br-rfb", tag, open.is_none(), Some(Date(from)));
             self.withheld.push((from, open.is_none()));
@@ -102,9 +102,9 @@ impl Model {
 }
 
 impl Listed {
-    fn new(today: u32, dice: &[u8; 32]) -> Listed {
-        let from = today - u32::from(dice[2]);
-        let until = today + 100 + u32::from(dice[3]);
+    fn new(today: u32, random: &[u8; 32]) -> Listed {
+        let from = today - u32::from(random[2]);
+        let until = today + 100 + u32::from(random[3]);
         Listed {
             from,
             until,
@@ -117,15 +117,15 @@ impl Listed {
     }
 
     /// Lets the 30 days before `today` pass.
-    fn live(&mut self, today: u32, dice: &[u8; 32], model: &Model) {
-        let recent = today - u32::from(dice[2] % 29);
-        let days = u32::from(dice[3]);
+    fn live(&mut self, today: u32, random: &[u8; 32], model: &Model) {
+        let recent = today - u32::from(random[2] % 29);
+        let days = u32::from(random[3]);
         let is_running = self.from < today - 30 && !model.was_omitted;
         if self.is_omitted || self.status == "ended" {
-            self.is_omitted &= dice[0] > 128;
+            self.is_omitted &= random[0] > 128;
             return;
         }
-        match dice[0] % 32 {
+        match random[0] % 32 {
             0 | 1 if is_running && self.until >= today => {
                 self.status = if self.status == "valid" { "suspended" } else { "valid" };
                 self.since = Some(recent);
@@ -159,11 +159,11 @@ impl Listed {
         if self.status != "ended"
             && is_running
             && self.until < today + 90
-            && (dice[1] < 48 || self.until + 200 < today)
+            && (random[1] < 48 || self.until + 200 < today)
         {
-            if dice[4] < 170 {
+            if random[4] < 170 {
                 self.from =
-                    [self.until + 1, self.until - 20, self.until + 40][usize::from(dice[4] % 3)];
+                    [self.until + 1, self.until - 20, self.until + 40][usize::from(random[4] % 3)];
                 self.is_corrected = false;
             }
             self.until = today + 400 + days;
@@ -189,15 +189,15 @@ async fn the_ledger_follows_ten_years_of_lists() {
     let mut questions = Vec::new();
     let mut seen = BTreeSet::new();
     for today in (1..=MONTHS).map(|month| day("2026-01-01").0 + 30 * month) {
-        executing::pass_to(Date(today));
-        let dice = |operator: usize, round: u8| {
+        executing::advance_to(Date(today));
+        let random = |operator: usize, round: u8| {
             *sha256(&[&[SEED, operator as u8, round], &today.to_be_bytes()]).as_bytes()
         };
         for (operator, (listed, model)) in operators.iter_mut().enumerate() {
-            listed.live(today, &dice(operator, 0), model);
+            listed.live(today, &random(operator, 0), model);
         }
         while operators.iter().filter(|it| it.0.status != "ended").count() < HOLDERS {
-            operators.push((Listed::new(today, &dice(operators.len(), 0)), Model::default()));
+            operators.push((Listed::new(today, &random(operators.len(), 0)), Model::default()));
         }
         let listed = operators.iter().enumerate().filter(|it| !it.1.0.is_omitted);
         let rows: Vec<_> = listed.map(|(operator, it)| it.0.row(operator, today)).collect();
@@ -213,22 +213,22 @@ async fn the_ledger_follows_ten_years_of_lists() {
                     .filter_map(|it| Some(it.as_str()?.into())),
             );
         }
-        if dice(0, 1)[0] < 80 {
+        if random(0, 1)[0] < 80 {
             executing::approve_all();
         }
         for (operator, (listed, model)) in operators.iter_mut().enumerate() {
             model.read(listed, today);
             if listed.status != "ended" {
-                model.decide(operator, today, &dice(operator, 3));
+                model.decide(operator, today, &random(operator, 3));
             }
-            let dice = dice(operator, 2).map(u32::from);
+            let random = random(operator, 2).map(u32::from);
             if listed.status == "ended"
                 && listed.since.is_some_and(|it| it + 200 < today)
-                && dice[3] > 16
+                && random[3] > 16
             {
                 continue;
             }
-            for asked in [today, today - dice[0] % 45, today - dice[1] * (1 + dice[2] % 8)] {
+            for asked in [today, today - random[0] % 45, today - random[1] * (1 + random[2] % 8)] {
                 let found = reason(&api, operator, Date(asked)).await;
                 let expected = model.is_eligible(asked);
                 assert_eq!(
@@ -255,11 +255,11 @@ async fn the_ledger_follows_ten_years_of_lists() {
     ] {
         assert!(seen.contains(kind), "the seed gives no {kind}");
     }
-    keep_vectors(&questions);
+    check_vectors(&questions);
 }
 
 /// Compares the vectors with their file; `UPDATE_VECTORS` writes that file.
-fn keep_vectors(questions: &[(String, u32, u32, bool)]) {
+fn check_vectors(questions: &[(String, u32, u32, bool)]) {
     let mut lines = Vec::new();
     let mut decisions = executing::withholdings();
     // The pseudonyms of an account are random.

@@ -102,7 +102,7 @@ impl Account {
     }
 
     /// Returns a new account for a person whom the identity provider has authenticated.
-    pub(super) fn of_person(name: &str, person: &Person) -> Result<Account, AccountError> {
+    pub(super) fn for_person(name: &str, person: &Person) -> Result<Account, AccountError> {
         let account = Account {
             name: name.to_owned(),
             roles: person.roles.clone(),
@@ -159,8 +159,8 @@ impl Account {
     }
 
     /// Returns a digest that only the nodes with this account can compute.
-    pub(crate) fn keyed_digest(&self, channel: &Hash, of: &Hash) -> Hash {
-        let parts = [&self.pseudonym_seed, channel, of].map(|it| &it.as_bytes()[..]);
+    pub(crate) fn keyed_digest(&self, channel: &Hash, input: &Hash) -> Hash {
+        let parts = [&self.pseudonym_seed, channel, input].map(|it| &it.as_bytes()[..]);
         tagged("precinto/keyed-call", &parts)
     }
 
@@ -186,7 +186,7 @@ impl Account {
     }
 
     /// Whether the account can use the role `admin` now, even if the identity provider is down.
-    pub(super) fn administers(&self) -> bool {
+    pub(super) fn is_local_admin(&self) -> bool {
         !self.disabled && !self.uses_sso() && self.roles.contains(&Role::Admin)
     }
 
@@ -224,18 +224,18 @@ impl ApiToken {
         name: &str,
         roles: BTreeSet<Role>,
         now_ms: u64,
-        lives_ms: Option<u64>,
+        lifetime_ms: Option<u64>,
     ) -> (String, ApiToken) {
         let token = new_token();
-        let kept = ApiToken {
+        let stored = ApiToken {
             name: name.to_owned(),
             sha256: token_digest(&token),
             roles,
             created_ms: now_ms,
-            expires_ms: lives_ms.map(|lives| now_ms.saturating_add(lives)),
+            expires_ms: lifetime_ms.map(|lifetime| now_ms.saturating_add(lifetime)),
             monitoring: false,
         };
-        (token, kept)
+        (token, stored)
     }
 
     /// Returns the task to which a token without roles is limited. A restore token always expires.
@@ -254,9 +254,9 @@ impl fmt::Debug for Account {
 /// Checks that a name has only letters, digits and `._-`, because names appear in paths, logs and
 /// tables.
 fn check_name(name: &str) -> Result<(), AccountError> {
-    let good = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     let only_dots = name.bytes().all(|byte| byte == b'.');
-    if name.len() > MAX_NAME_BYTES || only_dots || !name.bytes().all(good) {
+    if name.len() > MAX_NAME_BYTES || only_dots || !name.bytes().all(is_allowed) {
         let rule = format!(
             "a name must have 1 to {MAX_NAME_BYTES} letters, digits, dots, hyphens and underscores"
         );
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_has_roles_but_never_a_nodes() {
+    fn an_account_needs_a_role_and_cannot_have_the_node_role() {
         assert!(Account::new("ana", BTreeSet::new()).is_err());
         assert!(Account::new("ana", BTreeSet::from([Role::Officer, Role::Node])).is_err());
     }

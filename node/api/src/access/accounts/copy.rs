@@ -28,9 +28,9 @@ impl Accounts {
                 "the copy has a password or uses single sign-on: export it again".into(),
             );
         }
-        let end = copy.disabled.then_some(super::End { account: &name, kept: None });
-        self.change(end, move |book| {
-            for other in book.iter() {
+        let end = copy.disabled.then_some(super::SessionsToEnd { account: &name, except: None });
+        self.change(end, move |account_set| {
+            for other in account_set.iter() {
                 let has_token = |it: &super::ApiToken| copy.tokens.iter().any(|own| own.sha256 == it.sha256);
                 if other.name == copy.name && other.pseudonym_seed != copy.pseudonym_seed {
                     return invalid(format!(
@@ -44,10 +44,10 @@ impl Accounts {
                     return invalid(format!("this is a copy of the account {:?}", other.name));
                 }
             }
-            if book.get(&copy.name).is_none() {
-                book.add(copy.clone())?;
+            if account_set.get(&copy.name).is_none() {
+                account_set.add(copy.clone())?;
             }
-            book.change(&copy.name.clone(), |account| {
+            account_set.change(&copy.name.clone(), |account| {
                 account.roles = copy.roles;
                 account.disabled = copy.disabled;
                 account.tokens = copy.tokens;

@@ -25,7 +25,7 @@ impl LastUse {
         LastUse { times_ms: read.ok().flatten().unwrap_or_default(), file }
     }
 
-    fn note(&mut self, account: &str, now_ms: u64) {
+    fn record(&mut self, account: &str, now_ms: u64) {
         let before_ms = self.times_ms.insert(account.to_owned(), now_ms);
         // A failed write is only logged, because a node with a full disk still serves reads.
         if before_ms.is_none_or(|it| it / STORED_EVERY_MS != now_ms / STORED_EVERY_MS)
@@ -38,8 +38,8 @@ impl LastUse {
 
 impl Accounts {
     /// Records the time of an account's login or request.
-    pub(crate) fn note_use(&self, account: &str) {
-        self.0.last_use.lock().note(account, now_ms());
+    pub(crate) fn record_use(&self, account: &str) {
+        self.0.last_use.lock().record(account, now_ms());
     }
 
     /// Returns the time of an account's last use, if one is recorded.
@@ -58,7 +58,7 @@ mod tests {
         let open = || LastUse::open(directory.path().join(FILE));
         let mut uses = open();
         for now_ms in [1, STORED_EVERY_MS, STORED_EVERY_MS + 5] {
-            uses.note("ana", now_ms);
+            uses.record("ana", now_ms);
         }
         assert_eq!(uses.times_ms["ana"], STORED_EVERY_MS + 5);
         assert_eq!(open().times_ms["ana"], STORED_EVERY_MS);

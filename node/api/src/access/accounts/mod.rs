@@ -8,7 +8,7 @@
 //! actions stay attributable.
 
 mod account;
-mod book;
+mod account_set;
 mod copy;
 mod last_use;
 mod password;
@@ -32,7 +32,7 @@ use zeroize::Zeroizing;
 
 pub use account::{Account, ApiToken, token_digest};
 pub(crate) use account::{MAX_NAME_BYTES, random_bytes, role_names};
-use book::Book;
+use account_set::AccountSet;
 use last_use::LastUse;
 use password::Hasher;
 pub use sessions::SessionLimits;
@@ -129,8 +129,8 @@ pub(crate) struct NewSession {
 
 impl NewSession {
     fn begin(sessions: &mut Sessions, account: Arc<Account>) -> NewSession {
-        let (token, rest) = sessions.begin(account.name(), Instant::now());
-        let by = Credential::Session(token_digest(&token), rest);
+        let (token, remaining) = sessions.begin(account.name(), Instant::now());
+        let by = Credential::Session(token_digest(&token), remaining);
         NewSession { token, login: Login { roles: account.roles.clone(), account, by } }
     }
 }
@@ -141,9 +141,9 @@ pub struct Accounts(Arc<Shared>);
 
 struct Shared {
     file: PathBuf,
-    book: RwLock<Arc<Book>>,
+    account_set: RwLock<Arc<AccountSet>>,
     /// Held during a change of the accounts, so that changes run one at a time.
-    changing: Mutex<()>,
+    change_lock: Mutex<()>,
     sessions: Mutex<Sessions>,
     throttle: Mutex<Throttle>,
     last_use: Mutex<LastUse>,
@@ -152,9 +152,9 @@ struct Shared {
 }
 
 /// Selects the sessions that a change ends: all sessions of `account`, apart from `except`.
-struct End<'a> {
+struct SessionsToEnd<'a> {
     account: &'a str,
-    kept: Option<Hash>,
+    except: Option<Hash>,
 }
 
 impl Accounts {
@@ -164,8 +164,8 @@ impl Accounts {
     /// If an account is invalid, or the file cannot be written.
     pub fn create(file: &Path, accounts: Vec<Account>) -> Result<(), AccountError> {
         let invalid = |problems: Vec<String>| AccountError::Invalid(problems.join("; "));
-        let book = Book::new(accounts).map_err(invalid)?;
-        json_file::replace(file, &book.to_json()).map_err(AccountError::File)
+        let account_set = AccountSet::new(accounts).map_err(invalid)?;
+        json_file::replace(file, &account_set.to_json()).map_err(AccountError::File)
     }
 
     /// Loads the accounts from `file`, which this process owns from now on.
@@ -175,12 +175,12 @@ impl Accounts {
     pub fn open(file: &Path, limits: SessionLimits) -> Result<Accounts, OpenError> {
         let text = std::fs::read_to_string(file).map(Zeroizing::new);
         let text = text.map_err(|error| OpenError::Unreadable { file: file.into(), error })?;
-        let book = Book::from_json(&text)
+        let account_set = AccountSet::from_json(&text)
             .map_err(|problems| OpenError::Malformed { file: file.into(), problems })?;
         Ok(Accounts(Arc::new(Shared {
             file: file.into(),
-            book: RwLock::new(Arc::new(book)),
-            changing: Mutex::default(),
+            account_set: RwLock::new(Arc::new(account_set)),
+            change_lock: Mutex::default(),
             sessions: Mutex::new(Sessions::new(limits)),
             throttle: Mutex::default(),
             last_use: Mutex::new(LastUse::open(file.with_file_name(last_use::FILE))),
@@ -198,7 +198,7 @@ impl Accounts {
             true => self.0.sessions.lock().touch(&digest, now),
             false => self.0.sessions.lock().get(&digest, now),
         };
-        self.login(digest, session).inspect(|it| self.note_use(it.account.name()))
+        self.login(digest, session).inspect(|it| self.record_use(it.account.name()))
     }
 
     /// Whether a credential is still valid. The check does not restart a session's idle timer.
@@ -209,14 +209,15 @@ impl Accounts {
     }
 
     fn login(&self, digest: Hash, session: Option<(String, Duration)>) -> Option<Login> {
-        let book = self.0.book();
-        if let Some((name, rest)) = session {
-            let account = book.get(&name).filter(|account| !account.disabled)?.clone();
+        let account_set = self.0.account_set();
+        if let Some((name, remaining)) = session {
+            let account = account_set.get(&name).filter(|account| !account.disabled)?.clone();
             let roles = account.roles.clone();
-            let by = Credential::Session(digest, rest);
+            let by = Credential::Session(digest, remaining);
             return Some(Login { account, roles, by });
         }
-        let (account, token) = book.token(&digest).filter(|(account, _)| !account.disabled)?;
+        let (account, token) =
+            account_set.token(&digest).filter(|(account, _)| !account.disabled)?;
         if token.expires_ms.is_some_and(|expires_ms| expires_ms <= now_ms()) {
             return None;
         }
@@ -240,12 +241,13 @@ impl Accounts {
         password: Zeroizing<String>,
         source: IpAddr,
     ) -> Result<NewSession, AccountError> {
-        let stored = self.0.prove(name, password, source).await?;
+        let stored = self.0.verify_password(name, password, source).await?;
         let mut sessions = self.0.sessions.lock();
         // A password change stores the new hash before it ends sessions. A concurrent change is
         // therefore either visible here, or it ends this session afterwards.
-        let book = self.0.book();
-        let account = book.get(name).filter(|a| a.password.as_deref() == Some(stored.as_str()));
+        let account_set = self.0.account_set();
+        let account =
+            account_set.get(name).filter(|a| a.password.as_deref() == Some(stored.as_str()));
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
         Ok(NewSession::begin(&mut sessions, account))
     }
@@ -262,16 +264,16 @@ impl Accounts {
 
     /// Whether there is an account of this name.
     pub(crate) fn exists(&self, name: &str) -> bool {
-        self.0.book().get(name).is_some()
+        self.0.account_set().get(name).is_some()
     }
 
     /// Returns all accounts, sorted by name.
     pub(crate) fn list(&self) -> Vec<Arc<Account>> {
-        self.0.book().iter().cloned().collect()
+        self.0.account_set().iter().cloned().collect()
     }
 
     pub(crate) fn get(&self, name: &str) -> Result<Arc<Account>, AccountError> {
-        let account = self.0.book().get(name).cloned();
+        let account = self.0.account_set().get(name).cloned();
         account.ok_or_else(|| AccountError::Unknown(name.to_owned()))
     }
 
@@ -285,7 +287,7 @@ impl Accounts {
         if let Some(password) = password {
             account.password = Some(self.0.new_hash(name, password).await?);
         }
-        self.change(None, move |book| book.add(account)).await
+        self.change(None, move |account_set| account_set.add(account)).await
     }
 
     /// Replaces the roles of a local account.
@@ -308,7 +310,7 @@ impl Accounts {
         name: &str,
         disabled: bool,
     ) -> Result<(), AccountError> {
-        let end = disabled.then_some(End { account: name, kept: None });
+        let end = disabled.then_some(SessionsToEnd { account: name, except: None });
         self.change_one(name, end, move |account| {
             account.disabled = disabled;
             Ok(())
@@ -323,7 +325,7 @@ impl Accounts {
         password: Zeroizing<String>,
     ) -> Result<(), AccountError> {
         self.require_local(name)?;
-        self.put_password(name, password, None).await
+        self.store_password(name, password, None).await
     }
 
     /// Lets the owner of an account change its password, which ends its other sessions.
@@ -337,22 +339,22 @@ impl Accounts {
         let name = login.account.name();
         self.require_local(name)?;
         password::check(name, &new)?;
-        self.0.prove(name, old, source).await?;
-        let kept = match &login.by {
+        self.0.verify_password(name, old, source).await?;
+        let except = match &login.by {
             Credential::Session(digest, _) => Some(*digest),
             Credential::Token(_) => None,
         };
-        self.put_password(name, new, kept).await
+        self.store_password(name, new, except).await
     }
 
-    async fn put_password(
+    async fn store_password(
         &self,
         name: &str,
         password: Zeroizing<String>,
-        kept: Option<Hash>,
+        except: Option<Hash>,
     ) -> Result<(), AccountError> {
         let hash = self.0.new_hash(name, password).await?;
-        self.change_one(name, Some(End { account: name, kept }), |account| {
+        self.change_one(name, Some(SessionsToEnd { account: name, except }), |account| {
             account.password = Some(hash);
             Ok(())
         })
@@ -367,19 +369,19 @@ impl Accounts {
         name: &str,
         roles: BTreeSet<Role>,
         monitoring: bool,
-        lives: Option<Duration>,
+        lifetime: Option<Duration>,
     ) -> Result<(String, ApiToken), AccountError> {
         self.require_local(account)?;
-        let lives_ms = lives.map(|lives| lives.as_millis() as u64);
-        let (token, kept) = ApiToken::new(name, roles, now_ms(), lives_ms);
-        let kept = ApiToken { monitoring, ..kept };
+        let lifetime_ms = lifetime.map(|lifetime| lifetime.as_millis() as u64);
+        let (token, stored) = ApiToken::new(name, roles, now_ms(), lifetime_ms);
+        let stored = ApiToken { monitoring, ..stored };
         self.change_one(account, None, move |account| {
-            if !kept.roles.is_subset(&account.roles) {
+            if !stored.roles.is_subset(&account.roles) {
                 let rule = "a token's roles must be among the account's".to_owned();
                 return Err(AccountError::Invalid(rule));
             }
-            account.add_token(kept.clone())?;
-            Ok((token, kept))
+            account.add_token(stored.clone())?;
+            Ok((token, stored))
         })
         .await
     }
@@ -400,30 +402,30 @@ impl Accounts {
     async fn change_one<T: Send + 'static>(
         &self,
         name: &str,
-        end: Option<End<'_>>,
+        end: Option<SessionsToEnd<'_>>,
         change: impl FnOnce(&mut Account) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let name = name.to_owned();
-        self.change(end, move |book| book.change(&name, change)).await
+        self.change(end, move |account_set| account_set.change(&name, change)).await
     }
 
     /// Applies a change in three steps: writes the file, updates the accounts in memory, then ends
     /// the selected sessions. All steps run even if the client disconnects.
     async fn change<T: Send + 'static>(
         &self,
-        end: Option<End<'_>>,
-        change: impl FnOnce(&mut Book) -> Result<T, AccountError> + Send + 'static,
+        end: Option<SessionsToEnd<'_>>,
+        change: impl FnOnce(&mut AccountSet) -> Result<T, AccountError> + Send + 'static,
     ) -> Result<T, AccountError> {
         let shared = self.0.clone();
-        let end = end.map(|End { account, kept }| (account.to_owned(), kept));
+        let end = end.map(|SessionsToEnd { account, except }| (account.to_owned(), except));
         let work = move || {
-            let _turn = shared.changing.lock();
-            let mut book = Book::clone(&shared.book());
-            let done = change(&mut book)?;
-            json_file::replace(&shared.file, &book.to_json()).map_err(AccountError::File)?;
-            *shared.book.write() = Arc::new(book);
-            if let Some((account, kept)) = end {
-                shared.sessions.lock().end_others(&account, kept.as_ref());
+            let _guard = shared.change_lock.lock();
+            let mut account_set = AccountSet::clone(&shared.account_set());
+            let done = change(&mut account_set)?;
+            json_file::replace(&shared.file, &account_set.to_json()).map_err(AccountError::File)?;
+            *shared.account_set.write() = Arc::new(account_set);
+            if let Some((account, except)) = end {
+                shared.sessions.lock().end_others(&account, except.as_ref());
             }
             Ok(done)
         };
@@ -432,8 +434,8 @@ impl Accounts {
 }
 
 impl Shared {
-    fn book(&self) -> Arc<Book> {
-        self.book.read().clone()
+    fn account_set(&self) -> Arc<AccountSet> {
+        self.account_set.read().clone()
     }
 
     async fn new_hash(
@@ -442,28 +444,28 @@ impl Shared {
         password: Zeroizing<String>,
     ) -> Result<String, AccountError> {
         password::check(name, &password)?;
-        Ok(self.hasher.place()?.hash(password).await)
+        Ok(self.hasher.reserve()?.hash(password).await)
     }
 
     /// Checks an account's password, subject to throttling, and returns the stored hash.
-    async fn prove(
+    async fn verify_password(
         &self,
         name: &str,
         password: Zeroizing<String>,
         source: IpAddr,
     ) -> Result<String, AccountError> {
         // Reserve a slot first: an attempt that is refused as `Busy` must not count as failed.
-        let place = self.hasher.place()?;
+        let reservation = self.hasher.reserve()?;
         let begun = self.throttle.lock().begin(name, source, Instant::now());
         begun.map_err(AccountError::Throttled)?;
-        let book = self.book();
-        let account = book.get(name).filter(|account| !account.disabled);
+        let account_set = self.account_set();
+        let account = account_set.get(name).filter(|account| !account.disabled);
         let stored = account.and_then(|account| account.password.clone());
-        if !place.matches(password, stored.clone()).await {
+        if !reservation.matches(password, stored.clone()).await {
             return Err(AccountError::WrongPassword);
         }
         self.throttle.lock().succeeded(name, source);
-        self.throttle.lock().forgive_misspellings(name, source, |it| book.get(it).is_some());
+        self.throttle.lock().forgive_misspellings(name, source, |it| account_set.get(it).is_some());
         stored.ok_or(AccountError::WrongPassword)
     }
 }

@@ -21,11 +21,11 @@ const LANES: u32 = 1;
 const SALT_BYTES: usize = 16;
 
 /// Maximum concurrent hashes. Logins can therefore use at most 38 MiB and two cores.
-const HASHES_AT_ONCE: usize = 2;
+const MAX_RUNNING_HASHES: usize = 2;
 
 /// Maximum hashes that are running or queued; further logins are refused with `overloaded`. A hash
 /// takes about 30 ms, so the last login in the queue waits less than a second.
-const HASHES_WAITING: usize = 32;
+const MAX_PENDING_HASHES: usize = 32;
 
 /// Shortest password, in characters (NIST SP 800-63B asks for 8, and for 15 without a second
 /// factor; attempts are throttled here).
@@ -76,15 +76,15 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
 
 /// Hashes and checks passwords on threads that may block, with limited concurrency.
 pub(super) struct Hasher {
-    at_once: Arc<Semaphore>,
+    running: Arc<Semaphore>,
     waiting: Arc<Semaphore>,
 }
 
 impl Hasher {
     pub(super) fn new() -> Hasher {
         Hasher {
-            at_once: Arc::new(Semaphore::new(HASHES_AT_ONCE)),
-            waiting: Arc::new(Semaphore::new(HASHES_WAITING)),
+            running: Arc::new(Semaphore::new(MAX_RUNNING_HASHES)),
+            waiting: Arc::new(Semaphore::new(MAX_PENDING_HASHES)),
         }
     }
 
@@ -92,19 +92,19 @@ impl Hasher {
     ///
     /// # Errors
     /// `Busy` if the queue is full.
-    pub(super) fn place(&self) -> Result<Place<'_>, AccountError> {
+    pub(super) fn reserve(&self) -> Result<Reservation<'_>, AccountError> {
         let waiting = self.waiting.clone().try_acquire_owned().map_err(|_| AccountError::Busy)?;
-        Ok(Place { hasher: self, waiting })
+        Ok(Reservation { hasher: self, waiting })
     }
 }
 
 /// A slot in the queue for one hash.
-pub(super) struct Place<'a> {
+pub(super) struct Reservation<'a> {
     hasher: &'a Hasher,
     waiting: OwnedSemaphorePermit,
 }
 
-impl Place<'_> {
+impl Reservation<'_> {
     /// A new hash of `password`, as a PHC string.
     pub(super) async fn hash(self, password: Zeroizing<String>) -> String {
         self.run(move || hash(&password)).await
@@ -119,11 +119,11 @@ impl Place<'_> {
     }
 
     async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> T {
-        let turn = self.hasher.at_once.clone().acquire_owned().await;
-        let turn = turn.expect("the semaphore is never closed");
+        let permit = self.hasher.running.clone().acquire_owned().await;
+        let permit = permit.expect("the semaphore is never closed");
         // The blocking task owns the permits, so a cancelled request does not free them while its
         // hash is still running.
-        let work = move || (work(), drop((turn, self.waiting))).0;
+        let work = move || (work(), drop((permit, self.waiting))).0;
         tokio::task::spawn_blocking(work).await.expect("hashing does not panic")
     }
 }
@@ -201,10 +201,10 @@ mod tests {
     #[tokio::test]
     async fn logins_beyond_the_bound_are_refused_not_queued() {
         let hasher = Hasher::new();
-        let all = hasher.waiting.try_acquire_many(HASHES_WAITING as u32).unwrap();
-        assert!(matches!(hasher.place(), Err(AccountError::Busy)));
+        let all = hasher.waiting.try_acquire_many(MAX_PENDING_HASHES as u32).unwrap();
+        assert!(matches!(hasher.reserve(), Err(AccountError::Busy)));
         drop(all);
-        let place = hasher.place().unwrap();
-        assert!(!place.matches(Zeroizing::new("x".into()), None).await);
+        let reservation = hasher.reserve().unwrap();
+        assert!(!reservation.matches(Zeroizing::new("x".into()), None).await);
     }
 }

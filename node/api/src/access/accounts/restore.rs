@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fs, path::Path};
 
 use precinto_protocol::hash::Hash;
 
-use super::{AccountError, ApiToken, book::Book};
+use super::{AccountError, ApiToken, account_set::AccountSet};
 use crate::{clock::now_ms, json_file};
 
 /// Result of [`restore_accounts`].
@@ -33,9 +33,10 @@ pub fn restore_accounts(
     token_name: &str,
 ) -> Result<RestoredAccounts, AccountError> {
     let text = fs::read_to_string(path).map_err(|it| AccountError::Invalid(it.to_string()))?;
-    let mut book = Book::from_json(&text).map_err(|it| AccountError::Invalid(it.join("; ")))?;
+    let mut account_set =
+        AccountSet::from_json(&text).map_err(|it| AccountError::Invalid(it.join("; ")))?;
     for name in disable {
-        book.change(name, |account| {
+        account_set.change(name, |account| {
             account.disabled = true;
             Ok(())
         })?;
@@ -43,28 +44,28 @@ pub fn restore_accounts(
     let mut restored = RestoredAccounts::default();
     let now_ms = now_ms();
     for (name, digest) in reissue {
-        let Some((account, old)) = book.token(digest) else { continue };
+        let Some((account, old)) = account_set.token(digest) else { continue };
         let has_expired = old.expires_ms.is_some_and(|end_ms| end_ms <= now_ms);
         if account.name() != name || account.is_disabled() || has_expired {
             continue;
         }
-        let lives_ms = old.expires_ms.map(|end_ms| end_ms - now_ms);
-        let (text, token) = ApiToken::new(token_name, old.roles.clone(), now_ms, lives_ms);
+        let lifetime_ms = old.expires_ms.map(|end_ms| end_ms - now_ms);
+        let (text, token) = ApiToken::new(token_name, old.roles.clone(), now_ms, lifetime_ms);
         let token = ApiToken { monitoring: old.monitoring, ..token };
         // Work on a copy, because a refused change may be partly applied.
-        let mut changed = book.clone();
+        let mut changed = account_set.clone();
         match changed.change(name, |account| account.add_token(token)) {
             Ok(()) => {
-                book = changed;
+                account_set = changed;
                 restored.tokens.insert(name.clone(), text);
             }
             Err(error) => restored.warnings.push(format!("tokens/{name} was not issued: {error}")),
         }
     }
     if !disable.is_empty() || !restored.tokens.is_empty() {
-        json_file::replace(path, &book.to_json()).map_err(AccountError::File)?;
+        json_file::replace(path, &account_set.to_json()).map_err(AccountError::File)?;
     }
-    let enabled = book.iter().filter(|account| !account.is_disabled());
+    let enabled = account_set.iter().filter(|account| !account.is_disabled());
     restored.enabled = enabled.map(|account| account.name().to_owned()).collect();
     Ok(restored)
 }

@@ -56,7 +56,7 @@ impl Sessions {
     /// Begins a session. Returns its token and its maximum lifetime.
     pub(super) fn begin(&mut self, account: &str, now: Instant) -> (String, Duration) {
         let limits = self.limits;
-        self.sessions.retain(|_, session| session.rest(limits, now).is_some());
+        self.sessions.retain(|_, session| session.remaining(limits, now).is_some());
         let of_account = |session: &Session| session.account == account;
         if self.sessions.values().filter(|session| of_account(session)).count() >= MAX_PER_ACCOUNT {
             self.end_least_used(of_account);
@@ -69,8 +69,8 @@ impl Sessions {
         (token, limits.absolute)
     }
 
-    fn end_least_used(&mut self, which: impl Fn(&Session) -> bool) {
-        let candidates = self.sessions.iter().filter(|(_, session)| which(session));
+    fn end_least_used(&mut self, is_candidate: impl Fn(&Session) -> bool) {
+        let candidates = self.sessions.iter().filter(|(_, session)| is_candidate(session));
         let least = candidates.min_by_key(|(_, session)| session.used).map(|(digest, _)| *digest);
         if let Some(digest) = least {
             self.sessions.remove(&digest);
@@ -80,18 +80,18 @@ impl Sessions {
     /// Returns the account name and the maximum remaining lifetime of a valid session.
     pub(super) fn get(&self, digest: &Hash, now: Instant) -> Option<(String, Duration)> {
         let session = self.sessions.get(digest)?;
-        Some((session.account.clone(), session.rest(self.limits, now)?))
+        Some((session.account.clone(), session.remaining(self.limits, now)?))
     }
 
     /// Like [`Sessions::get`], and also restarts the session's idle timer.
     pub(super) fn touch(&mut self, digest: &Hash, now: Instant) -> Option<(String, Duration)> {
         let session = self.sessions.get_mut(digest)?;
-        let Some(rest) = session.rest(self.limits, now) else {
+        let Some(remaining) = session.remaining(self.limits, now) else {
             self.sessions.remove(digest);
             return None;
         };
         session.used = now;
-        Some((session.account.clone(), rest))
+        Some((session.account.clone(), remaining))
     }
 
     /// Ends one session.
@@ -100,17 +100,18 @@ impl Sessions {
     }
 
     /// Ends all sessions of an account, apart from `except`.
-    pub(super) fn end_others(&mut self, account: &str, kept: Option<&Hash>) {
-        self.sessions.retain(|digest, session| session.account != account || Some(digest) == kept);
+    pub(super) fn end_others(&mut self, account: &str, except: Option<&Hash>) {
+        self.sessions
+            .retain(|digest, session| session.account != account || Some(digest) == except);
     }
 }
 
 impl Session {
     /// Returns the maximum remaining lifetime; `None` if the session has expired.
-    fn rest(&self, limits: SessionLimits, now: Instant) -> Option<Duration> {
+    fn remaining(&self, limits: SessionLimits, now: Instant) -> Option<Duration> {
         let idle = now.saturating_duration_since(self.used);
-        let rest = limits.absolute.checked_sub(now.saturating_duration_since(self.began))?;
-        (idle < limits.idle && !rest.is_zero()).then_some(rest)
+        let remaining = limits.absolute.checked_sub(now.saturating_duration_since(self.began))?;
+        (idle < limits.idle && !remaining.is_zero()).then_some(remaining)
     }
 }
 

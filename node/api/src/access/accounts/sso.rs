@@ -4,7 +4,7 @@ use std::{net::IpAddr, sync::Arc, time::Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, Accounts, End, NewSession};
+use super::{Account, AccountError, Accounts, NewSession, SessionsToEnd};
 use crate::access::sso::Person;
 
 /// Identifies a person at an identity provider, whatever their name.
@@ -31,13 +31,13 @@ impl Accounts {
 
     /// Returns the account of an identity.
     pub(crate) fn of_identity(&self, identity: &SsoIdentity) -> Option<Arc<Account>> {
-        self.0.book().of_identity(identity).cloned()
+        self.0.account_set().of_identity(identity).cloned()
     }
 
     /// Returns the name for a person's new account. Names that differ only in case count as taken.
     pub(crate) fn name_for(&self, person: &Person) -> String {
-        let book = self.0.book();
-        let is_taken = book.iter().any(|it| it.name.eq_ignore_ascii_case(&person.name));
+        let account_set = self.0.account_set();
+        let is_taken = account_set.iter().any(|it| it.name.eq_ignore_ascii_case(&person.name));
         if is_taken { person.distinct_name.clone() } else { person.name.clone() }
     }
 
@@ -45,13 +45,13 @@ impl Accounts {
     /// its sessions end.
     pub(crate) async fn store_sso(&self, name: &str, person: &Person) -> Result<(), AccountError> {
         let identity = person.identity.clone();
-        let new = Account::of_person(name, person)?;
-        let end = person.roles.is_empty().then_some(End { account: name, kept: None });
-        self.change(end, move |book| {
-            let Some(name) = book.of_identity(&identity).map(|it| it.name.clone()) else {
-                return book.add(new);
+        let new = Account::for_person(name, person)?;
+        let end = person.roles.is_empty().then_some(SessionsToEnd { account: name, except: None });
+        self.change(end, move |account_set| {
+            let Some(name) = account_set.of_identity(&identity).map(|it| it.name.clone()) else {
+                return account_set.add(new);
             };
-            book.change(&name, |account| {
+            account_set.change(&name, |account| {
                 account.roles = new.roles;
                 Ok(())
             })

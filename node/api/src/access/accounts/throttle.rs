@@ -12,34 +12,34 @@ use std::{
 };
 
 /// The rule for each account. The first failures cause no delay, because people mistype.
-const ACCOUNT: Rule = Rule { free: 5, longest: Duration::from_secs(60) };
+const ACCOUNT: Rule = Rule { free_attempts: 5, max_delay: Duration::from_secs(60) };
 
 /// The rule for each source address, which several people may share. The delay may grow longer than
 /// an account's, because a person can still log in from another address.
-const SOURCE: Rule = Rule { free: 20, longest: Duration::from_secs(15 * 60) };
+const SOURCE: Rule = Rule { free_attempts: 20, max_delay: Duration::from_secs(15 * 60) };
 
 /// First delay; it doubles with every further failure.
-const FIRST: Duration = Duration::from_secs(1);
+const FIRST_DELAY: Duration = Duration::from_secs(1);
 
 /// Time after which a failure no longer counts. Together with the delays, this limits the stored
 /// failures of an account or address to about 70.
-const FORGET: Duration = Duration::from_secs(60 * 60);
+const FAILURE_LIFETIME: Duration = Duration::from_secs(60 * 60);
 
 /// Maximum number of tracked accounts and addresses, each a few kilobytes at most. At the limit,
 /// the entry whose last failure is the oldest is dropped.
-const MAX_REMEMBERED: usize = 4_096;
+const MAX_TRACKED_KEYS: usize = 4_096;
 
 struct Rule {
-    free: usize,
-    longest: Duration,
+    free_attempts: usize,
+    max_delay: Duration,
 }
 
 impl Rule {
     /// Returns the delay that follows this number of failures.
     fn delay(&self, failures: usize) -> Duration {
-        let Some(beyond) = failures.checked_sub(self.free) else { return Duration::ZERO };
+        let Some(beyond) = failures.checked_sub(self.free_attempts) else { return Duration::ZERO };
         // 2^10 seconds already exceed the maximum delay of both rules.
-        FIRST.saturating_mul(1 << beyond.min(10)).min(self.longest)
+        FIRST_DELAY.saturating_mul(1 << beyond.min(10)).min(self.max_delay)
     }
 }
 
@@ -81,7 +81,7 @@ impl Throttle {
         source: IpAddr,
         now: Instant,
     ) -> Result<(), Duration> {
-        self.count(&keys(account, source), Some(&bounded(account)), now)
+        self.count(&keys(account, source), Some(&truncate_name(account)), now)
     }
 
     /// Begins an attempt to finish a single sign-on login.
@@ -101,14 +101,14 @@ impl Throttle {
         now: Instant,
     ) -> Result<(), Duration> {
         for key in keys {
-            self.forget(key, |it| now.saturating_duration_since(it.at) >= FORGET);
+            self.forget(key, |it| now.saturating_duration_since(it.at) >= FAILURE_LIFETIME);
         }
         let wait = keys.iter().filter_map(|key| self.wait(key, now)).max().unwrap_or_default();
         if !wait.is_zero() {
             return Err(wait);
         }
         for key in keys {
-            self.make_room(key);
+            self.evict_if_full(key);
             let failure = Failure { at: now, account: account.cloned() };
             self.0.entry(key.clone()).or_default().push(failure);
         }
@@ -118,7 +118,7 @@ impl Throttle {
     /// Removes the account's failures, including this attempt, from the account and from this
     /// source.
     pub(super) fn succeeded(&mut self, account: &str, source: IpAddr) {
-        let name = Some(bounded(account));
+        let name = Some(truncate_name(account));
         for key in keys(account, source) {
             self.forget(&key, |it| it.account == name);
         }
@@ -152,8 +152,8 @@ impl Throttle {
         key.rule().delay(failures.len()).checked_sub(passed)
     }
 
-    fn make_room(&mut self, key: &Key) {
-        if self.0.len() >= MAX_REMEMBERED && !self.0.contains_key(key) {
+    fn evict_if_full(&mut self, key: &Key) {
+        if self.0.len() >= MAX_TRACKED_KEYS && !self.0.contains_key(key) {
             let oldest = self.0.iter().min_by_key(|(_, failures)| failures.last().map(|it| it.at));
             if let Some(oldest) = oldest.map(|(key, _)| key.clone()) {
                 self.0.remove(&oldest);
@@ -173,11 +173,11 @@ fn network(source: IpAddr) -> IpAddr {
 }
 
 fn keys(account: &str, source: IpAddr) -> [Key; 2] {
-    [Key::Account(bounded(account)), Key::Source(network(source))]
+    [Key::Account(truncate_name(account)), Key::Source(network(source))]
 }
 
 /// Truncates a name that is too long for an account.
-fn bounded(account: &str) -> Arc<str> {
+fn truncate_name(account: &str) -> Arc<str> {
     account.chars().take(super::account::MAX_NAME_BYTES).collect::<String>().into()
 }
 
@@ -195,7 +195,7 @@ mod tests {
     fn delays_double_up_to_the_longest_and_another_account_is_free() {
         let mut throttle = Throttle::default();
         let mut now = Instant::now();
-        for _ in 0..ACCOUNT.free {
+        for _ in 0..ACCOUNT.free_attempts {
             throttle.begin("ana", source(1), now).unwrap();
         }
         for expected in [1, 2, 4, 8, 16, 32, 60, 60] {
@@ -214,7 +214,7 @@ mod tests {
     fn a_source_that_tries_many_names_is_slowed_down_whatever_succeeds_in_between() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for n in 0..SOURCE.free {
+        for n in 0..SOURCE.free_attempts {
             throttle.begin(&format!("name{n}"), source(1), now).unwrap();
             if n % 5 == 0 {
                 let early = throttle.begin("own", source(1), now);
@@ -224,7 +224,7 @@ mod tests {
         }
         assert!(throttle.begin("another", source(1), now).is_err());
         assert!(throttle.begin("another", source(2), now).is_ok());
-        assert!(throttle.begin("third", source(1), now + FORGET).is_ok());
+        assert!(throttle.begin("third", source(1), now + FAILURE_LIFETIME).is_ok());
     }
 
     #[test]
@@ -253,7 +253,7 @@ mod tests {
         ] {
             let mut throttle = Throttle::default();
             let now = Instant::now();
-            for n in 0..SOURCE.free {
+            for n in 0..SOURCE.free_attempts {
                 throttle.begin(&format!("{typed}{n}"), source(1), now).unwrap();
                 throttle.forgive_misspellings(&format!("desk{n}"), source(1), |_| exists);
             }
@@ -289,7 +289,7 @@ mod tests {
     fn a_successful_single_sign_on_leaves_the_delay_unchanged() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for _ in 0..SOURCE.free {
+        for _ in 0..SOURCE.free_attempts {
             throttle.begin_sso(source(1), now).unwrap();
         }
         let later = now + SECOND;
@@ -303,7 +303,7 @@ mod tests {
     fn success_forgives_the_account() {
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for _ in 0..ACCOUNT.free {
+        for _ in 0..ACCOUNT.free_attempts {
             throttle.begin("ana", source(1), now).unwrap();
         }
         throttle.succeeded("ana", source(1));
@@ -311,16 +311,16 @@ mod tests {
     }
 
     #[test]
-    fn one_line_of_ipv6_is_one_source_and_the_table_is_bounded() {
+    fn an_ipv6_network_is_one_source_and_the_table_is_bounded() {
         let one = "2001:db8::1".parse().unwrap();
         let two = "2001:db8::ffff:2".parse().unwrap();
         assert!(keys("a", one) == keys("a", two));
         let mut throttle = Throttle::default();
         let now = Instant::now();
-        for n in 0..MAX_REMEMBERED as u32 {
+        for n in 0..MAX_TRACKED_KEYS as u32 {
             let from = IpAddr::from((0x0a00_0000 + n).to_be_bytes());
             throttle.begin(&format!("n{n}"), from, now).unwrap();
         }
-        assert!(throttle.0.len() <= MAX_REMEMBERED);
+        assert!(throttle.0.len() <= MAX_TRACKED_KEYS);
     }
 }

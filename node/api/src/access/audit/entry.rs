@@ -21,9 +21,9 @@ pub(super) const MAX_LINE_BYTES: usize = 16 * 1024;
 
 /// The start of the last JSON field of every line. That field holds the hash of the line's
 /// preceding bytes.
-const HASH_MEMBER: &str = ",\"hash\":\"";
+const HASH_FIELD: &str = ",\"hash\":\"";
 /// Length of the hash field, including the hash and the closing brace of the line.
-const HASH_MEMBER_BYTES: usize = HASH_MEMBER.len() + 64 + "\"}".len();
+const HASH_FIELD_BYTES: usize = HASH_FIELD.len() + 64 + "\"}".len();
 
 /// Kind of action that an audit trail entry records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
@@ -108,7 +108,7 @@ impl Head {
         let mut line = serde_json::to_string(&line).expect("plain fields have JSON");
         line.pop();
         let hash = line_hash(line.as_bytes());
-        line.push_str(HASH_MEMBER);
+        line.push_str(HASH_FIELD);
         line.push_str(&hash.to_hex());
         line.push_str("\"}\n");
         *self = Head { seq, hash };
@@ -119,10 +119,10 @@ impl Head {
     ///
     /// # Errors
     /// The reason why the line is invalid.
-    pub(super) fn follow(&mut self, line: &[u8]) -> Result<Entry, &'static str> {
+    pub(super) fn verify_next(&mut self, line: &[u8]) -> Result<Entry, &'static str> {
         let entry: Entry =
             serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
-        let hashed = line.len().checked_sub(HASH_MEMBER_BYTES).map(|end| &line[..end]);
+        let hashed = line.len().checked_sub(HASH_FIELD_BYTES).map(|end| &line[..end]);
         let hash = hashed.map(line_hash).filter(|hash| hash.to_hex() == entry.hash);
         let hash = hash.ok_or("the line was changed: its hash does not match")?;
         if entry.seq != self.seq + 1 {
@@ -139,7 +139,7 @@ impl Head {
     /// previous line.
     pub(super) fn after(line: &[u8]) -> Result<Head, &'static str> {
         let mut head = Head::before(line)?;
-        head.follow(line)?;
+        head.verify_next(line)?;
         Ok(head)
     }
 
@@ -200,7 +200,7 @@ pub fn verify(
             Some(head) => head,
             None => head.insert(Head::before(&line).map_err(broken)?),
         };
-        gaps.extend(Gap::of(&head.follow(&line).map_err(broken)?));
+        gaps.extend(Gap::of(&head.verify_next(&line).map_err(broken)?));
     }
     unreachable!("no file has 2^64 lines")
 }
@@ -239,34 +239,34 @@ pub(super) mod tests {
         let mut head = Head::EMPTY;
         let line = head.append(&act("ana", 5));
         let mut again = Head::EMPTY;
-        let entry = again.follow(&line[..line.len() - 1]).unwrap();
+        let entry = again.verify_next(&line[..line.len() - 1]).unwrap();
         assert_eq!((entry.seq, entry.act, again), (1, act("ana", 5), head));
     }
 
     #[test]
     fn every_change_of_a_trail_is_found_and_the_line_named() {
-        let whole = trail(5);
-        assert_eq!(check(&whole).unwrap(), 5);
-        assert_eq!(check(&whole[2..]).unwrap(), 3, "a later file alone");
+        let intact = trail(5);
+        assert_eq!(check(&intact).unwrap(), 5);
+        assert_eq!(check(&intact[2..]).unwrap(), 3, "a later file alone");
         let refused = |lines: &[Vec<u8>], at: u64| match check(lines) {
             Err(BrokenTrail::Line { line, .. }) => assert_eq!(line, at),
             other => panic!("{other:?}"),
         };
-        let mut changed = whole.clone();
+        let mut changed = intact.clone();
         let at = changed[2].windows(3).position(|w| w == b"ana").unwrap();
         changed[2][at] = b'e';
         refused(&changed, 3);
-        let mut removed = whole.clone();
+        let mut removed = intact.clone();
         removed.remove(1);
         refused(&removed, 2);
-        let mut swapped = whole.clone();
+        let mut swapped = intact.clone();
         swapped.swap(3, 4);
         refused(&swapped, 4);
-        let mut torn = whole.clone();
+        let mut torn = intact.clone();
         torn[4].pop();
         refused(&torn, 5);
         // A forger who recomputes one hash must also recompute all later hashes.
-        let mut forged = whole;
+        let mut forged = intact;
         forged[1] = trail(1)[0].clone();
         refused(&forged, 2);
     }

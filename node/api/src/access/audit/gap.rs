@@ -59,11 +59,11 @@ impl Succession {
         // gap, which begins earlier.
         let pending = Succession::pending(directory)?;
         let succession = Succession { node: self.node, ..pending.unwrap_or(self) };
-        json_file::write(&note_file(directory), &succession)
+        json_file::write(&marker_file(directory), &succession)
     }
 
     pub(super) fn pending(directory: &Path) -> io::Result<Option<Succession>> {
-        json_file::read(&note_file(directory))
+        json_file::read(&marker_file(directory))
     }
 
     /// Returns the action that records the gap as line `seq`; `None` if the operator has copied the
@@ -85,7 +85,7 @@ impl Succession {
     }
 }
 
-pub(super) fn note_file(directory: &Path) -> PathBuf {
+pub(super) fn marker_file(directory: &Path) -> PathBuf {
     directory.with_extension("restored")
 }
 

@@ -32,17 +32,17 @@ pub use writer::TrailWriter;
 
 /// Maximum number of actions that wait for the writer, a few hundred bytes each. The queue must
 /// hold all actions that arrive while a slow disk syncs.
-const QUEUE: usize = 8_192;
+const QUEUE_CAPACITY: usize = 8_192;
 
 /// Texts in request parameters are truncated to this many characters, so that every line stays
 /// short enough to be read back.
-const MAX_ASKED_CHARS: usize = 256;
+const MAX_PARAMETER_CHARS: usize = 256;
 
 /// Lists are clipped to this many bytes of JSON, which hold the ids of a page of 100 records.
 const MAX_LIST_BYTES: usize = 3_500;
 
 /// Time for which the node reports a restarted chain as a problem, in milliseconds.
-const RESTART_LASTS_MS: u64 = 86_400_000;
+const RESTART_PROBLEM_MS: u64 = 86_400_000;
 
 /// The trail cannot record an action, so the action must be refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -98,7 +98,7 @@ impl Trail {
     /// # Errors
     /// See [`TrailError`].
     pub fn open(directory: &Path, has_run: bool) -> Result<(Trail, TrailWriter), TrailError> {
-        let (acts, inbox) = mpsc::sync_channel(QUEUE);
+        let (acts, inbox) = mpsc::sync_channel(QUEUE_CAPACITY);
         let shared = Arc::new(Shared {
             directory: directory.into(),
             head: Mutex::new(Head::EMPTY),
@@ -124,7 +124,7 @@ impl Trail {
         if self.shared.failing.load(Ordering::Relaxed) {
             return Err(Unavailable);
         }
-        let act = Act { asked: clipped(act.asked), ..act };
+        let act = Act { asked: truncated(act.asked), ..act };
         self.acts.try_send(act).map_err(|_| Unavailable)
     }
 
@@ -136,7 +136,7 @@ impl Trail {
     /// Whether the node recently lost its trail, and began a new chain.
     pub(crate) fn has_restarted(&self) -> bool {
         crate::clock::now_ms().saturating_sub(self.shared.restarted_ms.load(Ordering::Relaxed))
-            < RESTART_LASTS_MS
+            < RESTART_PROBLEM_MS
     }
 
     /// Returns the number of the first line that the directory still has, or else of the next line.
@@ -161,10 +161,10 @@ impl Trail {
     }
 }
 
-fn clipped(asked: Value) -> Value {
+fn truncated(asked: Value) -> Value {
     match asked {
-        Value::String(text) if text.len() > MAX_ASKED_CHARS => {
-            Value::String(text.chars().take(MAX_ASKED_CHARS).collect())
+        Value::String(text) if text.len() > MAX_PARAMETER_CHARS => {
+            Value::String(text.chars().take(MAX_PARAMETER_CHARS).collect())
         }
         Value::Array(items) => {
             let mut bytes = 0;
@@ -172,11 +172,11 @@ fn clipped(asked: Value) -> Value {
                 bytes += item.to_string().len() + 1;
                 bytes <= MAX_LIST_BYTES
             };
-            items.into_iter().map(clipped).take_while(fits).collect()
+            items.into_iter().map(truncated).take_while(fits).collect()
         }
-        Value::Object(fields) => {
-            Value::Object(fields.into_iter().map(|(name, value)| (name, clipped(value))).collect())
-        }
+        Value::Object(fields) => Value::Object(
+            fields.into_iter().map(|(name, value)| (name, truncated(value))).collect(),
+        ),
         other => other,
     }
 }

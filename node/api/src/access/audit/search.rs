@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::{Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
 
 /// Maximum lines examined for one page, which takes one core a few hundred milliseconds.
-const MAX_LOOKED_AT: usize = 50_000;
+const MAX_SCANNED_LINES: usize = 50_000;
 
 /// Bytes of one read when searching backwards. Any whole line fits.
 const WINDOW_BYTES: u64 = 4 * MAX_LINE_BYTES as u64;
@@ -60,7 +60,7 @@ impl FromStr for Position {
 }
 
 /// A page of matching entries.
-pub(crate) struct Found {
+pub(crate) struct SearchPage {
     pub(crate) entries: Vec<Entry>,
     /// The position at which the next page starts; `None` at the end of the trail.
     pub(crate) next: Option<Position>,
@@ -71,9 +71,9 @@ impl Search {
     ///
     /// # Errors
     /// If the files cannot be read.
-    pub(crate) fn run(&self, directory: &Path, position: Position) -> io::Result<Found> {
+    pub(crate) fn run(&self, directory: &Path, position: Position) -> io::Result<SearchPage> {
         let mut entries = Vec::new();
-        let mut looked_at = 0;
+        let mut scanned = 0;
         for first in files(directory)?.into_iter().filter(|file| *file >= position.file) {
             let mut at = Position { file: first, byte: 0 };
             if first == position.file {
@@ -89,17 +89,17 @@ impl Search {
                 if line.last() != Some(&b'\n') {
                     break;
                 }
-                if entries.len() >= self.limit || looked_at >= MAX_LOOKED_AT {
-                    return Ok(Found { entries, next: Some(at) });
+                if entries.len() >= self.limit || scanned >= MAX_SCANNED_LINES {
+                    return Ok(SearchPage { entries, next: Some(at) });
                 }
-                looked_at += 1;
+                scanned += 1;
                 at.byte += line.len() as u64;
                 // A damaged line is skipped. Verification reports it.
                 let entry = serde_json::from_slice::<Entry>(&line).ok();
                 entries.extend(entry.filter(|entry| self.matches(entry)));
             }
         }
-        Ok(Found { entries, next: None })
+        Ok(SearchPage { entries, next: None })
     }
 
     /// Searches backwards from `position`, or from the end of the trail.
@@ -110,10 +110,10 @@ impl Search {
         &self,
         directory: &Path,
         position: Option<Position>,
-    ) -> io::Result<Found> {
+    ) -> io::Result<SearchPage> {
         let position = position.unwrap_or(Position { file: u64::MAX, byte: u64::MAX });
         let mut entries = Vec::new();
-        let mut looked_at = 0;
+        let mut scanned = 0;
         for first in files(directory)?.into_iter().rev().filter(|file| *file <= position.file) {
             let file = File::open(directory.join(file_name(first)))?;
             let mut at = Position { file: first, byte: file.metadata()?.len() };
@@ -130,10 +130,10 @@ impl Search {
                     if is_first && start > 0 && line.len() < window.len() {
                         break;
                     }
-                    if entries.len() >= self.limit || looked_at >= MAX_LOOKED_AT {
-                        return Ok(Found { entries, next: Some(at) });
+                    if entries.len() >= self.limit || scanned >= MAX_SCANNED_LINES {
+                        return Ok(SearchPage { entries, next: Some(at) });
                     }
-                    looked_at += 1;
+                    scanned += 1;
                     at.byte -= line.len() as u64;
                     // A line that is broken, or still being written, does not parse.
                     let entry = serde_json::from_slice::<Entry>(line).ok();
@@ -141,7 +141,7 @@ impl Search {
                 }
             }
         }
-        Ok(Found { entries, next: None })
+        Ok(SearchPage { entries, next: None })
     }
 
     /// Whether a request's parameters, or a part of them, name one of the subjects.

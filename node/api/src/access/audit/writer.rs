@@ -23,7 +23,7 @@ use crate::clock::now_ms;
 const MAX_FILE_BYTES: u64 = 64 * 1024 * 1024;
 
 /// Interval at which an idle writer checks whether its file is due to be closed, or is gone.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -35,7 +35,7 @@ const SYNC_EVERY: Duration = Duration::from_millis(500);
 
 /// Pause after a write, during which further actions accumulate. Requests then need not wake the
 /// writer thread, which costs more than writing a line.
-const GATHER: Duration = Duration::from_millis(2);
+const BATCH_PAUSE: Duration = Duration::from_millis(2);
 
 /// Pause before a failed write is retried. A full disk lasts until the operator frees space.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -84,7 +84,7 @@ impl TrailWriter {
             (None, None) if first == 1 => Some(Head::EMPTY),
             // The newest file is still empty after a rotation, so the chain continues from the
             // previous file.
-            (None, None) => Some(before(&directory, first)?),
+            (None, None) => Some(previous_file_head(&directory, first)?),
         };
         file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(unusable)?;
         let head = saved.into_iter().chain(found).max_by_key(|it| it.seq).unwrap_or(Head::EMPTY);
@@ -111,7 +111,7 @@ impl TrailWriter {
             *self.shared.head.lock() = head;
             self.sync();
         }
-        std::fs::remove_file(gap::note_file(&self.shared.directory))
+        std::fs::remove_file(gap::marker_file(&self.shared.directory))
     }
 
     /// Writes until every [`super::Trail`] is gone.
@@ -119,12 +119,12 @@ impl TrailWriter {
         loop {
             let wait = match self.unsynced {
                 Some(since) => SYNC_EVERY.saturating_sub(since.elapsed()),
-                None => LOOK_EVERY,
+                None => IDLE_CHECK_INTERVAL,
             };
             match self.inbox.recv_timeout(wait) {
                 Ok(act) => {
                     self.write(act);
-                    thread::sleep(GATHER);
+                    thread::sleep(BATCH_PAUSE);
                 }
                 // An error can be ignored here: the next write meets the same error and reports it.
                 Err(RecvTimeoutError::Timeout) => drop(self.close_if_due()),
@@ -275,7 +275,7 @@ fn last_line(file: &mut File) -> io::Result<(u64, Option<Vec<u8>>)> {
 
 /// Returns the head at the end of the previous file. `first` is the first line number of the
 /// current file.
-fn before(directory: &Path, first: u64) -> Result<Head, TrailError> {
+fn previous_file_head(directory: &Path, first: u64) -> Result<Head, TrailError> {
     let unusable = |error| TrailError::Io { directory: directory.into(), error };
     let earlier = files(directory).map_err(unusable)?.into_iter().rfind(|file| *file < first);
     let path = directory.join(file_name(earlier.unwrap_or(1)));
@@ -288,7 +288,7 @@ fn before(directory: &Path, first: u64) -> Result<Head, TrailError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::access::audit::{QUEUE, Trail, Unavailable, entry::tests::act, verify};
+    use crate::access::audit::{QUEUE_CAPACITY, Trail, Unavailable, entry::tests::act, verify};
 
     fn write(directory: &Path, accounts: &[&str]) {
         let (trail, writer) = Trail::open(directory, false).unwrap();
@@ -311,13 +311,13 @@ mod tests {
     #[test]
     fn the_chain_goes_on_after_a_restart_and_after_a_torn_line() {
         let root = tempfile::tempdir().unwrap();
-        let place = root.path().join("audit");
-        write(&place, &["ana", "beto"]);
-        let file = place.join(file_name(1));
+        let directory = root.path().join("audit");
+        write(&directory, &["ana", "beto"]);
+        let file = directory.join(file_name(1));
         let mut torn = OpenOptions::new().append(true).open(&file).unwrap();
         torn.write_all(b"{\"seq\":3,\"time").unwrap();
-        write(&place, &["eva"]);
-        assert_eq!(verified(&place).seq, 3);
+        write(&directory, &["eva"]);
+        assert_eq!(verified(&directory).seq, 3);
         assert!(std::fs::read_to_string(&file).unwrap().contains("eva"));
     }
 
@@ -350,17 +350,17 @@ mod tests {
         ];
         for (change, restarts) in changes.into_iter().flat_map(|it| [(it, false), (it, true)]) {
             let root = tempfile::tempdir().unwrap();
-            let place = root.path().join("audit");
-            let (mut trail, mut writer) = Trail::open(&place, false).unwrap();
+            let directory = root.path().join("audit");
+            let (mut trail, mut writer) = Trail::open(&directory, false).unwrap();
             writer.write(act("ana", 1));
             writer.sync();
             let mut lines = std::fs::read(&writer.path).unwrap();
             change(&mut writer);
             if restarts && writer.day == now_ms() / DAY_MS {
-                (trail, writer) = Trail::open(&place, true).unwrap();
+                (trail, writer) = Trail::open(&directory, true).unwrap();
             }
             writer.write(act("beto", 2));
-            lines.extend(std::fs::read(place.join(file_name(2))).unwrap());
+            lines.extend(std::fs::read(directory.join(file_name(2))).unwrap());
             let mut head = None;
             verify(&lines[..], &mut head, &mut Vec::new()).unwrap();
             assert_eq!((head.unwrap().seq, trail.has_restarted()), (2, false));
@@ -385,17 +385,17 @@ mod tests {
             [(Some(7), 2, Some(7)), (None, 0, Some(0)), (None, 2, None)]
         {
             let root = tempfile::tempdir().unwrap();
-            let place = root.path().join("audit");
-            write(&place, &["ana", "beto"][..before]);
-            Succession { old_node: 1, node: 5, backup_ms }.note(&place).unwrap();
-            write(&place, &["eva"]);
-            let gaps = Trail::open(&place, true).unwrap().0.gaps().to_vec();
+            let directory = root.path().join("audit");
+            write(&directory, &["ana", "beto"][..before]);
+            Succession { old_node: 1, node: 5, backup_ms }.note(&directory).unwrap();
+            write(&directory, &["eva"]);
+            let gaps = Trail::open(&directory, true).unwrap().0.gaps().to_vec();
             let found =
                 Vec::from_iter(gaps.iter().map(|it| (it.old_node, it.node, it.from_ms, it.seq)));
             assert_eq!(found, Vec::from_iter(expected.map(|it| (1, 5, it, before as u64 + 1))));
-            assert_eq!(verified(&place).seq as usize, before + gaps.len() + 1);
+            assert_eq!(verified(&directory).seq as usize, before + gaps.len() + 1);
             for gap in gaps {
-                let file = std::fs::read(place.join(file_name(gap.seq)));
+                let file = std::fs::read(directory.join(file_name(gap.seq)));
                 let mut reported = Vec::new();
                 verify(&file.unwrap()[..], &mut None, &mut reported).unwrap();
                 assert_eq!(reported, [gap]);
@@ -419,13 +419,13 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let directory = root.path().join("audit");
         let (trail, writer) = Trail::open(&directory, false).unwrap();
-        for _ in 0..QUEUE {
+        for _ in 0..QUEUE_CAPACITY {
             trail.record(act("ana", 1)).unwrap();
         }
         assert_eq!(trail.record(act("ana", 1)), Err(Unavailable));
         drop(trail);
         writer.run();
-        assert_eq!(verified(&directory).seq, QUEUE as u64, "what was taken is written");
+        assert_eq!(verified(&directory).seq, QUEUE_CAPACITY as u64, "what was taken is written");
     }
 
     /// On a full disk, accepted actions are retained, and new ones are refused until space is free.

@@ -46,7 +46,7 @@ impl Http {
 }
 
 /// The fields of the discovery document, the key set and the token response that a login needs.
-const NEEDED: [&str; 13] = [
+const NEEDED_FIELDS: [&str; 13] = [
     "issuer",
     "authorization_endpoint",
     "token_endpoint",
@@ -62,17 +62,17 @@ const NEEDED: [&str; 13] = [
     "error",
 ];
 
-/// The library's client for one exchange. Passes on only the [`NEEDED`] fields, so that the others
-/// may have any type.
-pub(super) struct Filtered {
+/// The library's client for one exchange. Passes on only the [`NEEDED_FIELDS`] fields, so that the
+/// others may have any type.
+pub(super) struct FilteringClient {
     http: Http,
     /// The unverified ID token of the response.
     pub(super) id_token: OnceLock<String>,
 }
 
-impl Filtered {
-    pub(super) fn new(http: Http) -> Filtered {
-        Filtered { http, id_token: OnceLock::new() }
+impl FilteringClient {
+    pub(super) fn new(http: Http) -> FilteringClient {
+        FilteringClient { http, id_token: OnceLock::new() }
     }
 
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
@@ -81,14 +81,14 @@ impl Filtered {
             if let Some(Value::String(token)) = fields.remove("id_token") {
                 self.id_token.get_or_init(|| token);
             }
-            fields.retain(|name, _| NEEDED.contains(&name.as_str()));
+            fields.retain(|name, _| NEEDED_FIELDS.contains(&name.as_str()));
             *response.body_mut() = Value::Object(fields).to_string().into_bytes();
         }
         Ok(response)
     }
 }
 
-impl<'c> AsyncHttpClient<'c> for Filtered {
+impl<'c> AsyncHttpClient<'c> for FilteringClient {
     type Error = HttpError;
     type Future = Pin<Box<dyn Future<Output = Result<HttpResponse, HttpError>> + Send + 'c>>;
 

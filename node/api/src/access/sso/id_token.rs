@@ -2,7 +2,7 @@
 //!
 //! The library's parser refuses a token in which any standard claim has an unexpected type. The
 //! signature is therefore verified over the token as received, and the library checks a copy that
-//! has only the claims in [`CHECKED`].
+//! has only the claims in [`CHECKED_CLAIMS`].
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use openidconnect::{
@@ -14,7 +14,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value};
 
 /// The claims that decide whether a token is valid.
-const CHECKED: [&str; 6] = ["iss", "sub", "aud", "azp", "exp", "nonce"];
+const CHECKED_CLAIMS: [&str; 6] = ["iss", "sub", "aud", "azp", "exp", "nonce"];
 
 /// Longest subject identifier that OpenID Connect allows, in bytes.
 const MAX_SUBJECT_BYTES: usize = 255;
@@ -41,12 +41,15 @@ pub(super) fn verify(
     let claims: Map<String, Value> = decode(payload).ok_or_else(malformed)?;
 
     let mut copy = claims.clone();
-    copy.retain(|name, _| CHECKED.contains(&name.as_str()));
+    copy.retain(|name, _| CHECKED_CLAIMS.contains(&name.as_str()));
     // The library requires this claim, but does not check its value.
     copy.insert("iat".into(), 0.into());
     let copy = Base64UrlUnpadded::encode_string(Value::Object(copy).to_string().as_bytes());
     let copy: CoreIdToken = format!("{header}.{copy}.{signature}").parse().map_err(|_| {
-        Invalid::Other(format!("one of the claims {} is missing or malformed", CHECKED.join(", ")))
+        Invalid::Other(format!(
+            "one of the claims {} is missing or malformed",
+            CHECKED_CLAIMS.join(", ")
+        ))
     })?;
     let issuer = metadata.issuer().clone();
     let keys = metadata.jwks().clone();

@@ -163,7 +163,7 @@ impl Sso {
     pub(crate) async fn start(&self) -> Result<(String, String), Failure> {
         let (attempt, cookie) = Attempt::new(&self.0.attempt_key, now_ms());
         let url = self.0.provider.authorization_url(&attempt, &self.0.settings).await;
-        Ok((url.inspect_err(|it| self.note(it))?, cookie))
+        Ok((url.inspect_err(|it| self.record_failure(it))?, cookie))
     }
 
     /// Describes the provider's last failure, unless a login has succeeded since.
@@ -183,11 +183,11 @@ impl Sso {
         }
         let failure =
             Failure::Unavailable(format!("a browser reports that the provider returned {error}"));
-        self.note(&failure);
+        self.record_failure(&failure);
         failure
     }
 
-    fn note(&self, failure: &Failure) {
+    fn record_failure(&self, failure: &Failure) {
         match failure {
             Failure::Refused(cause) if !cause.starts_with(provider::INVALID_TOKEN) => {}
             Failure::Refused(cause) | Failure::Unavailable(cause) => {
@@ -205,7 +205,7 @@ impl Sso {
         issuer: Option<&str>,
     ) -> Result<Person, Failure> {
         let person = self.identify(cookie, code, state, issuer).await;
-        person.inspect(|_| *self.0.outage.lock() = None).inspect_err(|it| self.note(it))
+        person.inspect(|_| *self.0.outage.lock() = None).inspect_err(|it| self.record_failure(it))
     }
 
     async fn identify(

@@ -9,7 +9,7 @@ use super::{Failure, SsoSettings, keyed_hash};
 use crate::access::accounts::{MAX_NAME_BYTES, SsoIdentity};
 
 /// Hexadecimal characters of the suffix that makes a name distinct.
-const SUFFIX: usize = 8;
+const SUFFIX_CHARS: usize = 8;
 
 /// A person whom the provider has authenticated.
 pub(crate) struct Person {
@@ -44,7 +44,7 @@ impl Person {
         let roles: BTreeSet<Role> = mapped.flatten().copied().collect();
         let derive = |tag: &str| keyed_hash(key, &[tag, &settings.issuer, &subject]);
         let pseudonym_seed = Hash(derive("precinto/sso-pseudonym"));
-        let suffix = hex::encode(&derive("precinto/sso-name")[..SUFFIX / 2]);
+        let suffix = hex::encode(&derive("precinto/sso-name")[..SUFFIX_CHARS / 2]);
         let claimed = claim(claims, &settings.name_claim).and_then(Value::as_str);
         let name = account_name(claimed.unwrap_or_default());
         let name = if name.is_empty() { format!("user-{suffix}") } else { name };
@@ -92,7 +92,7 @@ fn account_name(claimed: &str) -> String {
         '@' => '_',
         _ => '-',
     });
-    let name: String = allowed.take(MAX_NAME_BYTES - SUFFIX - 1).collect();
+    let name: String = allowed.take(MAX_NAME_BYTES - SUFFIX_CHARS - 1).collect();
     name.trim_matches(['.', '_', '-']).to_owned()
 }
 
@@ -117,7 +117,7 @@ mod tests {
         ] {
             assert_eq!(account_name(claimed), name);
         }
-        assert_eq!(account_name(&"é".repeat(100)).len() + 1 + SUFFIX, MAX_NAME_BYTES);
+        assert_eq!(account_name(&"é".repeat(100)).len() + 1 + SUFFIX_CHARS, MAX_NAME_BYTES);
     }
 
     #[test]

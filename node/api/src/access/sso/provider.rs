@@ -21,7 +21,7 @@ use tokio::sync::Mutex;
 use super::{
     Failure, SsoSettings,
     attempt::{Attempt, MAX_AUTHENTICATION_AGE},
-    http::{Filtered, Http, HttpError, causes, check_url},
+    http::{FilteringClient, Http, HttpError, causes, check_url},
     id_token,
 };
 use crate::http::outbound::Outbound;
@@ -30,10 +30,10 @@ use crate::http::outbound::Outbound;
 pub(super) const INVALID_TOKEN: &str = "the ID token is invalid";
 
 /// Time for which metadata and keys are cached.
-const CACHED: Duration = Duration::from_secs(10 * 60);
+const CACHE_LIFETIME: Duration = Duration::from_secs(10 * 60);
 
 /// Shortest interval between fetches after a failure, or because of an unknown key.
-const RETRY: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 type Client = CoreClient<
     EndpointSet,
@@ -44,7 +44,7 @@ type Client = CoreClient<
     EndpointMaybeSet,
 >;
 
-type Discovered = Result<Arc<CoreProviderMetadata>, Failure>;
+type DiscoveryResult = Result<Arc<CoreProviderMetadata>, Failure>;
 
 pub(super) struct Provider {
     issuer: IssuerUrl,
@@ -58,7 +58,7 @@ pub(super) struct Provider {
 #[derive(Default)]
 struct Cache {
     /// The result of the last fetch, and when it expires.
-    last: Option<(Discovered, Instant)>,
+    last: Option<(DiscoveryResult, Instant)>,
     /// When an unknown key last caused a fetch.
     forced: Option<Instant>,
 }
@@ -114,7 +114,7 @@ impl Provider {
             .exchange_code(AuthorizationCode::new(code.to_owned()))
             .map_err(|_| Failure::Unavailable("the provider has no token endpoint".into()))?
             .set_pkce_verifier(attempt.verifier());
-        let http = Filtered::new(self.http.clone());
+        let http = FilteringClient::new(self.http.clone());
         let tokens = request.request_async(&http).await.map_err(token_failure)?;
         let token = http.id_token.get();
         let token =
@@ -166,9 +166,9 @@ impl Provider {
     }
 
     /// Returns the provider's metadata and keys. Concurrent callers share one fetch.
-    async fn metadata(&self, key_is_unknown: bool) -> Discovered {
+    async fn metadata(&self, key_is_unknown: bool) -> DiscoveryResult {
         let mut cache = self.cache.clone().lock_owned().await;
-        if key_is_unknown && cache.forced.is_none_or(|at| at.elapsed() >= RETRY) {
+        if key_is_unknown && cache.forced.is_none_or(|at| at.elapsed() >= RETRY_INTERVAL) {
             *cache = Cache { last: None, forced: Some(Instant::now()) };
         }
         if let Some((found, expires)) = &cache.last
@@ -185,7 +185,7 @@ impl Provider {
                 tracing::warn!(cause = cause.as_str(), "OpenID Connect discovery failed");
                 Failure::Unavailable(format!("discovery: {cause}"))
             });
-            let lifetime = if found.is_ok() { CACHED } else { RETRY };
+            let lifetime = if found.is_ok() { CACHE_LIFETIME } else { RETRY_INTERVAL };
             cache.last = Some((found.clone(), Instant::now() + lifetime));
             found
         });
@@ -194,7 +194,7 @@ impl Provider {
 }
 
 async fn discover(issuer: IssuerUrl, http: Http) -> Result<Arc<CoreProviderMetadata>, String> {
-    let metadata = CoreProviderMetadata::discover_async(issuer, &Filtered::new(http)).await;
+    let metadata = CoreProviderMetadata::discover_async(issuer, &FilteringClient::new(http)).await;
     let metadata = metadata.map_err(|error| causes(&error))?;
     check_url(metadata.authorization_endpoint().url())?;
     check_url(metadata.token_endpoint().ok_or("the provider has no token endpoint")?.url())?;

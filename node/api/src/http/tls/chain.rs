@@ -104,12 +104,12 @@ pub(super) fn defects(
             report(Defect::Algorithm, index, UNSUPPORTED_SIGNATURE);
         }
     }
-    let Some(Ok(own)) = chain.first().map(ParsedCertificate::try_from) else {
+    let Some(Ok(leaf)) = chain.first().map(ParsedCertificate::try_from) else {
         report(Defect::Chain, 0, "is damaged");
         return found;
     };
     if let Some(host) = host
-        && !ServerName::try_from(host).is_ok_and(|name| verify_server_name(&own, &name).is_ok())
+        && !ServerName::try_from(host).is_ok_and(|name| verify_server_name(&leaf, &name).is_ok())
     {
         report(
             Defect::Name,
@@ -118,7 +118,7 @@ pub(super) fn defects(
         );
     }
     let now = UnixTime::since_unix_epoch(now);
-    let verified = verify_server_cert_signed_by_trust_anchor(&own, &issuers, &[], now, algorithms);
+    let verified = verify_server_cert_signed_by_trust_anchor(&leaf, &issuers, &[], now, algorithms);
     if let Err(rustls::Error::InvalidCertificate(cause)) = verified {
         use CertificateError as E;
         match cause {
@@ -148,7 +148,8 @@ pub(super) fn defects(
 /// Returns whether `new` is a single certificate whose issuer is an intermediate certificate of
 /// `old`.
 pub(super) fn drops_intermediate(old: &[CertificateDer<'_>], new: &[CertificateDer<'_>]) -> bool {
-    let [own] = new else { return false };
+    let [leaf] = new else { return false };
     let mut issuers = old.iter().skip(1).filter_map(|it| Fields::parse(it).ok());
-    Fields::parse(own).is_ok_and(|own| issuers.any(|it| !it.is_root() && it.subject == own.issuer))
+    Fields::parse(leaf)
+        .is_ok_and(|leaf| issuers.any(|it| !it.is_root() && it.subject == leaf.issuer))
 }

@@ -257,13 +257,14 @@ impl Contents {
 
         let parse = |pem: &[u8]| CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>();
         let mut defects = BTreeMap::new();
-        let chain = parse(&separated(&self.certificate)).or_else(|_| {
+        let chain = parse(&separate_sections(&self.certificate)).or_else(|_| {
             // The damage may be confined to a section that does not start on its own line.
             defects.insert(Defect::Chain, bad_certificate(damaged));
             parse(&self.certificate).map_err(|_| bad_certificate(damaged))
         })?;
-        let own = chain.first().ok_or_else(|| bad_certificate("it contains no PEM certificate"))?;
-        let expiry = Fields::parse(own)
+        let leaf =
+            chain.first().ok_or_else(|| bad_certificate("it contains no PEM certificate"))?;
+        let expiry = Fields::parse(leaf)
             .map(|it| it.not_after.unix_duration())
             .map_err(|_| bad_certificate("the first certificate is not X.509 version 3"))?;
 
@@ -272,7 +273,7 @@ impl Contents {
             return Err(bad_key("the key is encrypted; decrypt it with `openssl pkey`"));
         }
         let key = PrivateKeyDer::from_pem_slice(&self.key)
-            .or_else(|_| PrivateKeyDer::from_pem_slice(&separated(&self.key)));
+            .or_else(|_| PrivateKeyDer::from_pem_slice(&separate_sections(&self.key)));
         let key = key.map_err(|error| match error {
             pem::Error::NoItemsFound => bad_key("it contains no PEM private key"),
             _ => bad_key(damaged),
@@ -330,7 +331,7 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, TlsError> {
 
 /// Starts a new line for each PEM section that follows a byte order mark or another section. The
 /// parser would skip it.
-fn separated(pem: &[u8]) -> Zeroizing<Vec<u8>> {
+fn separate_sections(pem: &[u8]) -> Zeroizing<Vec<u8>> {
     // The capacity prevents a reallocation, which would leave a copy of a key in memory.
     let mut lines = Zeroizing::new(Vec::with_capacity(2 * pem.len()));
     for (index, byte) in pem.iter().enumerate() {

@@ -16,20 +16,26 @@ use crate::{error::ApiError, ports::port::NodePort};
 pub(in crate::routes) async fn date_statuses(
     node: &dyn NodePort,
     found: Vec<&mut StandingAuthorization>,
-    asked: Option<AsOf>,
+    requested: Option<AsOf>,
 ) -> Result<(), ApiError> {
     for it in found {
-        it.since_ms = it.since_ms.min(asked.map_or(u64::MAX, |it| it.effective_ms));
+        it.since_ms = it.since_ms.min(requested.map_or(u64::MAX, |it| it.effective_ms));
         if it.standing != Standing::Expired || it.terms_ms < it.since_ms {
             continue;
         }
-        let of = &it.authorization;
-        let history = History::read(node, of.operator, &of.member, &of.number).await?;
+        let authorization = &it.authorization;
+        let history = History::read(
+            node,
+            authorization.operator,
+            &authorization.member,
+            &authorization.number,
+        )
+        .await?;
         // These times select the same terms as the query did, whatever the ledger has recorded
         // since.
-        let as_of = AsOf { effective_ms: it.terms_ms, recorded_ms: of.recorded_ms };
-        if let Some(stood) = standing(&history.all, as_of) {
-            it.since_ms = stood.since_ms;
+        let as_of = AsOf { effective_ms: it.terms_ms, recorded_ms: authorization.recorded_ms };
+        if let Some(actual) = standing(&history.all, as_of) {
+            it.since_ms = actual.since_ms;
         }
     }
     Ok(())

@@ -79,7 +79,7 @@ impl CertifyForm {
             operator.check_regular()?;
         }
         let valid_from = date("valid_from", &self.valid_from)?;
-        let written = Written {
+        let raw_terms = RawTerms {
             types: self.types,
             roles: self.roles,
             valid_until: self.valid_until,
@@ -88,7 +88,7 @@ impl CertifyForm {
         };
         let number = fields::number(&self.number)?;
         let tag = operator.tag;
-        let terms = written.read(operator.published(self.publish))?;
+        let terms = raw_terms.read(operator.published(self.publish))?;
         if terms.valid_until.is_some_and(|until| until < valid_from) {
             return Err(Wrong::new("valid_until", "must not be before valid_from")
                 .because(Cause::EndsBeforeStart)
@@ -169,14 +169,14 @@ impl AmendForm {
                 (present.operator, present.terms.identifier.filter(|_| self.publish != Some(false)))
             }
         };
-        let written = Written {
+        let raw_terms = RawTerms {
             types: self.types,
             roles: self.roles,
             valid_until: self.valid_until,
             consent: self.consent,
             record: self.record,
         };
-        let args = Amend { operator, number, effective_ms, terms: written.read(identifier)? };
+        let args = Amend { operator, number, effective_ms, terms: raw_terms.read(identifier)? };
         let mut guard = guarding::following(self.follows);
         guard.renews_from = self.renew_from.map(|it| date("renew_from", &it)).transpose()?;
         guard.corrected_from = self.correct_from.map(|it| date("correct_from", &it)).transpose()?;
@@ -233,7 +233,7 @@ pub(super) async fn own_authorization(
 }
 
 /// The fields of [`Terms`] as the client sent them, before validation.
-struct Written {
+struct RawTerms {
     types: Vec<String>,
     roles: Vec<String>,
     valid_until: Option<String>,
@@ -241,7 +241,7 @@ struct Written {
     record: Option<String>,
 }
 
-impl Written {
+impl RawTerms {
     fn read(self, identifier: Option<PublicIdentifier>) -> Result<Terms, Wrong> {
         let valid_until = self.valid_until.as_deref();
         let record = self.record.as_deref();

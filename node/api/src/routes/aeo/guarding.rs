@@ -48,7 +48,7 @@ pub(super) async fn amendment(
         return Ok(guarded(Action::Amend, args, guard));
     }
     if let Some((history, effective_ms)) =
-        followed(node, args.operator, &args.number, args.effective_ms, &guard).await?
+        checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?
     {
         let before = history.terms(deciding_at(&history.moments, effective_ms).terms);
         for index in amendments_after(&history.moments, effective_ms) {
@@ -82,7 +82,7 @@ pub(super) async fn status_change(
         return Ok(guarded(action, args, guard));
     }
     if let Some((history, effective_ms)) =
-        followed(node, args.operator, &args.number, args.effective_ms, &guard).await?
+        checked_history(node, args.operator, &args.number, args.effective_ms, &guard).await?
     {
         // An earlier module looks only at the last recorded status, and drops all scheduled
         // changes.
@@ -154,7 +154,7 @@ fn outdated(change: &str) -> ApiError {
 
 /// Checks the version, and returns the history and the change's effective time. Returns `None` if
 /// this node does not know the authorization: its grant may be an earlier row of the same batch.
-async fn followed(
+async fn checked_history(
     node: &dyn NodePort,
     operator: Hash,
     number: &str,

@@ -133,33 +133,35 @@ pub(crate) async fn list(
 ) -> Result<Json<ListAnswer>, ApiError> {
     let node = state.node.clone();
     let limit = read_limit(params.limit)? as usize;
-    let mut place = Place::read(&*node, &params).await?;
+    let mut cursor = ListCursor::read(&*node, &params).await?;
     let mut items = Vec::new();
-    let (mut at, mut as_of, mut removals);
+    let mut at;
+    let mut as_of;
+    let mut removals;
     let mut calls = 0;
     loop {
         let wanted = limit - items.len();
         let page;
-        (page, at) = place.ask(&*node, wanted, params.consistency).await?;
-        as_of = AsKnown::new(at, place.as_of.unwrap_or(at.present()));
+        (page, at) = cursor.next_page(&*node, wanted, params.consistency).await?;
+        as_of = AsKnown::new(at, cursor.as_of.unwrap_or(at.present()));
         removals = state.extender.removals().await?;
-        items.extend(page.into_iter().filter(|it| place.wants(it, &removals, as_of)));
+        items.extend(page.into_iter().filter(|it| cursor.wants(it, &removals, as_of)));
         calls += 1;
-        if items.len() >= limit || place.after.is_empty() || calls >= MAX_LIST_CALLS {
+        if items.len() >= limit || cursor.after.is_empty() || calls >= MAX_LIST_CALLS {
             break;
         }
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
     let read_ms =
-        place.as_of.map(|it| it.recorded_ms).filter(|it| *it < at.time_ms).unwrap_or(at.now_ms());
+        cursor.as_of.map(|it| it.recorded_ms).filter(|it| *it < at.time_ms).unwrap_or(at.now_ms());
     let changes_ms =
         if params.changes { next_change(&*node, &items, read_ms).await? } else { None };
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
-    reading.record(names.audited(place.asked()), at.height, items.len())?;
+    reading.record(names.audited(cursor.audit_params()), at.height, items.len())?;
     let names = names.reported(&state, &caller).await;
     let items = items.into_iter().map(|it| names.standing(it, &removals, as_of)).collect();
-    let next = (!place.after.is_empty()).then(|| hex::encode(cbor::encode(&place)));
+    let next = (!cursor.after.is_empty()).then(|| hex::encode(cbor::encode(&cursor)));
     Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of }))
 }
 
@@ -167,11 +169,11 @@ pub(crate) async fn list(
 /// scheduled.
 pub(in crate::routes) async fn next_change(
     node: &dyn NodePort,
-    of: &[StandingAuthorization],
+    authorizations: &[StandingAuthorization],
     after_ms: u64,
 ) -> Result<Option<u64>, ApiError> {
     let mut times = Vec::new();
-    for StandingAuthorization { authorization: it, .. } in of {
+    for StandingAuthorization { authorization: it, .. } in authorizations {
         let moments = History::read(node, it.operator, &it.member, &it.number).await?.moments;
         let later = [statuses_after(&moments, after_ms), amendments_after(&moments, after_ms)];
         times.extend(later.concat().into_iter().map(|index| moments[index].effective_ms));
@@ -181,10 +183,10 @@ pub(in crate::routes) async fn next_change(
 
 /// The state of a paginated list. Clients receive it as an opaque cursor.
 #[derive(Encode, Decode)]
-struct Place {
+struct ListCursor {
     /// Digest of the parameters of the first page's request.
     #[n(0)]
-    asked: u64,
+    params_digest: u64,
     /// Height at which the first page was read; 0 until then.
     #[n(1)]
     height: u64,
@@ -205,31 +207,31 @@ struct Place {
     issuer_left: Option<bool>,
 }
 
-impl Place {
+impl ListCursor {
     /// Decodes the request's cursor, or creates the cursor of the first page.
-    async fn read(node: &dyn NodePort, params: &ListParams) -> Result<Place, ApiError> {
-        let Some(cursor) = &params.cursor else { return Place::first(node, params).await };
+    async fn read(node: &dyn NodePort, params: &ListParams) -> Result<ListCursor, ApiError> {
+        let Some(encoded) = &params.cursor else { return ListCursor::first(node, params).await };
         let bad = || ApiError::parameter("cursor", "must be the `next` value of the previous page");
-        let bytes = hex::decode(cursor).map_err(|_| bad())?;
-        let place: Place = cbor::decode(&bytes).map_err(|_| bad())?;
-        if params.digest().is_some_and(|digest| digest != place.asked) {
+        let bytes = hex::decode(encoded).map_err(|_| bad())?;
+        let cursor: ListCursor = cbor::decode(&bytes).map_err(|_| bad())?;
+        if params.digest().is_some_and(|digest| digest != cursor.params_digest) {
             let rule = "belongs to a query with a different filter; repeat the original filter or omit the filter";
             return Err(ApiError::parameter("cursor", rule));
         }
         let mut heights = node.heights();
-        let reached = heights.wait_for(|height| *height >= place.height);
+        let reached = heights.wait_for(|height| *height >= cursor.height);
         if !matches!(timeout(CATCH_UP_WITHIN, reached).await, Ok(Ok(_))) {
             let height = *node.heights().borrow();
             let detail = format!(
                 "the previous pages were read at height {}, but this node has only reached height {height}",
-                place.height
+                cursor.height
             );
             return Err(ApiError::new(codes::NODE_BEHIND, detail).retryable());
         }
-        Ok(place)
+        Ok(cursor)
     }
 
-    async fn first(node: &dyn NodePort, params: &ListParams) -> Result<Place, ApiError> {
+    async fn first(node: &dyn NodePort, params: &ListParams) -> Result<ListCursor, ApiError> {
         let as_of = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
         let mut filter = params.filter().map_err(Wrong::parameter)?;
         let mut ends_from = None;
@@ -247,13 +249,21 @@ impl Place {
             ends_from = Some(today);
             filter.ends_by = Some(Date(today.0.saturating_add(days)));
         }
-        let asked = params.digest().unwrap_or_default();
+        let params_digest = params.digest().unwrap_or_default();
         let issuer_left = (params.standing.as_deref() == Some(ISSUER_LEFT)).then_some(true);
-        Ok(Place { issuer_left, asked, height: 0, as_of, filter, ends_from, after: Vec::new() })
+        Ok(ListCursor {
+            issuer_left,
+            params_digest,
+            height: 0,
+            as_of,
+            filter,
+            ends_from,
+            after: Vec::new(),
+        })
     }
 
     /// Queries the contract for the next authorizations, and advances the cursor.
-    async fn ask(
+    async fn next_page(
         &mut self,
         node: &dyn NodePort,
         wanted: usize,
@@ -277,7 +287,7 @@ impl Place {
     }
 
     /// Returns the filters and the position, for the audit trail.
-    fn asked(&self) -> serde_json::Value {
+    fn audit_params(&self) -> serde_json::Value {
         let ListFilter { member, mra, .. } = &self.filter;
         json!({
             "member": member, "standing": self.status(), "mra": mra,

@@ -50,7 +50,7 @@ pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    both(("effective", effective), known).map_err(Wrong::parameter)
+    parse_both(("effective", effective), known).map_err(Wrong::parameter)
 }
 
 /// Like [`as_of`], for the fields `date` and `known` of a request body.
@@ -58,18 +58,18 @@ pub(in crate::routes) fn in_body(
     date: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, Wrong> {
-    both(("date", date), known)
+    parse_both(("date", date), known)
 }
 
-fn both(
+fn parse_both(
     effective: (&'static str, Option<&str>),
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, Wrong> {
-    let asked = |(name, text): (&'static str, Option<&str>)| {
+    let parse = |(name, text): (&'static str, Option<&str>)| {
         text.map(|text| read(name, text).map(Time::last_ms)).transpose()
     };
-    let effective_ms = asked(effective)?;
-    let known_ms = asked(("known", known))?;
+    let effective_ms = parse(effective)?;
+    let known_ms = parse(("known", known))?;
     Ok(effective_ms.or(known_ms).map(|effective_ms| aeo::AsOf {
         effective_ms,
         // `u64::MAX` selects everything in the state that is read.
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_is_asked_at_its_end_and_begins_changes_at_its_start() {
+    fn a_date_means_its_end_in_a_query_and_its_start_in_a_change() {
         let asked = as_of(Some("2026-11-22"), None).unwrap().unwrap();
         assert_eq!(asked.effective_ms, DAY_MS + aeo::DAY_MS - 1);
         let form = TimeForm::Text("2026-11-22".into());

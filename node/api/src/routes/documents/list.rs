@@ -111,11 +111,11 @@ pub(crate) async fn list(
         Some(text) => {
             check_reader(&caller, RecordType::Document)?;
             check_words(text)?;
-            Source::Described { keeper: &*keeper, caller: &caller, text }
+            Source::ByText { keeper: &*keeper, caller: &caller, text }
         }
         None => match filter.holder {
-            Some(holder) => Source::Held(holder),
-            None => Source::Issued(params.issuer.unwrap_or_else(|| node.member())),
+            Some(holder) => Source::ByHolder(holder),
+            None => Source::ByIssuer(params.issuer.unwrap_or_else(|| node.member())),
         },
     };
     let mut after = params.cursor.unwrap_or_else(|| source.start(filter.from_ms));
@@ -125,7 +125,7 @@ pub(crate) async fn list(
     for _ in 0..MAX_LIST_CALLS {
         let page;
         (page, after) = source.page(&*node, after, limit - documents.len()).await?;
-        if source.is_over(page.last(), filter.until_ms) {
+        if source.is_past(page.last(), filter.until_ms) {
             after.clear();
         }
         let answers = page.into_iter().map(|document| DocumentAnswer {
@@ -134,7 +134,7 @@ pub(crate) async fn list(
             document,
         });
         let found = answers
-            .filter(|it| filter.fits(&it.document))
+            .filter(|it| filter.matches_document(&it.document))
             .map(|it| view(it, &removals, as_of.time_ms));
         documents
             .extend(found.filter(|it| filter.standing.is_none_or(|wanted| wanted == it.standing)));
@@ -178,7 +178,7 @@ impl Filter {
         })
     }
 
-    fn fits(&self, document: &Document) -> bool {
+    fn matches_document(&self, document: &Document) -> bool {
         let held_by = document.title.as_ref().map(|title| title.holder);
         self.issuer.as_ref().is_none_or(|it| *it == document.issuer)
             && self.holder.is_none_or(|it| Some(it) == held_by)
@@ -190,16 +190,16 @@ impl Filter {
 /// The index from which candidates are read. The handler picks the most selective index that the
 /// filters allow.
 enum Source<'a> {
-    Issued(String),
-    Held([u8; 32]),
-    Described { keeper: &'a dyn RecordsPort, caller: &'a Caller, text: &'a str },
+    ByIssuer(String),
+    ByHolder([u8; 32]),
+    ByText { keeper: &'a dyn RecordsPort, caller: &'a Caller, text: &'a str },
 }
 
 impl Source<'_> {
     /// Returns the initial cursor. In the index by issuer, it skips the documents that were issued
     /// before `from_ms`.
     fn start(&self, from_ms: u64) -> String {
-        let Source::Issued(issuer) = self else { return String::new() };
+        let Source::ByIssuer(issuer) = self else { return String::new() };
         let key = StateKey::new(1).component(ISSUED);
         let key = key.and_then(|key| key.component(issuer.as_bytes()));
         let key = key.and_then(|key| key.component(&from_ms.to_be_bytes()));
@@ -207,8 +207,8 @@ impl Source<'_> {
     }
 
     /// Whether all remaining documents were issued after `until_ms`.
-    fn is_over(&self, last: Option<&Document>, until_ms: u64) -> bool {
-        matches!(self, Source::Issued(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
+    fn is_past(&self, last: Option<&Document>, until_ms: u64) -> bool {
+        matches!(self, Source::ByIssuer(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
     }
 
     /// Returns up to `max` documents after a cursor, and the next cursor, which is empty after the
@@ -227,24 +227,24 @@ impl Source<'_> {
             })
         };
         let (page, _): (DocumentPage, AsOf) = match self {
-            Source::Issued(issuer) => {
+            Source::ByIssuer(issuer) => {
                 let query = IssuedQuery { issuer: issuer.clone(), after: key()?, limit };
                 ask_contract(node, (CONTRACT, "issued"), &query, local).await?
             }
-            Source::Held(holder) => {
+            Source::ByHolder(holder) => {
                 let query = HeldQuery { holder: *holder, after: key()?, limit };
                 ask_contract(node, (CONTRACT, "held"), &query, local).await?
             }
-            Source::Described { keeper, caller, text } => {
+            Source::ByText { keeper, caller, text } => {
                 let after = Some(after).filter(|it| !it.is_empty());
-                return described(node, *keeper, caller, question(text, after, max)).await;
+                return search_records(node, *keeper, caller, text_query(text, after, max)).await;
             }
         };
         Ok((page.items, hex::encode(page.next)))
     }
 }
 
-fn question(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
+fn text_query(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
     let mut terms = Terms::default();
     terms.words(text);
     RecordQuestion {
@@ -261,13 +261,13 @@ fn question(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
 }
 
 /// Returns the issued documents whose private records match a query, and the next cursor.
-async fn described(
+async fn search_records(
     node: &dyn NodePort,
     keeper: &dyn RecordsPort,
     caller: &Caller,
-    question: RecordQuestion,
+    text_query: RecordQuestion,
 ) -> Result<(Vec<Document>, String), ApiError> {
-    let found = keeper.find(RecordType::Document, question).await?;
+    let found = keeper.find(RecordType::Document, text_query).await?;
     note_reads(keeper, Reader::of(caller), RecordType::Document, &found.records).await?;
     let digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()

@@ -164,7 +164,7 @@ pub(crate) async fn show(
         )
         .await;
     }
-    let (view, height) = ask(&*node, digest, as_of_ms, params.consistency).await?;
+    let (view, height) = read_view(&*node, digest, as_of_ms, params.consistency).await?;
     reading.record(asked, height, usize::from(view.is_some()))?;
     let view = view.ok_or_else(|| {
         ApiError::new(
@@ -191,7 +191,7 @@ fn proof_of(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
 
 /// Returns a document as of `at_ms` with its goods and movements, all of one state, and that
 /// state's height.
-async fn ask(
+async fn read_view(
     node: &dyn NodePort,
     digest: Hash,
     at_ms: Option<u64>,

@@ -8,7 +8,7 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{cautions::Surroundings, preflight};
+use super::{cautions::NodeContext, preflight};
 use crate::{model::AsOf, ports::governance::GovernanceState};
 
 /// A proposal, with its ballots and its progress.
@@ -203,18 +203,18 @@ impl ProposalPreview {
     pub(super) fn new(
         proposal: &Proposal,
         state: &GovernanceState,
-        around: &Surroundings,
+        context: &NodeContext,
         as_of: AsOf,
     ) -> Self {
         let ProposalDetail { changes, electorate, needed, required, warnings, cautions, .. } =
-            ProposalDetail::new(proposal, state, around);
+            ProposalDetail::new(proposal, state, context);
 
         ProposalPreview { changes, electorate, needed, required, warnings, cautions, as_of }
     }
 }
 
 impl ProposalDetail {
-    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, around: &Surroundings) -> Self {
+    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, context: &NodeContext) -> Self {
         let terms = &proposal.terms;
         let change = |it: &Change| ProposalChange {
             subject: it.subject.name(),
@@ -251,7 +251,7 @@ impl ProposalDetail {
         });
         let before = &state.configuration;
         let after = proposal.is_pending().then(|| proposal.effect(before, state.time_ms));
-        let cautions = after.iter().flatten().flat_map(|after| around.cautions(before, after));
+        let cautions = after.iter().flatten().flat_map(|after| context.cautions(before, after));
         ProposalDetail {
             id: proposal.id,
             proposer: proposal.proposer.clone(),
@@ -276,7 +276,7 @@ impl ProposalDetail {
             installs: proposal.needs_installs().then(|| installs(proposal, &state.configuration)),
             waiting: waiting.map(|it| it.name()),
             cautions: cautions.map(Into::into).collect(),
-            warnings: preflight::warnings(proposal, state, around)
+            warnings: preflight::warnings(proposal, state, context)
                 .into_iter()
                 .map(Into::into)
                 .collect(),

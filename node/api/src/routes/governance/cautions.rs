@@ -21,7 +21,7 @@ const RECORDS_STAY: &str = "records-stay";
 const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 
 /// The facts outside the channel's ledger that this node uses to assess a change.
-pub(super) struct Surroundings {
+pub(super) struct NodeContext {
     pub(super) nodes: Vec<NodeView>,
     /// In `main`, the node's additional channels: a node that `main` retires stops serving them
     /// too.
@@ -30,8 +30,8 @@ pub(super) struct Surroundings {
     copies: BTreeMap<MemberId, u64>,
 }
 
-impl Surroundings {
-    pub(super) async fn read(app: &AppState) -> Result<Surroundings, ApiError> {
+impl NodeContext {
+    pub(super) async fn read(app: &AppState) -> Result<NodeContext, ApiError> {
         let mut channels = Vec::new();
         if app.siblings.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
             for (name, channel) in app.additional_channels() {
@@ -44,17 +44,17 @@ impl Surroundings {
                 }
             }
         }
-        Ok(Surroundings { nodes: app.node.nodes().await?, channels, copies: BTreeMap::new() })
+        Ok(NodeContext { nodes: app.node.nodes().await?, channels, copies: BTreeMap::new() })
     }
 
-    /// Like [`Surroundings::read`], and also counts the records of each member that one of the
+    /// Like [`NodeContext::read`], and also counts the records of each member that one of the
     /// proposals removes.
     pub(super) async fn of(
         app: &AppState,
         proposals: &[Proposal],
         state: &GovernanceState,
-    ) -> Result<Surroundings, ApiError> {
-        let mut around = Surroundings::read(app).await?;
+    ) -> Result<NodeContext, ApiError> {
+        let mut context = NodeContext::read(app).await?;
         let before = &state.configuration;
         for after in proposals
             .iter()
@@ -64,17 +64,17 @@ impl Surroundings {
             for member in before.members.iter().filter(|it| after.member(&it.id).is_none()) {
                 // A damaged vault must not stop governance.
                 if let Ok(count) = app.records.count_copies(member.id.clone()).await {
-                    around.copies.insert(member.id.clone(), count);
+                    context.copies.insert(member.id.clone(), count);
                 }
             }
         }
-        Ok(around)
+        Ok(context)
     }
 
     /// Returns the cautions about a change.
     pub(super) fn cautions(&self, before: &Configuration, after: &Configuration) -> Vec<Objection> {
         let writes = no_fault_tolerance(voters(after)).filter(|_| voters(after) != voters(before));
-        let proofs = (!spares_a_signer(after) && spares_a_signer(before)).then(|| {
+        let proofs = (!has_spare_signer(after) && has_spare_signer(before)).then(|| {
             "no signer is spare: while one node is down, transactions may be neither attested nor provable".to_owned()
         });
         let fragile = writes.or(proofs).map(|it| Objection {
@@ -184,7 +184,7 @@ fn voters(configuration: &Configuration) -> usize {
 }
 
 /// Returns whether enough members can still sign checkpoints if any single node is offline.
-fn spares_a_signer(configuration: &Configuration) -> bool {
+fn has_spare_signer(configuration: &Configuration) -> bool {
     let attest_members = configuration.parameter(parameter::ATTEST_MEMBERS);
     let set = SignerSet::of(0, attest_members, &configuration.nodes);
     let nodes_of = |member: &str| set.nodes().filter(|it| it.member == member).count();

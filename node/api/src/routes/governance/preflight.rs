@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use super::{
     answers::ProposalWarning,
-    cautions::{NO_FAULT_TOLERANCE, Surroundings},
+    cautions::{NO_FAULT_TOLERANCE, NodeContext},
 };
 use crate::{
     codes,
@@ -50,12 +50,12 @@ pub(crate) async fn replacement(
     let unknown = || ApiError::new("unknown-node", format!("node {id} is not an active node"));
     node.ok_or_else(unknown)?.retired_ms = Some(state.time_ms);
     let before = &state.configuration;
-    let around = Surroundings::read(&app).await?;
-    let mut cautions = around.cautions(before, &after);
+    let context = NodeContext::read(&app).await?;
+    let mut cautions = context.cautions(before, &after);
     for it in cautions.iter_mut().filter(|it| it.code == NO_FAULT_TOLERANCE) {
         it.message += ". This lasts until the successor has taken the node's place";
     }
-    let [warnings, cautions] = [of_retirement(before, &after, &around), cautions]
+    let [warnings, cautions] = [retirement_warnings(before, &after, &context), cautions]
         .map(|all| all.into_iter().map(Into::into).collect());
     Ok(Json(ReplacementAnswer { warnings, cautions }))
 }
@@ -64,7 +64,7 @@ pub(crate) async fn replacement(
 pub(super) fn warnings(
     proposal: &Proposal,
     state: &GovernanceState,
-    around: &Surroundings,
+    context: &NodeContext,
 ) -> Vec<Objection> {
     if !proposal.is_pending() {
         return Vec::new();
@@ -76,8 +76,8 @@ pub(super) fn warnings(
     let before = &state.configuration;
     match proposal.effect(before, state.time_ms) {
         Ok(after) => {
-            let stopped = lost_quorum(before, &after, &connected(&around.nodes));
-            stopped.into_iter().chain(of_retirement(before, &after, around)).collect()
+            let stopped = lost_quorum(before, &after, &connected(&context.nodes));
+            stopped.into_iter().chain(retirement_warnings(before, &after, context)).collect()
         }
         Err(conflict) => vec![conflict],
     }
@@ -94,7 +94,7 @@ pub(super) async fn check(
         message: format!("{first}. Also, {next}"),
         ..first
     };
-    let all = warnings(proposal, state, &Surroundings::read(app).await?).into_iter().reduce(join);
+    let all = warnings(proposal, state, &NodeContext::read(app).await?).into_iter().reduce(join);
     all.map_or(Ok(()), |it| Err(it.into()))
 }
 
@@ -102,15 +102,15 @@ fn connected(nodes: &[NodeView]) -> Vec<NodeId> {
     nodes.iter().filter(|it| it.connected).map(|it| it.node.id).collect()
 }
 
-fn of_retirement(
+fn retirement_warnings(
     before: &Configuration,
     after: &Configuration,
-    around: &Surroundings,
+    context: &NodeContext,
 ) -> Vec<Objection> {
-    lost_seal(before, after, &connected(&around.nodes))
+    lost_seal(before, after, &connected(&context.nodes))
         .into_iter()
-        .chain(lost_history(after, &around.nodes))
-        .chain(around.lost_channels(before, after))
+        .chain(lost_history(after, &context.nodes))
+        .chain(context.lost_channels(before, after))
         .collect()
 }
 

@@ -13,7 +13,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{ProposalDetail, ProposalPreview},
-    cautions::Surroundings,
+    cautions::NodeContext,
     commit,
     forms::GovernanceProposalForm,
     preflight, require_enabled,
@@ -97,9 +97,9 @@ pub(crate) async fn list(
     }
     let query = ProposalQuery { status, before: params.before, limit: limit as usize };
     let page = app.governance.proposals(query).await?;
-    let around = Surroundings::of(&app, &page.proposals, &page.state).await?;
+    let context = NodeContext::of(&app, &page.proposals, &page.state).await?;
     let proposals =
-        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &around)).collect();
+        page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &context)).collect();
     let as_of = AsOf::new(&*app.node, page.state.height, page.state.time_ms);
     Ok(Json(ProposalsAnswer { proposals, next: page.next, as_of }))
 }
@@ -128,9 +128,9 @@ pub(crate) async fn preview(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalPreview>, ApiError> {
     let (proposal, state) = draft(&app, form).await?;
-    let around = Surroundings::of(&app, std::slice::from_ref(&proposal), &state).await?;
+    let context = NodeContext::of(&app, std::slice::from_ref(&proposal), &state).await?;
     let as_of = AsOf::new(&*app.node, state.height, state.time_ms);
-    Ok(Json(ProposalPreview::new(&proposal, &state, &around, as_of)))
+    Ok(Json(ProposalPreview::new(&proposal, &state, &context, as_of)))
 }
 
 /// Opens a proposal, and waits for the commit.
@@ -265,9 +265,9 @@ async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceSta
 
 async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, ApiError> {
     let (proposal, state) = find(app, id).await?;
-    let around = Surroundings::of(app, std::slice::from_ref(&proposal), &state).await?;
+    let context = NodeContext::of(app, std::slice::from_ref(&proposal), &state).await?;
     Ok(Json(ProposalAnswer {
-        proposal: ProposalDetail::new(&proposal, &state, &around),
+        proposal: ProposalDetail::new(&proposal, &state, &context),
         as_of: AsOf::new(&*app.node, state.height, state.time_ms),
     }))
 }

@@ -501,12 +501,15 @@ impl Rows {
 /// Refuses a preview whose rows take this many bytes, if that exceeds the limit.
 pub(super) fn check_size(bytes: usize) -> Result<(), ApiError> {
     if bytes > MAX_PREVIEW_BYTES {
-        return Err(too_much(&format!("{} MiB of records and errors", MAX_PREVIEW_BYTES >> 20)));
+        return Err(limit_exceeded(&format!(
+            "{} MiB of records and errors",
+            MAX_PREVIEW_BYTES >> 20
+        )));
     }
     Ok(())
 }
 
-pub(super) fn too_much(limit: &str) -> ApiError {
+pub(super) fn limit_exceeded(limit: &str) -> ApiError {
     let detail = format!("a node reads at most {limit}");
     ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(USE_CLI)
 }

@@ -14,7 +14,7 @@ use super::{
     authorizations, declarations,
     draft::ImportDraftAnswer,
     entries,
-    records::{self, Checker, Unchecked},
+    records::{self, Checker, UncheckedRecord},
     table::{self, ImportTableForm},
 };
 use crate::{codes, error::ApiError};
@@ -43,14 +43,14 @@ pub(super) enum Message {
     /// A line of a reference table, with its codes by column.
     Codes(Place, BTreeMap<String, String>),
     Authorization(aeo::Row),
-    Record(Unchecked),
+    Record(UncheckedRecord),
     Entry(Entry),
     /// A valid declaration: the position of its first row, its line numbers and its JSON.
     Declaration(Place, Vec<u64>, Box<RawValue>),
     /// An invalid declaration: its reference, followed by the same fields as in `Refused`.
-    Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
+    InvalidDeclaration(Option<String>, Place, Vec<u64>, Vec<RowError>),
     /// The positions of the records whose reference appears again later in the file.
-    Spoiled(BTreeSet<Place>),
+    RepeatedReferences(BTreeSet<Place>),
     /// The last message: the preview without its rows.
     End(Box<Result<ImportPreviewAnswer, ApiError>>),
 }
@@ -88,7 +88,7 @@ impl Job for ImportJob {
         let answer = Kind::read(&kind).and_then(|kind| {
             let mut answer = read(kind, output)?;
             answer.draft = kind
-                .drafted()
+                .draft_kind()
                 .filter(|_| draft)
                 .and_then(|it| ImportDraftAnswer::of(file, it, &mapping));
             Ok(answer)
@@ -117,10 +117,12 @@ pub(super) fn receive(
             Message::Refused(place, lines, errors) => {
                 rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
-            Message::Unfit(reference, place, lines, errors) => rows.push(ImportRowAnswer {
-                reference,
-                ..ImportRowAnswer::refused(place, lines, errors)
-            })?,
+            Message::InvalidDeclaration(reference, place, lines, errors) => {
+                rows.push(ImportRowAnswer {
+                    reference,
+                    ..ImportRowAnswer::refused(place, lines, errors)
+                })?
+            }
             Message::Codes(Place { line, position }, codes) => {
                 let lines = vec![line];
                 let understood = Some(codes);
@@ -159,7 +161,7 @@ pub(super) fn receive(
             Message::Record(record) => {
                 checker.as_mut().ok_or(Failure::Crashed)?.add(record, &mut rows)?
             }
-            Message::Spoiled(lines) => {
+            Message::RepeatedReferences(lines) => {
                 checker.take().ok_or(Failure::Crashed)?.finish(&lines, &mut rows)?
             }
             Message::End(answer) => return Ok(((*answer)?, rows, listed)),

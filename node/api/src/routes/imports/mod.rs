@@ -23,7 +23,7 @@ use axum::{
 };
 use base64ct::{Base64, Encoding};
 use precinto_import::{
-    Error, Mapping, aeo::Decision, declarations::Defaults, draft::Kind as Drafted,
+    Error, Mapping, aeo::Decision, declarations::Defaults, draft::Kind as DraftKind,
 };
 use precinto_protocol::identity::Role;
 use precinto_records::{FILED, RecordType};
@@ -155,10 +155,10 @@ impl Kind {
     }
 
     /// Returns the kind of draft, if this kind of import has drafts.
-    fn drafted(self) -> Option<Drafted> {
+    fn draft_kind(self) -> Option<DraftKind> {
         match self {
-            Kind::Authorizations => Some(Drafted::Authorizations),
-            Kind::Records(record_type) => Some(Drafted::Records(record_type)),
+            Kind::Authorizations => Some(DraftKind::Authorizations),
+            Kind::Records(record_type) => Some(DraftKind::Records(record_type)),
             _ => None,
         }
     }
@@ -169,12 +169,12 @@ impl Kind {
             Kind::Declarations => check_reader(caller, RecordType::ControlResult),
             // Reading a file reveals nothing of the node.
             Kind::Entries => Ok(()),
-            _ => require_any(caller, self.workers()),
+            _ => require_any(caller, self.responsible_roles()),
         }
     }
 
     /// Returns the roles that are responsible for this kind of import.
-    fn workers(self) -> &'static [Role] {
+    fn responsible_roles(self) -> &'static [Role] {
         match self {
             Kind::Authorizations => &[Role::Officer],
             Kind::Records(record_type) => authors(record_type),
@@ -198,8 +198,8 @@ pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError
 
 /// Refuses an unknown kind of import, and a caller without a role that is responsible for this
 /// kind.
-pub(super) fn check_worker(kind: &str, caller: &Caller) -> Result<(), ApiError> {
-    require_any(caller, Kind::read(kind)?.workers())
+pub(super) fn check_responsible(kind: &str, caller: &Caller) -> Result<(), ApiError> {
+    require_any(caller, Kind::read(kind)?.responsible_roles())
 }
 
 /// The right to run one preview.
@@ -315,7 +315,7 @@ pub(crate) async fn preview(
     {
         return Err(ApiError::field(name, "applies only to authorizations"));
     }
-    if draft && kind.drafted().is_none() {
+    if draft && kind.draft_kind().is_none() {
         return Err(ApiError::field("draft", "applies only to authorizations and records"));
     }
     if (column.is_some() || !parts.is_empty()) && !matches!(kind, Kind::Entries) {

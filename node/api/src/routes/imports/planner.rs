@@ -44,7 +44,7 @@ const ATTEMPTS: usize = 4;
 /// Maximum number of successor authorizations that the planner follows for one row.
 const MAX_SUCCESSORS: usize = 16;
 
-type Planned = Result<Plan, Refusal>;
+type PlanResult = Result<Plan, Refusal>;
 
 struct Planner<'a> {
     state: &'a AppState,
@@ -98,7 +98,7 @@ pub(super) async fn plan_all(
     Ok(())
 }
 
-fn answer(row: &Row, facts: &Facts, planned: Planned) -> ImportRowAnswer {
+fn answer(row: &Row, facts: &Facts, planned: PlanResult) -> ImportRowAnswer {
     let understood = row.understood().into_iter().map(|(name, it)| (name.to_owned(), it));
     let mut answer = ImportRowAnswer {
         lines: vec![row.place.line],
@@ -138,7 +138,7 @@ fn answer(row: &Row, facts: &Facts, planned: Planned) -> ImportRowAnswer {
 }
 
 impl Planner<'_> {
-    async fn plan(&mut self, rows: &[Row]) -> Result<(Vec<Facts>, Vec<Planned>), ApiError> {
+    async fn plan(&mut self, rows: &[Row]) -> Result<(Vec<Facts>, Vec<PlanResult>), ApiError> {
         let mut all_facts = Vec::with_capacity(rows.len());
         let mut plans = Vec::with_capacity(rows.len());
         for row in rows {
@@ -179,7 +179,7 @@ impl Planner<'_> {
 
     /// Returns, for each plan, the error with which the batch route or the contract would refuse
     /// its first request.
-    async fn simulate(&self, plans: &[Planned]) -> Result<Vec<Option<ApiError>>, ApiError> {
+    async fn simulate(&self, plans: &[PlanResult]) -> Result<Vec<Option<ApiError>>, ApiError> {
         let mut calls = Vec::new();
         let mut results = Vec::with_capacity(plans.len());
         for planned in plans {
@@ -222,10 +222,10 @@ impl Planner<'_> {
 
     /// Returns the facts of the authorization to which a row applies.
     async fn facts(&self, row: &Row, consistency: ConsistencyParam) -> Result<Facts, ApiError> {
-        let mut facts = self.numbered(row, row.number.clone(), consistency).await?;
+        let mut facts = self.facts_by_number(row, row.number.clone(), consistency).await?;
         for _ in 0..MAX_SUCCESSORS {
             let Some(number) = facts.successor(row) else { break };
-            let successor = self.numbered(row, number, ConsistencyParam::Local).await?;
+            let successor = self.facts_by_number(row, number, ConsistencyParam::Local).await?;
             if !facts.yields_to(row, &successor) {
                 break;
             }
@@ -234,7 +234,7 @@ impl Planner<'_> {
         Ok(facts)
     }
 
-    async fn numbered(
+    async fn facts_by_number(
         &self,
         row: &Row,
         number: String,

@@ -45,7 +45,7 @@ const PSEUDONYM: &str = "00000000000000000000000000000000";
 
 /// A record that is not validated yet.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Unchecked {
+pub(super) struct UncheckedRecord {
     place: Place,
     lines: Vec<u64>,
     document: Box<RawValue>,
@@ -65,12 +65,12 @@ pub(super) fn read(
     let names: BTreeMap<_, _> = known.iter().map(|(name, _)| (fold(name), name.clone())).collect();
     let field = |heading: &str| names.get(&fold(heading)).cloned();
     let survey = Survey::read(file, mapping, field)?;
-    let see = |record: Result<Record, Refused>| {
+    let send_record = |record: Result<Record, Refused>| {
         output.message(&match record.and_then(|it| it.of_member(member)) {
             Ok(record) => {
                 let document = raw(&record.document);
                 let origins = raw(&record.origins());
-                Message::Record(Unchecked {
+                Message::Record(UncheckedRecord {
                     place: record.place,
                     lines: record.lines,
                     document,
@@ -81,11 +81,11 @@ pub(super) fn read(
         });
         Ok::<(), Error>(())
     };
-    let mut summary = match records::read(Cursor::new(file), record_type, mapping, see) {
+    let mut summary = match records::read(Cursor::new(file), record_type, mapping, send_record) {
         Ok(summary) => summary,
         Err(error) => return survey.refused(error, mapping, known, field),
     };
-    output.message(&Message::Spoiled(take(&mut summary.spoiled)));
+    output.message(&Message::RepeatedReferences(take(&mut summary.spoiled)));
     Ok(survey.summarized(summary, known))
 }
 
@@ -94,36 +94,36 @@ pub(super) struct Checker {
     keeper: Arc<dyn RecordsPort>,
     runtime: Handle,
     record_type: RecordType,
-    open: Vec<Unchecked>,
-    open_bytes: usize,
+    batch: Vec<UncheckedRecord>,
+    batch_bytes: usize,
 }
 
 impl Checker {
     pub(super) fn new(state: &AppState, record_type: RecordType) -> Checker {
         let keeper = state.records.clone();
         let runtime = Handle::current();
-        Checker { keeper, runtime, record_type, open: Vec::new(), open_bytes: 0 }
+        Checker { keeper, runtime, record_type, batch: Vec::new(), batch_bytes: 0 }
     }
 
-    pub(super) fn add(&mut self, record: Unchecked, rows: &mut Rows) -> Result<(), ApiError> {
-        self.open_bytes += record.document.get().len() + record.origins.get().len();
-        self.open.push(record);
-        if self.open.len() < BATCH && self.open_bytes < BATCH_BYTES {
+    pub(super) fn add(&mut self, record: UncheckedRecord, rows: &mut Rows) -> Result<(), ApiError> {
+        self.batch_bytes += record.document.get().len() + record.origins.get().len();
+        self.batch.push(record);
+        if self.batch.len() < BATCH && self.batch_bytes < BATCH_BYTES {
             Ok(())
         } else {
-            self.check_open(rows)
+            self.check_batch(rows)
         }
     }
 
     /// Validates the last batch, and refuses the records whose positions are in `repeated`.
     pub(super) fn finish(
         mut self,
-        spoiled: &BTreeSet<Place>,
+        repeated: &BTreeSet<Place>,
         rows: &mut Rows,
     ) -> Result<(), ApiError> {
-        self.check_open(rows)?;
+        self.check_batch(rows)?;
         for row in rows.iter_mut() {
-            if let Some(place) = row.place().filter(|it| spoiled.contains(it)) {
+            if let Some(place) = row.place().filter(|it| repeated.contains(it)) {
                 let reason = "the record's reference appears again further down";
                 let hint =
                     "sort the table by reference: only adjacent rows are merged into one record";
@@ -133,16 +133,17 @@ impl Checker {
         Ok(())
     }
 
-    fn check_open(&mut self, rows: &mut Rows) -> Result<(), ApiError> {
-        let open = take(&mut self.open);
-        self.open_bytes = 0;
+    fn check_batch(&mut self, rows: &mut Rows) -> Result<(), ApiError> {
+        let batch = take(&mut self.batch);
+        self.batch_bytes = 0;
         let now = now_rfc3339();
         let record_type = self.record_type;
         let completion = Some((now.as_str(), PSEUDONYM));
-        let submitted =
-            open.iter().map(|it| Submission::new(record_type, it.document.get(), completion, None));
+        let submitted = batch
+            .iter()
+            .map(|it| Submission::new(record_type, it.document.get(), completion, None));
         let checked = self.runtime.block_on(self.keeper.check(record_type, submitted.collect()))?;
-        for (record, checked) in open.into_iter().zip(checked) {
+        for (record, checked) in batch.into_iter().zip(checked) {
             let lines = record.lines;
             let position = record.place.position;
             let document = Some(record.document);

@@ -5,7 +5,7 @@ use std::io::Cursor;
 use precinto_import::{Error, Mapping, records::Summary};
 use precinto_tabular::{Head, Options, Row};
 
-use super::answers::{ImportPreviewAnswer, too_much};
+use super::answers::{ImportPreviewAnswer, limit_exceeded};
 use crate::{error::ApiError, http::limits::MAX_PREVIEW_ROWS};
 
 /// Number of sample values of a column.
@@ -45,7 +45,7 @@ impl Survey {
     pub(super) fn add(&mut self, row: &Row) -> Result<(), ApiError> {
         self.rows += 1;
         if self.rows > MAX_PREVIEW_ROWS {
-            return Err(too_much(&format!("{MAX_PREVIEW_ROWS} rows")));
+            return Err(limit_exceeded(&format!("{MAX_PREVIEW_ROWS} rows")));
         }
         for (samples, cell) in self.samples.iter_mut().zip(&row.cells) {
             if samples.len() < SAMPLES && !cell.is_empty() {

@@ -31,7 +31,7 @@ use crate::{
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct WaitingParams {
+pub(crate) struct PendingParams {
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
@@ -98,7 +98,7 @@ impl From<Pending> for WaitingProposal {
 /// Lists the proposals of the caller's member that await four-eyes approval at this node.
 #[utoipa::path(
     get, path = "/v1/records/{type}/pending", operation_id = "list_pending_records", tag = "records",
-    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitingParams),
+    params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), PendingParams),
     responses((status = 200, description = "One page of results", body = WaitingAnswer)),
 )]
 pub(crate) async fn pending(
@@ -106,7 +106,7 @@ pub(crate) async fn pending(
     caller: Caller,
     reading: Reading,
     ApiPath(record_type): ApiPath<String>,
-    ApiQuery(params): ApiQuery<WaitingParams>,
+    ApiQuery(params): ApiQuery<PendingParams>,
 ) -> Result<Json<WaitingAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;

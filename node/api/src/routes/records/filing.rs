@@ -150,7 +150,7 @@ impl FilingAnswer {
     }
 
     /// Describes a change that is on the ledger, or awaits approval.
-    fn taken(filed: &Filed, sent: Option<TransactionView>) -> FilingAnswer {
+    fn accepted(filed: &Filed, sent: Option<TransactionView>) -> FilingAnswer {
         FilingAnswer {
             outcome: match (&sent, &filed.proposal) {
                 (Some(_), _) => "filed",
@@ -246,7 +246,7 @@ pub(crate) async fn file(
                 overtaken.into_iter().zip(keeper.file(officer, record_type, again, false).await)
             {
                 match filed {
-                    Ok(unchanged) => results[at] = FilingAnswer::taken(&unchanged, None),
+                    Ok(unchanged) => results[at] = FilingAnswer::accepted(&unchanged, None),
                     Err(Unfiled::Refused(error)) if error.retryable => {
                         results[at] = FilingAnswer::refused(&error.into());
                     }
@@ -275,14 +275,15 @@ async fn await_final(
     let limit = limit.unwrap_or(Wait { attested: false, within: DEFAULT_WAIT });
     let views = settle_each(node, ids.into_iter().map(Ok).collect(), Some(limit)).await;
     let views: Vec<_> = views.into_iter().collect::<Result<_, _>>()?;
-    let open = views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
-    let open = open.count();
+    let unfinished =
+        views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
+    let unfinished = unfinished.count();
     let all = views.len();
-    if open == 0 {
+    if unfinished == 0 {
         return Ok(views);
     }
     let detail =
-        format!("{open} of {all} changes of records are not committed yet, and may never be");
+        format!("{unfinished} of {all} changes of records are not committed yet, and may never be");
     let hint = "Repeat the same request until it succeeds; a repetition files nothing twice.";
     Err(ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint).retryable())
 }
@@ -305,7 +306,7 @@ pub(super) async fn settle(
                 let sent = sent.transpose()?;
                 match sent.as_ref().and_then(ApiError::of_transaction) {
                     Some(error) => FilingAnswer::refused(&error),
-                    None => FilingAnswer::taken(&filed, sent),
+                    None => FilingAnswer::accepted(&filed, sent),
                 }
             }
         });
@@ -384,6 +385,6 @@ pub(in crate::routes) async fn settle_one(
     let sent = await_final(node, Vec::from_iter(filed.transaction), limit).await?.pop();
     match sent.as_ref().and_then(ApiError::of_transaction) {
         Some(refused) => Err(refused),
-        None => Ok(FilingAnswer::taken(filed, sent)),
+        None => Ok(FilingAnswer::accepted(filed, sent)),
     }
 }

@@ -22,7 +22,7 @@ use crate::{
 pub(super) const MAX_OUTLINES: u32 = 1000;
 
 /// The code lists whose names a search understands, with their fields.
-const NAMED: [(&str, CodedField); 3] = [
+const NAMED_CODE_LISTS: [(&str, CodedField); 3] = [
     ("transport-modes", CodedField::TransportMode),
     ("drug-types", CodedField::Drug),
     ("concealment-methods", CodedField::Concealment),
@@ -137,11 +137,15 @@ impl FindParams {
     }
 
     /// Refuses a filter on a field that records of this type do not have.
-    pub(super) fn check_fields(&self, of: RecordType, by_operator: bool) -> Result<(), ApiError> {
+    pub(super) fn check_fields(
+        &self,
+        record_type: RecordType,
+        by_operator: bool,
+    ) -> Result<(), ApiError> {
         use RecordType::{Aeo, ControlResult, Document, ReferenceData};
-        let has_operators = matches!(of, ControlResult | Aeo);
-        let has_irregularities = matches!(of, ControlResult | ReferenceData);
-        let has_goods = has_irregularities || of == Document;
+        let has_operators = matches!(record_type, ControlResult | Aeo);
+        let has_irregularities = matches!(record_type, ControlResult | ReferenceData);
+        let has_goods = has_irregularities || record_type == Document;
         let identifiers = match by_operator {
             true => (has_operators, "operator identifiers"),
             false => (has_goods, "consignment identifiers"),
@@ -149,18 +153,21 @@ impl FindParams {
         for (name, value, (has_field, field)) in [
             ("identifier", &self.identifier, identifiers),
             ("hs", &self.hs, (has_goods, "commodity codes")),
-            ("finding", &self.finding, (of == ControlResult, "finding")),
+            ("finding", &self.finding, (record_type == ControlResult, "finding")),
             ("irregularity", &self.irregularity, (has_irregularities, "irregularities")),
             ("category", &self.category, (has_irregularities, "irregularities")),
-            ("from", &self.from, (of != Aeo, "date")),
-            ("until", &self.until, (of != Aeo, "date")),
+            ("from", &self.from, (record_type != Aeo, "date")),
+            ("until", &self.until, (record_type != Aeo, "date")),
         ] {
             if value.is_some() && !has_field {
-                return Err(ApiError::parameter(name, format!("{of} records have no {field}")));
+                return Err(ApiError::parameter(
+                    name,
+                    format!("{record_type} records have no {field}"),
+                ));
             }
         }
         match self.result_filter() {
-            Some(name) if of != ControlResult => {
+            Some(name) if record_type != ControlResult => {
                 Err(ApiError::parameter(name, "applies only to control results"))
             }
             _ => Ok(()),
@@ -202,7 +209,11 @@ impl FindParams {
     }
 
     /// Adds the reference, the place and the words, which may name a person.
-    pub(super) fn add_texts(&self, of: RecordType, terms: &mut Terms) -> Result<(), ApiError> {
+    pub(super) fn add_texts(
+        &self,
+        record_type: RecordType,
+        terms: &mut Terms,
+    ) -> Result<(), ApiError> {
         if let Some(reference) = &self.reference {
             if reference.is_empty() {
                 return Err(ApiError::parameter("reference", "must not be empty"));
@@ -217,7 +228,7 @@ impl FindParams {
         }
         let text = self.text.as_deref().unwrap_or_default();
         check_words(text)?;
-        match of {
+        match record_type {
             RecordType::ControlResult => add_words_and_names(text, terms),
             _ => terms.words(text),
         }
@@ -251,11 +262,11 @@ impl FindParams {
             let mut list = CodeList::named("irregularity-types").codes;
             list.retain(|it| self.category.is_none() || it.category == self.category);
             let codes: Vec<_> = list.into_iter().map(|it| it.code).collect();
-            let what = match &self.category {
+            let expected = match &self.category {
                 Some(category) => format!("an irregularity of the category {category}"),
                 None => "in the code list irregularity-types".into(),
             };
-            check_known("irregularity", code, &what, &codes)?;
+            check_known("irregularity", code, &expected, &codes)?;
             terms.irregularity(code);
         }
         terms.route(
@@ -273,7 +284,7 @@ impl FindParams {
             ("drug", &self.drug),
             ("concealment", &self.concealment),
         ];
-        for ((name, text), (list, field)) in coded.into_iter().zip(NAMED) {
+        for ((name, text), (list, field)) in coded.into_iter().zip(NAMED_CODE_LISTS) {
             if let Some(text) = text {
                 terms.coded(field, &read_code(name, list, text)?);
             }
@@ -354,7 +365,7 @@ fn meanings(phrase: &str) -> Vec<Terms> {
         queries.push(query(|it| it.coded(CodedField::Place, &code)));
     }
     if phrase.chars().count() >= MIN_NAME_CHARS {
-        for (list, field) in NAMED {
+        for (list, field) in NAMED_CODE_LISTS {
             queries.extend(
                 codes_named(list, phrase).iter().map(|code| query(|it| it.coded(field, code))),
             );

@@ -96,7 +96,7 @@ async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
     let mut cursor = None;
     for _ in 0..MAX_COUNTED_PAGES {
         let (size, next) = page(cursor).await?;
-        count = count + size;
+        count += size;
         cursor = next;
         if cursor.is_none() {
             break;

@@ -19,7 +19,7 @@ const VERSION: u32 = 1;
 /// The JSON structure of the accounts file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Form {
+struct AccountsFile {
     version: u32,
     accounts: Vec<Account>,
 }
@@ -27,21 +27,21 @@ struct Form {
 /// The accounts by name, and their tokens by digest. A change is applied to a copy, which replaces
 /// the original once the copy is on disk.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Book {
+pub(super) struct AccountSet {
     accounts: BTreeMap<String, Arc<Account>>,
     /// The account name for each token digest. An attacker cannot choose a digest, so the timing of
     /// a lookup reveals nothing.
     tokens: BTreeMap<Hash, String>,
 }
 
-impl Book {
+impl AccountSet {
     /// Validates the accounts and indexes them.
     ///
     /// # Errors
     /// A message for each validation error.
-    pub(super) fn new(accounts: Vec<Account>) -> Result<Book, Vec<String>> {
+    pub(super) fn new(accounts: Vec<Account>) -> Result<AccountSet, Vec<String>> {
         let mut problems = Vec::new();
-        let mut book = Book::default();
+        let mut account_set = AccountSet::default();
         let mut identities = BTreeSet::new();
         for account in accounts {
             if account.sso.clone().is_some_and(|identity| !identities.insert(identity)) {
@@ -51,38 +51,39 @@ impl Book {
                 problems.push(error.to_string());
             }
             for token in &account.tokens {
-                if book.tokens.insert(token.sha256, account.name.clone()).is_some() {
+                if account_set.tokens.insert(token.sha256, account.name.clone()).is_some() {
                     problems.push(format!("account {}: a token is used twice", account.name));
                 }
             }
             let name = account.name.clone();
-            if book.accounts.insert(name.clone(), Arc::new(account)).is_some() {
+            if account_set.accounts.insert(name.clone(), Arc::new(account)).is_some() {
                 problems.push(format!("account {name}: the name is used twice"));
             }
         }
-        if book.accounts.len() > MAX_ACCOUNTS {
+        if account_set.accounts.len() > MAX_ACCOUNTS {
             problems.push(format!("the file has more than {MAX_ACCOUNTS} accounts"));
         }
-        if problems.is_empty() { Ok(book) } else { Err(problems) }
+        if problems.is_empty() { Ok(account_set) } else { Err(problems) }
     }
 
     /// Reads the text of an accounts file.
-    pub(super) fn from_json(text: &str) -> Result<Book, Vec<String>> {
-        let form: Form = serde_json::from_str(text).map_err(|error| vec![error.to_string()])?;
-        if form.version != VERSION {
+    pub(super) fn from_json(text: &str) -> Result<AccountSet, Vec<String>> {
+        let file: AccountsFile =
+            serde_json::from_str(text).map_err(|error| vec![error.to_string()])?;
+        if file.version != VERSION {
             return Err(vec![format!(
                 "unsupported file version {}; expected {VERSION}",
-                form.version
+                file.version
             )]);
         }
-        Book::new(form.accounts)
+        AccountSet::new(file.accounts)
     }
 
     /// Returns the text of the accounts file.
     pub(super) fn to_json(&self) -> String {
         let accounts = self.accounts.values().map(|account| Account::clone(account)).collect();
-        let form = Form { version: VERSION, accounts };
-        let mut text = serde_json::to_string_pretty(&form).expect("plain fields have JSON");
+        let file = AccountsFile { version: VERSION, accounts };
+        let mut text = serde_json::to_string_pretty(&file).expect("plain fields have JSON");
         text.push('\n');
         text
     }
@@ -131,14 +132,14 @@ impl Book {
         let account = self.accounts.get_mut(name);
         let account = account.ok_or_else(|| AccountError::Unknown(name.to_owned()))?;
         let account = Arc::make_mut(account);
-        let administered = account.administers();
+        let was_admin = account.is_local_admin();
         let changed = change(account)?;
         account.check()?;
-        let ceased = administered && !account.administers();
+        let lost_admin = was_admin && !account.is_local_admin();
         self.tokens.retain(|_, owner| owner != name);
         let tokens = self.accounts[name].tokens.iter();
         self.tokens.extend(tokens.map(|token| (token.sha256, name.to_owned())));
-        if ceased && !self.accounts.values().any(|account| account.administers()) {
+        if lost_admin && !self.accounts.values().any(|account| account.is_local_admin()) {
             return Err(AccountError::LastAdmin(name.to_owned()));
         }
         Ok(changed)
@@ -154,8 +155,8 @@ mod tests {
 
     fn account(name: &str, role: Role) -> (Account, String) {
         let mut account = Account::new(name, BTreeSet::from([role])).unwrap();
-        let (token, kept) = ApiToken::new("first", account.roles.clone(), 5, None);
-        account.add_token(kept).unwrap();
+        let (token, stored) = ApiToken::new("first", account.roles.clone(), 5, None);
+        account.add_token(stored).unwrap();
         (account, token)
     }
 
@@ -163,10 +164,10 @@ mod tests {
     fn a_file_round_trips_and_a_token_finds_its_account_and_no_other() {
         let (ana, _) = account("ana", Role::Officer);
         let (beto, token) = account("beto", Role::Admin);
-        let book = Book::new(vec![ana, beto]).unwrap();
-        let read = Book::from_json(&book.to_json()).unwrap();
-        let (found, kept) = read.token(&token_digest(&token)).unwrap();
-        assert_eq!((found.name(), kept.name.as_str()), ("beto", "first"));
+        let account_set = AccountSet::new(vec![ana, beto]).unwrap();
+        let read = AccountSet::from_json(&account_set.to_json()).unwrap();
+        let (found, stored) = read.token(&token_digest(&token)).unwrap();
+        assert_eq!((found.name(), stored.name.as_str()), ("beto", "first"));
         assert!(read.token(&token_digest("")).is_none());
         assert!(!read.to_json().contains(&token), "only digests are stored");
     }
@@ -176,19 +177,19 @@ mod tests {
         let (mut ana, _) = account("ana", Role::Officer);
         ana.roles.clear();
         let again = ana.clone();
-        let problems = Book::new(vec![ana, again]).unwrap_err().join("\n");
+        let problems = AccountSet::new(vec![ana, again]).unwrap_err().join("\n");
         for expected in ["at least one role", "name is used twice", "token is used twice"] {
             assert!(problems.contains(expected), "{expected} missing in {problems}");
         }
-        assert!(Book::from_json("{\"version\":2,\"accounts\":[]}").is_err());
-        assert!(Book::from_json("{\"version\":1,\"accounts\":[],\"more\":1}").is_err());
+        assert!(AccountSet::from_json("{\"version\":2,\"accounts\":[]}").is_err());
+        assert!(AccountSet::from_json("{\"version\":1,\"accounts\":[],\"more\":1}").is_err());
     }
 
     #[test]
-    fn the_last_enabled_admin_stays_one() {
+    fn the_last_enabled_admin_cannot_be_disabled_or_demoted() {
         let (mut eva, _) = account("eva", Role::Admin);
         eva.disabled = true;
-        let mut book = Book::new(vec![account("ana", Role::Admin).0, eva]).unwrap();
+        let mut account_set = AccountSet::new(vec![account("ana", Role::Admin).0, eva]).unwrap();
         let disable = |account: &mut Account| {
             account.disabled = true;
             Ok(())
@@ -197,25 +198,31 @@ mod tests {
             account.roles = BTreeSet::from([Role::Officer]);
             Ok(())
         };
-        assert!(matches!(book.clone().change("ana", disable), Err(AccountError::LastAdmin(_))));
-        assert!(matches!(book.clone().change("ana", officer), Err(AccountError::LastAdmin(_))));
+        assert!(matches!(
+            account_set.clone().change("ana", disable),
+            Err(AccountError::LastAdmin(_))
+        ));
+        assert!(matches!(
+            account_set.clone().change("ana", officer),
+            Err(AccountError::LastAdmin(_))
+        ));
         let enable = |account: &mut Account| {
             account.disabled = false;
             Ok(())
         };
-        book.change("eva", enable).unwrap();
-        book.change("ana", disable).unwrap();
+        account_set.change("eva", enable).unwrap();
+        account_set.change("ana", disable).unwrap();
     }
 
     #[test]
-    fn a_revoked_token_is_nobodys() {
+    fn a_revoked_token_finds_no_account() {
         let (ana, token) = account("ana", Role::Officer);
-        let mut book = Book::new(vec![ana]).unwrap();
+        let mut account_set = AccountSet::new(vec![ana]).unwrap();
         let revoke = |account: &mut Account| {
             account.tokens.clear();
             Ok(())
         };
-        book.change("ana", revoke).unwrap();
-        assert!(book.token(&token_digest(&token)).is_none());
+        account_set.change("ana", revoke).unwrap();
+        assert!(account_set.token(&token_digest(&token)).is_none());
     }
 }

@@ -11,35 +11,35 @@ use hyper::rt::{Read, ReadBufCursor, Write};
 use tokio::time::{Sleep, sleep};
 
 /// A connection that fails when nothing could be written for too long.
-pub(crate) struct Impatient<T> {
+pub(crate) struct WriteTimeout<T> {
     io: T,
-    patience: Duration,
+    timeout: Duration,
     /// The timer that runs while writes are blocked.
-    waiting: Option<Pin<Box<Sleep>>>,
+    timer: Option<Pin<Box<Sleep>>>,
 }
 
-impl<T> Impatient<T> {
-    pub(crate) fn new(io: T, patience: Duration) -> Impatient<T> {
-        Impatient { io, patience, waiting: None }
+impl<T> WriteTimeout<T> {
+    pub(crate) fn new(io: T, timeout: Duration) -> WriteTimeout<T> {
+        WriteTimeout { io, timeout, timer: None }
     }
 
     /// Passes on the result of a write, or fails with `TimedOut` once writes have been blocked for
     /// `timeout`.
-    fn bounded(
+    fn check_timeout(
         &mut self,
         written: Poll<io::Result<usize>>,
         context: &mut Context<'_>,
     ) -> Poll<io::Result<usize>> {
         if written.is_ready() {
-            self.waiting = None;
+            self.timer = None;
             return written;
         }
-        let waiting = self.waiting.get_or_insert_with(|| Box::pin(sleep(self.patience)));
-        waiting.as_mut().poll(context).map(|()| Err(io::ErrorKind::TimedOut.into()))
+        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(self.timeout)));
+        timer.as_mut().poll(context).map(|()| Err(io::ErrorKind::TimedOut.into()))
     }
 }
 
-impl<T: Read + Unpin> Read for Impatient<T> {
+impl<T: Read + Unpin> Read for WriteTimeout<T> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -49,14 +49,14 @@ impl<T: Read + Unpin> Read for Impatient<T> {
     }
 }
 
-impl<T: Write + Unpin> Write for Impatient<T> {
+impl<T: Write + Unpin> Write for WriteTimeout<T> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.io).poll_write(context, bytes);
-        self.bounded(written, context)
+        self.check_timeout(written, context)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -77,7 +77,7 @@ impl<T: Write + Unpin> Write for Impatient<T> {
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.io).poll_write_vectored(context, parts);
-        self.bounded(written, context)
+        self.check_timeout(written, context)
     }
 }
 
@@ -95,9 +95,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_client_that_does_not_read_is_given_up() {
+    async fn a_write_times_out_if_the_client_does_not_read() {
         let (node, mut client) = duplex(1);
-        let mut node = Impatient::new(TokioIo::new(node), Duration::from_millis(50));
+        let mut node = WriteTimeout::new(TokioIo::new(node), Duration::from_millis(50));
         assert_eq!(write(&mut node).await.unwrap(), 1);
         assert_eq!(write(&mut node).await.unwrap_err().kind(), io::ErrorKind::TimedOut);
         client.read_u8().await.unwrap();

@@ -34,7 +34,7 @@ use crate::fake::TIME_MS;
 /// The id of every transaction of the fake service.
 pub(crate) const TRANSACTION: TransactionId = TransactionId(Hash([3; 32]));
 
-pub(crate) struct FakeKeeper {
+pub(crate) struct FakeRecords {
     checker: Checker,
     kept: Mutex<Vec<(Record, KeptRecord)>>,
     pending: Mutex<Vec<Pending>>,
@@ -45,9 +45,9 @@ pub(crate) struct FakeKeeper {
     pub(crate) names: Mutex<Vec<(&'static str, &'static str)>>,
 }
 
-impl FakeKeeper {
-    pub(crate) fn new() -> FakeKeeper {
-        FakeKeeper {
+impl FakeRecords {
+    pub(crate) fn new() -> FakeRecords {
+        FakeRecords {
             checker: Checker::new(Tables::default()),
             kept: Mutex::default(),
             pending: Mutex::default(),
@@ -119,7 +119,7 @@ impl FakeKeeper {
 /// The file of every table.
 const CHANGES: &[u8] = b"from,to\n8525.80,8525.81\n8525.80,8525.89\n0305.10,\n";
 
-impl RecordsPort for FakeKeeper {
+impl RecordsPort for FakeRecords {
     fn check(
         &self,
         record_type: RecordType,
@@ -438,7 +438,7 @@ impl RecordsPort for FakeKeeper {
 }
 
 /// A node without training data and without a model; the cluster tests cover a node that has both.
-impl AnalyticsPort for FakeKeeper {
+impl AnalyticsPort for FakeRecords {
     fn results(&self, _: ResultsQuery) -> PortFuture<'_, ResultsPage> {
         Box::pin(async { Ok(ResultsPage { results: Vec::new(), next: None }) })
     }
@@ -480,7 +480,7 @@ impl AnalyticsPort for FakeKeeper {
 }
 
 /// Empty indexes: the cluster test `searching` covers the real ones.
-impl SearchPort for FakeKeeper {
+impl SearchPort for FakeRecords {
     fn is_ready(&self) -> BoxFuture<'_, bool> {
         Box::pin(async { true })
     }
@@ -546,7 +546,7 @@ impl SearchPort for FakeKeeper {
 }
 
 /// An empty library: the cluster test `library` covers the real one.
-impl LibraryPort for FakeKeeper {
+impl LibraryPort for FakeRecords {
     fn scans(
         &self,
         _: Arc<LabelTables>,
