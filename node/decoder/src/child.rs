@@ -59,7 +59,7 @@ pub fn serve(entries: &[Entry]) -> ! {
     let serve = || {
         let mut socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
         let name = read_frame(&mut socket, MAX_NAME_BYTES)?;
-        let entry = entries.iter().find(|it| it.name.as_bytes() == name);
+        let entry = entries.iter().find(|entry| entry.name.as_bytes() == name);
         (entry.ok_or(io::ErrorKind::Unsupported)?.run)(socket)
     };
     exit(serve().is_err().into())
@@ -90,7 +90,8 @@ fn restrict(limits: Limits) -> io::Result<()> {
         // Make this process the first that the kernel kills when memory runs out. Some containers
         // forbid the write.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-        // A core handler such as systemd-coredump is started regardless of the limit.
+        // A limit of zero is not enough to prevent core dumps: the kernel still starts a handler
+        // such as systemd-coredump.
         process::set_dumpable_behavior(process::DumpableBehavior::NotDumpable)?;
         process::set_parent_process_death_signal(Some(process::Signal::KILL))?;
     }

@@ -69,9 +69,9 @@ pub enum Failure {
 
 /// Writes the parts as one frame.
 fn write_frame(to: &mut impl Write, parts: &[impl AsRef<[u8]>]) -> io::Result<()> {
-    let length: usize = parts.iter().map(|it| it.as_ref().len()).sum();
+    let length: usize = parts.iter().map(|part| part.as_ref().len()).sum();
     to.write_all(&(length as u64).to_le_bytes())?;
-    parts.iter().try_for_each(|it| to.write_all(it.as_ref()))
+    parts.iter().try_for_each(|part| to.write_all(part.as_ref()))
 }
 
 /// Reads one frame. The error is `FileTooLarge` if the frame exceeds `limit` bytes.

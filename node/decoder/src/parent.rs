@@ -23,10 +23,10 @@ use tokio::{sync::Semaphore, task::spawn_blocking};
 use crate::{Failure, Job, Limits, read_frame, write_frame};
 
 /// Timeout for one read or write on the socket, in case the child gets no processor time.
-const SILENCE: Duration = Duration::from_secs(120);
+const SOCKET_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Exit code of a Rust process after a panic.
-const PANICKED: i32 = 101;
+const PANIC_EXIT_CODE: i32 = 101;
 
 /// Starts child processes.
 pub struct Decoder {
@@ -68,10 +68,10 @@ impl Decoder {
     ) -> Result<T, E> {
         let slot = self.slots.acquire().await.expect("the semaphore is never closed");
         let sockets = UnixStream::pair().map_err(Failure::from)?;
-        let _hangup = Hangup(sockets.0.try_clone().map_err(Failure::from)?);
+        let _shutdown = ShutdownGuard(sockets.0.try_clone().map_err(Failure::from)?);
         let done = spawn_blocking(move || {
             let _slot = slot;
-            read(&mut Child::on(sockets, self.arguments, &job, file)?)
+            read(&mut Child::spawn_with_sockets(sockets, self.arguments, &job, file)?)
         });
         done.await.map_err(|error| Failure::from(io::Error::other(error)))?
     }
@@ -79,9 +79,9 @@ impl Decoder {
 
 /// Shuts down the socket when dropped. This wakes the thread that waits for the child, and that
 /// thread then kills the child.
-struct Hangup(UnixStream);
+struct ShutdownGuard(UnixStream);
 
-impl Drop for Hangup {
+impl Drop for ShutdownGuard {
     fn drop(&mut self) {
         let _ = self.0.shutdown(Shutdown::Both);
     }
@@ -101,18 +101,18 @@ impl Child {
     /// # Errors
     /// If the child cannot be started.
     pub fn start(arguments: &[&str], job: &impl Job, file: Vec<u8>) -> Result<Child, Failure> {
-        Child::on(UnixStream::pair()?, arguments, job, vec![file])
+        Child::spawn_with_sockets(UnixStream::pair()?, arguments, job, vec![file])
     }
 
-    fn on<J: Job>(
+    fn spawn_with_sockets<J: Job>(
         (ours, theirs): (UnixStream, UnixStream),
         arguments: &[&str],
         job: &J,
         file: Vec<impl AsRef<[u8]>>,
     ) -> Result<Child, Failure> {
-        ours.set_read_timeout(Some(SILENCE))?;
-        ours.set_write_timeout(Some(SILENCE))?;
-        // The link leads to the running binary even after an upgrade has replaced its file.
+        ours.set_read_timeout(Some(SOCKET_TIMEOUT))?;
+        ours.set_write_timeout(Some(SOCKET_TIMEOUT))?;
+        // `/proc/self/exe` leads to the running binary even after an upgrade has replaced its file.
         let binary =
             if cfg!(target_os = "linux") { "/proc/self/exe".into() } else { env::current_exe()? };
         let process = Command::new(binary)
@@ -124,7 +124,7 @@ impl Child {
             .env("MALLOC_CONF", "retain:false,background_thread:false")
             .stdin(OwnedFd::from(theirs))
             .stdout(Stdio::null())
-            // The message of a panic can quote the file.
+            // Discard the child's error output, because a panic message could quote the file.
             .stderr(Stdio::null())
             .spawn()?;
         let mut child =
@@ -137,7 +137,7 @@ impl Child {
             write_frame(&mut to, &file)?;
             to.flush()
         };
-        send(child.socket.get_ref()).map_err(|it| child.failure(it))?;
+        send(child.socket.get_ref()).map_err(|error| child.failure(error))?;
         Ok(child)
     }
 
@@ -155,7 +155,7 @@ impl Child {
     /// As for [`Child::message`].
     pub fn bytes(&mut self) -> Result<Vec<u8>, Failure> {
         let frame = read_frame(&mut self.socket, self.limits.message_mib << 20);
-        frame.map_err(|it| self.failure(it)).inspect(|it| self.received += it.len())
+        frame.map_err(|error| self.failure(error)).inspect(|bytes| self.received += bytes.len())
     }
 
     /// Returns the size of all messages so far, in bytes.
@@ -167,19 +167,19 @@ impl Child {
         if error.kind() == io::ErrorKind::FileTooLarge {
             return Failure::Output(self.limits.message_mib);
         }
-        // The child's standard input stays open until its exit status is fixed, so the kill does
-        // not hide a cause.
-        let Ok(status) = self.end() else { return error.into() };
+        // If the child closed the socket, its exit status is already set, because the socket stays
+        // open until the child exits. Killing the child here therefore cannot hide the real cause.
+        let Ok(status) = self.kill_and_wait() else { return error.into() };
         match status.signal().and_then(Signal::from_named_raw) {
             Some(Signal::ABORT) => Failure::Memory(self.limits.memory_mib),
             Some(Signal::XCPU) => Failure::Time(self.limits.seconds),
             Some(Signal::SEGV) => Failure::Crashed,
-            _ if status.code() == Some(PANICKED) => Failure::Crashed,
+            _ if status.code() == Some(PANIC_EXIT_CODE) => Failure::Crashed,
             _ => io::Error::other(format!("{error} ({status})")).into(),
         }
     }
 
-    fn end(&mut self) -> io::Result<process::ExitStatus> {
+    fn kill_and_wait(&mut self) -> io::Result<process::ExitStatus> {
         self.process.kill()?;
         self.process.wait()
     }
@@ -187,6 +187,6 @@ impl Child {
 
 impl Drop for Child {
     fn drop(&mut self) {
-        let _ = self.end();
+        let _ = self.kill_and_wait();
     }
 }

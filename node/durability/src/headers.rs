@@ -1,9 +1,9 @@
-//! Damaged record headers that RocksDB does not notice.
+//! Detects damaged record headers that RocksDB does not notice.
 //!
 //! Write-ahead logs and manifests are sequences of records. RocksDB acts on a record's type before
-//! it compares the checksum. If damage gives a record one of the types of recycled log files,
-//! RocksDB 7 takes it for the regular end of the file, and RocksDB 9.10 reads it again without end.
-//! Our databases never recycle a log, so such a type is damage.
+//! it verifies the checksum. Some types are meant only for recycled log files. If damage gives a
+//! record such a type, RocksDB 7 treats the record as the normal end of the file, and RocksDB 9.10
+//! loops forever. Our databases never recycle a log, so such a type always means damage.
 
 use std::{
     fs::{self, File},
@@ -17,7 +17,8 @@ use crate::VerifyError;
 /// Size of a log block. No record crosses a block boundary.
 const BLOCK_BYTES: u64 = 32 * 1024;
 
-/// A header has a checksum of four bytes, a little-endian length of two, and a type of one.
+/// Size of a record header: a checksum (4 bytes), a little-endian length (2 bytes) and a type (1
+/// byte).
 const HEADER_BYTES: usize = 7;
 
 /// A type that no RocksDB knows. With it, RocksDB compares the checksum and reports the record as
@@ -43,7 +44,7 @@ pub fn check_headers(directory: &Path) -> Result<(), VerifyError> {
 pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
     misleading_types(directory).try_for_each(|(file, offset)| {
         let opened = File::options().write(true).open(&file);
-        let written = opened.and_then(|it| it.write_all_at(&[UNKNOWN_TYPE], offset));
+        let written = opened.and_then(|handle| handle.write_all_at(&[UNKNOWN_TYPE], offset));
         written.map_err(|_| VerifyError::Header { file, offset })
     })
 }
@@ -51,16 +52,16 @@ pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
 /// Returns the file and the offset of each misleading type. A file that cannot be read is left for
 /// RocksDB to report.
 fn misleading_types(directory: &Path) -> impl Iterator<Item = (PathBuf, u64)> {
-    let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path());
-    files.filter(|it| has_records(it)).flat_map(|path| {
+    let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
+    files.filter(|path| has_records(path)).flat_map(|path| {
         let offsets = File::open(&path).map(offsets_in).unwrap_or_default();
         offsets.into_iter().map(move |offset| (path.clone(), offset))
     })
 }
 
 fn has_records(path: &Path) -> bool {
-    let name = path.file_name().and_then(|it| it.to_str()).unwrap_or_default();
-    name.starts_with("MANIFEST-") || path.extension().is_some_and(|it| it == "log")
+    let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    name.starts_with("MANIFEST-") || path.extension().is_some_and(|extension| extension == "log")
 }
 
 fn offsets_in(file: File) -> Vec<u64> {

@@ -36,7 +36,7 @@ pub use crate::headers::{check_headers, mark_headers};
 
 /// Name of the watermark file. It holds the sequence number and its complement, each as a
 /// big-endian `u64`.
-const FILE: &str = "SYNCED";
+const WATERMARK_FILE: &str = "SYNCED";
 
 /// Reason why a database must not be used.
 #[derive(Debug, thiserror::Error)]
@@ -79,7 +79,8 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
         // RocksDB skips a WAL that the opened tables no longer need, although other tables may have
         // writes in it.
         let tables = DB::list_cf(&options, directory)?;
-        // If the tables do not open together, the missing writes are the cause to report.
+        // If opening all tables fails, keep the first result, so that the error reports the missing
+        // writes.
         db = DB::open_cf_for_read_only(&options, directory, tables, false).unwrap_or(db);
     }
     match synced.unwrap_or(0).saturating_sub(db.latest_sequence_number()) {
@@ -88,8 +89,8 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     }
 }
 
-/// Returns the options of table files that every supported RocksDB can read. RocksDB 9 would write
-/// format 6, which the RocksDB 7 of the packages refuses.
+/// Returns the options for table files that every supported RocksDB version can read. By default,
+/// RocksDB 9 writes format 6, which RocksDB 7, the version in the release packages, refuses.
 pub fn portable_blocks() -> BlockBasedOptions {
     let mut blocks = BlockBasedOptions::default();
     blocks.set_format_version(5);
@@ -97,7 +98,7 @@ pub fn portable_blocks() -> BlockBasedOptions {
 }
 
 fn read(directory: &Path) -> Option<u64> {
-    let bytes = fs::read(directory.join(FILE)).ok()?;
+    let bytes = fs::read(directory.join(WATERMARK_FILE)).ok()?;
     let ([sequence, complement], []) = bytes.as_chunks() else { return None };
     let sequence = u64::from_be_bytes(*sequence);
     (u64::from_be_bytes(*complement) == !sequence).then_some(sequence)
@@ -114,7 +115,8 @@ impl Watermark {
     /// Sets the watermark to the end of a database that was just opened for writing.
     pub fn open(db: &DB) -> Watermark {
         let mut options = File::options();
-        let file = options.write(true).create(true).truncate(false).open(db.path().join(FILE));
+        let file =
+            options.write(true).create(true).truncate(false).open(db.path().join(WATERMARK_FILE));
         let watermark = Watermark { file: file.ok(), sequence: Mutex::new(0) };
         watermark.raise(db.latest_sequence_number());
         watermark
@@ -173,17 +175,17 @@ mod tests {
     #[test]
     fn every_flipped_bit_of_a_synced_write_is_refused_and_a_torn_tail_is_not() {
         let (directory, wal, synced) = database();
-        let whole = fs::read(&wal).unwrap();
-        assert!(whole.len() > synced);
-        for bit in 0..whole.len() * 8 {
-            let mut bytes = whole.clone();
+        let intact = fs::read(&wal).unwrap();
+        assert!(intact.len() > synced);
+        for bit in 0..intact.len() * 8 {
+            let mut bytes = intact.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             fs::write(&wal, bytes).unwrap();
             mark_headers(directory.path()).unwrap();
             assert_eq!(verify(directory.path()).is_ok(), bit / 8 >= synced, "bit {bit}");
         }
-        for length in 0..=whole.len() {
-            fs::write(&wal, &whole[..length]).unwrap();
+        for length in 0..=intact.len() {
+            fs::write(&wal, &intact[..length]).unwrap();
             assert_eq!(verify(directory.path()).is_ok(), length >= synced, "{length} bytes");
         }
     }
@@ -212,9 +214,9 @@ mod tests {
             let mut files = fs::read_dir(directory.path()).unwrap().map(|it| it.unwrap());
             let path = files.find(|it| it.file_name().to_str().unwrap().contains(name));
             let path = path.unwrap().path();
-            let whole = fs::read(&path).unwrap();
-            let at = second_type(&whole, block);
-            let mut bytes = whole.clone();
+            let intact = fs::read(&path).unwrap();
+            let at = second_type(&intact, block);
+            let mut bytes = intact.clone();
             bytes[at] = 5;
             fs::write(&path, &bytes).unwrap();
 
@@ -226,14 +228,14 @@ mod tests {
             mark_headers(directory.path()).unwrap();
             let refusal = verify(directory.path());
             assert!(matches!(refusal, Err(VerifyError::Lost(_) | VerifyError::Database(_))));
-            fs::write(&path, whole).unwrap();
+            fs::write(&path, intact).unwrap();
         }
     }
 
     #[test]
     fn without_a_valid_watermark_a_bad_checksum_is_still_refused() {
         let (directory, wal, synced) = database();
-        fs::write(directory.path().join(FILE), [0xff; 16]).unwrap();
+        fs::write(directory.path().join(WATERMARK_FILE), [0xff; 16]).unwrap();
         assert!(verify(directory.path()).is_ok());
         let mut bytes = fs::read(&wal).unwrap();
         bytes[synced - 1] ^= 1;

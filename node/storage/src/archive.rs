@@ -16,7 +16,8 @@ use crate::{
 /// Name of the archive in a channel's directory.
 pub const DIRECTORY: &str = "archive";
 
-/// Returns the name of the file that names an archive's ledger, and that ledger's name in a backup.
+/// Returns two names within an archive: the file that identifies the current ledger, and the
+/// directory of that ledger.
 pub fn layout() -> (&'static str, String) {
     (CURRENT, ledger_name(0))
 }
@@ -68,11 +69,12 @@ impl ChannelDirectory {
             return Err(StorageError::Exists { path: self.path().into() });
         }
         let head = self.open_archive(&identity.genesis)?.head()?;
-        let mark = head.map(|it| SnapshotMark { index: it.applied.index, term: it.applied.term });
+        let mark =
+            head.map(|head| SnapshotMark { index: head.applied.index, term: head.applied.term });
         let name = ledger_name(0);
         self.volume().publish(&format!("{DIRECTORY}/{name}"), &name)?;
         self.remove_archive()?;
         identity.write(&self.volume().open_store(&name, LEDGER_TABLES)?, Table::Meta)?;
-        self.finish_creation(identity, mark.filter(|it| it.index > 0))
+        self.finish_creation(identity, mark.filter(|mark| mark.index > 0))
     }
 }

@@ -45,7 +45,7 @@ const SNAPSHOTS: &str = "snapshots";
 pub(crate) const LEDGER_PREFIX: &str = "ledger-";
 
 /// The result of opening each of a channel's two stores.
-pub(crate) struct Parts {
+pub(crate) struct Stores {
     pub(crate) raft: Result<Store, StorageError>,
     pub(crate) ledger: Result<Store, StorageError>,
 }
@@ -113,8 +113,8 @@ impl ChannelDirectory {
         }
         volume.create()?;
         if let Some(name) = self.current()? {
-            let left = volume.open_store(&name, LEDGER_TABLES)?;
-            if LedgerView::new(left.view()).head()?.is_some() {
+            let leftover = volume.open_store(&name, LEDGER_TABLES)?;
+            if LedgerView::new(leftover.view()).head()?.is_some() {
                 return Err(StorageError::LogLost { path: volume.path().into() });
             }
         }
@@ -173,7 +173,7 @@ impl ChannelDirectory {
         self.volume.remove_directory(&format!("{SNAPSHOTS}/{UNFINISHED}"))?;
         let ledger = self.open_ledger(&name, raft_log.identity())?;
         if let Some(mark) = raft_log.announced_install()? {
-            if name == ledger_name(mark.index) && !holds(&raft_log, mark)? {
+            if name == ledger_name(mark.index) && !log_covers(&raft_log, mark)? {
                 let reset = LogBatch { snapshot: Some(mark), sync: true, ..LogBatch::default() };
                 raft_log.append(&[reset])?;
             } else {
@@ -195,7 +195,7 @@ impl ChannelDirectory {
         let name = temporary_name(manifest.applied.index);
         self.volume.remove_directory(&name)?;
         let store = self.volume.create_store(&name, LEDGER_TABLES)?;
-        let loader = SnapshotLoader::on(store.clone(), identity, manifest)?;
+        let loader = SnapshotLoader::with_store(store.clone(), identity, manifest)?;
         Ok(LedgerInstall { directory: self.clone(), loader, store })
     }
 
@@ -210,7 +210,7 @@ impl ChannelDirectory {
         for name in self.volume.directories()? {
             if name.starts_with(LEDGER_PREFIX)
                 && current.as_deref() != Some(&*name)
-                && !self.is_kept(&name)
+                && !self.has_keep_marker(&name)
             {
                 self.volume.remove_directory(&name)?;
             }
@@ -228,7 +228,7 @@ impl ChannelDirectory {
     }
 
     /// Opens both stores independently of each other, without recovery or identity checks.
-    pub(crate) fn parts(&self) -> Result<Parts, StorageError> {
+    pub(crate) fn open_stores(&self) -> Result<Stores, StorageError> {
         let current = self.current();
         if !self.exists() && matches!(current, Ok(None)) {
             return Err(StorageError::Missing { path: self.path().into() });
@@ -237,7 +237,7 @@ impl ChannelDirectory {
         let missing = || StorageError::Missing { path: self.path().join(CURRENT) };
         let ledger = current
             .and_then(|name| self.volume.open_store(&name.ok_or_else(missing)?, LEDGER_TABLES));
-        Ok(Parts { raft, ledger })
+        Ok(Stores { raft, ledger })
     }
 
     /// Opens only the Raft log. The directory must not be open already.
@@ -271,7 +271,7 @@ impl ChannelDirectory {
 
 /// Whether the log holds the snapshot's last entry, or starts after it. If so, the later entries
 /// were acknowledged to peers and must stay. Otherwise the snapshot supersedes the whole log.
-fn holds(raft_log: &RaftLog, mark: SnapshotMark) -> Result<bool, StorageError> {
+fn log_covers(raft_log: &RaftLog, mark: SnapshotMark) -> Result<bool, StorageError> {
     match raft_log.term(mark.index) {
         Ok(term) => Ok(term == mark.term),
         Err(StorageError::Compacted { .. }) => Ok(true),
@@ -349,9 +349,9 @@ impl StagedLedger {
                 "the node is already ahead of the snapshot".into(),
             ));
         }
-        loaded.take_over(old)?;
-        directory.keep_current(old)?;
-        assert!(store.is_sole(), "no view of the new ledger is kept while it is moved");
+        loaded.copy_local_data_from(old)?;
+        directory.retain_current(old)?;
+        assert!(store.is_last_handle(), "no view of the new ledger is kept while it is moved");
         drop(store);
         Ok(Swap { directory, raft_log: raft_log.clone(), mark })
     }
@@ -366,7 +366,7 @@ pub(crate) struct Swap {
 
 pub(crate) type SwapStep = fn(&Swap) -> Result<(), StorageError>;
 
-pub(crate) const SWAP_STEPS: [SwapStep; 3] = [Swap::announce, Swap::publish, Swap::take_over];
+pub(crate) const SWAP_STEPS: [SwapStep; 3] = [Swap::announce, Swap::publish, Swap::switch_ledger];
 
 impl Swap {
     pub(crate) fn run(&self, steps: usize) -> Result<(), StorageError> {
@@ -385,7 +385,7 @@ impl Swap {
         Ok(self.directory.volume.publish(&temporary, &name)?)
     }
 
-    fn take_over(&self) -> Result<(), StorageError> {
+    fn switch_ledger(&self) -> Result<(), StorageError> {
         self.directory.use_ledger(&ledger_name(self.mark.index))
     }
 }

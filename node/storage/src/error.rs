@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_is_told_apart_from_a_broken_one() {
+    fn a_full_disk_is_distinguished_from_other_io_errors() {
         let full = StorageError::from(io::Error::from_raw_os_error(28));
         assert!(matches!(full, StorageError::DiskFull(_)), "{full}");
         let broken = StorageError::from(io::Error::from_raw_os_error(5));

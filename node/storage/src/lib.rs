@@ -52,7 +52,7 @@ pub mod verify;
 mod volume;
 
 pub use channel::{ChannelDirectory, LedgerInstall, StagedLedger};
-pub use engine::{StoreFigures, value::FORMAT_VERSION};
+pub use engine::{DatabaseMetrics, value::FORMAT_VERSION};
 pub use error::StorageError;
 pub use identity::{StorageId, StorageIdentity};
 pub use ledger::{

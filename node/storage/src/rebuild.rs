@@ -73,19 +73,22 @@ impl Rebuild {
         let missing = || StorageError::Missing { path: volume.path().to_owned() };
         let current = directory.current()?.ok_or_else(missing)?;
         let damaged = volume.open_store(&current, LEDGER_TABLES)?;
-        ledger.take_over(&damaged.view())?;
+        ledger.copy_local_data_from(&damaged.view())?;
         drop((damaged, ledger));
         if raft_log.announced_install()?.is_some() {
             raft_log.abandon_install()?;
         }
-        let free = |name: &String| !volume.exists(name);
-        let name = (applied..).map(ledger_name).find(free).ok_or_else(missing)?;
+        let is_unused = |name: &String| !volume.exists(name);
+        let name = (applied..).map(ledger_name).find(is_unused).ok_or_else(missing)?;
         volume.publish(TEMPORARY, &name)?;
         directory.use_ledger(&name)?;
-        let aside = |number: u64| format!("damaged-{number}-{current}");
-        debug_assert!(!aside(1).starts_with(LEDGER_PREFIX), "or the next start would remove it");
-        let aside = (1..).map(aside).find(free).ok_or_else(missing)?;
-        volume.publish(&current, &aside)?;
-        Ok(volume.path().join(aside))
+        let damaged_name = |number: u64| format!("damaged-{number}-{current}");
+        debug_assert!(
+            !damaged_name(1).starts_with(LEDGER_PREFIX),
+            "or the next start would remove it"
+        );
+        let damaged_name = (1..).map(damaged_name).find(is_unused).ok_or_else(missing)?;
+        volume.publish(&current, &damaged_name)?;
+        Ok(volume.path().join(damaged_name))
     }
 }

@@ -33,13 +33,13 @@ impl ChannelDirectory {
         let view = LedgerView::new(store.view());
         let first = view.summaries(0, 1)?.pop();
         let (Some(first), Some(head)) = (first, view.head()?) else { return Ok(()) };
-        let mut frontier = begin_log_nodes(&store, &view, &first)?;
+        let mut frontier = reset_log_nodes(&store, &view, &first)?;
         for height in first.height + 1..=head.block.height {
             let summary = view
                 .summary(height)?
                 .ok_or_else(|| damaged(height, "the block summary is missing"))?;
             let mut batch = Batch::default();
-            put_log_nodes(&mut batch, grow(&view, &mut frontier, &summary)?);
+            put_log_nodes(&mut batch, append_leaves(&view, &mut frontier, &summary)?);
             put_positions(&mut batch, height, outcomes(&view, &summary)?);
             store.write(batch, Durability::Buffered)?;
         }
@@ -54,7 +54,7 @@ fn damaged(height: u64, reason: &str) -> StorageError {
 
 /// Deletes all log nodes except those of the first block, which the ledger's leaves alone cannot
 /// reproduce. Returns the log's frontier after that block.
-fn begin_log_nodes(
+fn reset_log_nodes(
     store: &Store,
     view: &LedgerView,
     first: &BlockSummary,
@@ -63,9 +63,9 @@ fn begin_log_nodes(
     let mut frontier = view
         .frontier(first.log_size.saturating_sub(1))?
         .ok_or_else(|| damaged(first.height, "the ledger's initial log nodes are damaged"))?;
-    let begun = frontier.nodes().map(|(level, index, hash)| LogNode { level, index, hash });
-    let mut nodes: Vec<LogNode> = begun.collect();
-    nodes.extend(grow(view, &mut frontier, first)?);
+    let initial = frontier.nodes().map(|(level, index, hash)| LogNode { level, index, hash });
+    let mut nodes: Vec<LogNode> = initial.collect();
+    nodes.extend(append_leaves(view, &mut frontier, first)?);
     let mut batch = Batch::default();
     batch.delete_range(Table::LogNodes, [], [u8::MAX]);
     put_log_nodes(&mut batch, nodes);
@@ -74,7 +74,7 @@ fn begin_log_nodes(
 }
 
 /// Appends a block's leaves to `frontier`, and returns the nodes that they complete.
-fn grow(
+fn append_leaves(
     view: &LedgerView,
     frontier: &mut Frontier,
     summary: &BlockSummary,

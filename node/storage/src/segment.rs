@@ -38,15 +38,15 @@ fn marker(name: &str) -> String {
 }
 
 impl ChannelDirectory {
-    pub(crate) fn is_kept(&self, name: &str) -> bool {
+    pub(crate) fn has_keep_marker(&self, name: &str) -> bool {
         self.volume().exists(&marker(name))
     }
 
     /// Marks the ledger in use, so that it is retained after its replacement. It may hold the only
     /// copy of its blocks.
-    pub(crate) fn keep_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
+    pub(crate) fn retain_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
         let base = ledger.view().base()?;
-        let end = ledger.head().map_or(0, |it| it.block.height);
+        let end = ledger.head().map_or(0, |head| head.block.height);
         if let Some(name) = self.current()?.filter(|_| base < end) {
             self.volume().replace(&marker(&name), format!("{base} {end}").as_bytes())?;
         }
@@ -59,21 +59,23 @@ impl ChannelDirectory {
     /// I/O errors.
     pub fn segments(&self) -> Result<Vec<Segment>, StorageError> {
         let current = self.current()?;
-        let mut found = Vec::new();
+        let mut segments = Vec::new();
         for name in self.volume().directories()? {
-            if let Some(base) = name.strip_prefix(REPLAY_PREFIX).and_then(|it| it.parse().ok()) {
-                found.push(Segment::replay(base));
-            } else if current.as_ref() != Some(&name) && self.is_kept(&name) {
+            if let Some(base) = name.strip_prefix(REPLAY_PREFIX).and_then(|base| base.parse().ok())
+            {
+                segments.push(Segment::replay(base));
+            } else if current.as_ref() != Some(&name) && self.has_keep_marker(&name) {
                 let text = self.volume().read(&marker(&name))?;
-                let range =
-                    text.split_once(' ').and_then(|it| it.0.parse().ok().zip(it.1.parse().ok()));
+                let range = text
+                    .split_once(' ')
+                    .and_then(|(base, end)| base.parse().ok().zip(end.parse().ok()));
                 // A segment with a damaged marker is unused, and stays until the history is
                 // complete.
                 let (base, end) = range.unwrap_or((0, 0));
-                found.push(Segment { name, base, end: Some(end) });
+                segments.push(Segment { name, base, end: Some(end) });
             }
         }
-        Ok(found)
+        Ok(segments)
     }
 
     /// Opens a segment.
@@ -92,14 +94,14 @@ impl ChannelDirectory {
     /// Creates the segment of a replay: empty, or with the state of `start`.
     ///
     /// # Errors
-    /// [`StorageError::DiskFull`] once `has_room` is false; [`StorageError::Corrupt`] and I/O
+    /// [`StorageError::DiskFull`] once `has_disk_space` is false; [`StorageError::Corrupt`] and I/O
     /// errors.
     pub fn create_segment(
         &self,
         segment: &Segment,
         identity: &StorageIdentity,
         start: Option<&LedgerView>,
-        has_room: &dyn Fn() -> bool,
+        has_disk_space: &dyn Fn() -> bool,
     ) -> Result<(), StorageError> {
         let volume = self.volume();
         let fill = || {
@@ -111,7 +113,7 @@ impl ChannelDirectory {
                         let (key, value) = pair?;
                         batch.put(table, key, &value);
                         if batch.ops.len() >= COPIED_ROWS {
-                            if !has_room() {
+                            if !has_disk_space() {
                                 return Err(StorageError::DiskFull(
                                     "no space for a copy of the state".into(),
                                 ));

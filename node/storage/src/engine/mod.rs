@@ -24,9 +24,9 @@ use crate::error::StorageError;
 pub(crate) enum Table {
     /// Raft index -> term and payload.
     RaftEntries = 0,
-    /// Identity, hard state, mark, installing.
+    /// The Raft log's identity, hard state and start, and the snapshot that is being installed.
     RaftMeta = 1,
-    /// Identity, head, last signed checkpoint.
+    /// The ledger's identity, its head, and the checkpoint that this node signed last.
     Meta = 2,
     /// State key -> value of a plain entry.
     State = 3,
@@ -89,7 +89,7 @@ pub(crate) struct Batch {
 impl Batch {
     pub(crate) fn put(&mut self, table: Table, key: impl Into<Vec<u8>>, body: &[u8]) {
         let key = key.into();
-        let value = value::seal(table, &key, body);
+        let value = value::wrap(table, &key, body);
         self.ops.push(Op::Put(table, key, value));
     }
 
@@ -130,19 +130,19 @@ pub(crate) struct Scan {
 pub(crate) trait Engine: Send + Sync {
     fn write(&self, batch: Batch, durability: Durability) -> Result<(), StorageError>;
     fn sync(&self) -> Result<(), StorageError>;
-    fn view(&self) -> Arc<dyn Reader>;
-    fn figures(&self) -> StoreFigures;
+    fn view(&self) -> Arc<dyn EngineSnapshot>;
+    fn metrics(&self) -> DatabaseMetrics;
     /// Writes a consistent copy to a new directory.
     fn copy_to(&self, to: &Path) -> Result<(), StorageError>;
     /// Whether a live view keeps the database open.
-    fn is_read(&self) -> bool;
-    /// Whether a write copies the tables that a live view shows.
+    fn has_live_views(&self) -> bool;
+    /// Whether a write must copy the tables while a view of them exists.
     fn copies_on_write(&self) -> bool;
 }
 
 /// Operational metrics of a database.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct StoreFigures {
+pub struct DatabaseMetrics {
     /// Total size of the SST files in bytes, excluding the write-ahead log.
     pub bytes: u64,
     /// Whether writes are held back because compaction is behind.
@@ -150,7 +150,7 @@ pub struct StoreFigures {
 }
 
 /// A consistent snapshot of the tables. Values include their envelope.
-pub(crate) trait Reader: Send + Sync {
+pub(crate) trait EngineSnapshot: Send + Sync {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError>;
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, StorageError>;
     /// The pairs whose keys are not above `key`, the greatest first.
@@ -178,7 +178,7 @@ impl Store {
         self.unless_failed(|engine| engine.sync())
     }
 
-    /// No write succeeds from now on.
+    /// Makes all later writes fail.
     pub(crate) fn disable_writes(&self) {
         self.failed.store(true, Ordering::SeqCst);
     }
@@ -203,47 +203,49 @@ impl Store {
         self.engine.copy_to(to)
     }
 
-    pub(crate) fn figures(&self) -> StoreFigures {
-        self.engine.figures()
+    pub(crate) fn metrics(&self) -> DatabaseMetrics {
+        self.engine.metrics()
     }
 
-    /// Whether a write copies the tables that a live view shows.
+    /// Whether a write must copy the tables while a view of them exists.
     pub(crate) fn copies_on_write(&self) -> bool {
         self.engine.copies_on_write()
     }
 
     /// Whether dropping this handle closes the database.
-    pub(crate) fn is_sole(&self) -> bool {
-        Arc::strong_count(&self.engine) == 1 && !self.engine.is_read()
+    pub(crate) fn is_last_handle(&self) -> bool {
+        Arc::strong_count(&self.engine) == 1 && !self.engine.has_live_views()
     }
 
     pub(crate) fn view(&self) -> View {
-        View { reader: self.engine.view() }
+        View { snapshot: self.engine.view() }
     }
 }
 
 /// A consistent view that verifies each value's checksum and removes its envelope.
 #[derive(Clone)]
 pub(crate) struct View {
-    reader: Arc<dyn Reader>,
+    snapshot: Arc<dyn EngineSnapshot>,
 }
 
 impl View {
     pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let sealed = self.reader.get(table, key)?;
-        sealed.map(|value| value::unseal(table, key, value)).transpose()
+        let wrapped = self.snapshot.get(table, key)?;
+        wrapped.map(|value| value::unwrap_checked(table, key, value)).transpose()
     }
 
-    /// The values of `keys`, in their order. Cheaper than as many single reads.
+    /// Returns the values of `keys`, in the same order. This is cheaper than one read for each key.
     pub(crate) fn get_many(
         &self,
         table: Table,
         keys: &[&[u8]],
     ) -> Result<Vec<Option<Vec<u8>>>, StorageError> {
-        let sealed = self.reader.get_many(table, keys)?;
+        let wrapped = self.snapshot.get_many(table, keys)?;
         keys.iter()
-            .zip(sealed)
-            .map(|(key, value)| value.map(|value| value::unseal(table, key, value)).transpose())
+            .zip(wrapped)
+            .map(|(key, value)| {
+                value.map(|value| value::unwrap_checked(table, key, value)).transpose()
+            })
             .collect()
     }
 
@@ -254,17 +256,17 @@ impl View {
 
     /// The pairs whose keys are not above `key`, the greatest first.
     pub(crate) fn descend(&self, table: Table, key: &[u8]) -> Pairs<'_> {
-        Box::new(self.reader.descend(table, key).map(move |pair| unseal_pair(table, pair?)))
+        Box::new(self.snapshot.descend(table, key).map(move |pair| unwrap_pair(table, pair?)))
     }
 
     /// Returns the pairs from `lower` up to the exclusive bound `upper`, or to the table's end.
     pub(crate) fn scan(&self, table: Table, lower: Vec<u8>, upper: Option<Vec<u8>>) -> Pairs<'_> {
-        self.unsealed(&Scan { table, lower, upper, bulk: false })
+        self.scan_unwrapped(&Scan { table, lower, upper, bulk: false })
     }
 
     /// Returns all pairs of the table, without filling the block cache.
     pub(crate) fn scan_all(&self, table: Table) -> Pairs<'_> {
-        self.unsealed(&Scan { table, lower: Vec::new(), upper: None, bulk: true })
+        self.scan_unwrapped(&Scan { table, lower: Vec::new(), upper: None, bulk: true })
     }
 
     /// Returns the rows from `lower` up to the exclusive bound `upper`. Each row has its own
@@ -272,20 +274,20 @@ impl View {
     /// it, because the later rows cannot be read.
     pub(crate) fn rows(&self, table: Table, lower: Vec<u8>, upper: Option<Vec<u8>>) -> Rows<'_> {
         let scan = Scan { table, lower, upper, bulk: true };
-        Box::new(self.reader.scan(&scan).map(move |pair| {
-            let (key, sealed) = pair?;
-            let body = value::unseal(table, &key, sealed);
+        Box::new(self.snapshot.scan(&scan).map(move |pair| {
+            let (key, wrapped) = pair?;
+            let body = value::unwrap_checked(table, &key, wrapped);
             Ok(Row { key, body })
         }))
     }
 
-    fn unsealed(&self, scan: &Scan) -> Pairs<'_> {
+    fn scan_unwrapped(&self, scan: &Scan) -> Pairs<'_> {
         let table = scan.table;
-        Box::new(self.reader.scan(scan).map(move |pair| unseal_pair(table, pair?)))
+        Box::new(self.snapshot.scan(scan).map(move |pair| unwrap_pair(table, pair?)))
     }
 }
 
-fn unseal_pair(table: Table, (key, value): Pair) -> Result<Pair, StorageError> {
-    let body = value::unseal(table, &key, value)?;
+fn unwrap_pair(table: Table, (key, value): Pair) -> Result<Pair, StorageError> {
+    let body = value::unwrap_checked(table, &key, value)?;
     Ok((key, body))
 }

@@ -1,4 +1,4 @@
-//! RocksDB options of both instances, in one table.
+//! The RocksDB options of the Raft log and of the ledger.
 
 use std::sync::LazyLock;
 
@@ -14,10 +14,11 @@ use super::Table;
 /// process. The operating system caches the files too.
 const BLOCK_CACHE_BYTES: usize = 32 * 1024 * 1024;
 
-/// Unflushed writes of a ledger, over all its tables.
+/// Maximum size of a ledger's unflushed writes, summed over all its tables.
 const WRITE_BUFFER_BYTES: usize = 32 * 1024 * 1024;
 
-/// Unflushed writes of a Raft log. Its keys ascend, so small files cause no extra compaction.
+/// Maximum size of a Raft log's unflushed writes. The log's keys ascend, so small files cause no
+/// extra compaction.
 pub(crate) const RAFT_WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 
 /// Size of a memtable's Bloom filter, relative to [`WRITE_BUFFER_BYTES`]: 160 KiB, or 10 bits for

@@ -9,7 +9,9 @@ use rocksdb::{
     perf::{PerfStatsLevel, set_perf_stats},
 };
 
-use super::{Batch, Durability, Engine, Op, Pairs, Reader, Scan, StoreFigures, Table, options};
+use super::{
+    Batch, DatabaseMetrics, Durability, Engine, EngineSnapshot, Op, Pairs, Scan, Table, options,
+};
 use crate::error::StorageError;
 
 /// Text in the I/O error that RocksDB returns when a database is open elsewhere. RocksDB has no
@@ -55,7 +57,8 @@ impl RocksEngine {
         mark_headers(path).map_err(|error| refusal(tables, error))?;
         let present = DB::list_cf(&options::database(false), path)?;
         let is_absent = |table: Table| !present.iter().any(|name| name == table.name());
-        if let Some(lost) = tables.iter().find(|&&it| it <= last_required && is_absent(it)) {
+        if let Some(lost) = tables.iter().find(|&&table| table <= last_required && is_absent(table))
+        {
             return Err(StorageError::Corrupt {
                 table: lost.name(),
                 key: "?".into(),
@@ -128,7 +131,8 @@ fn family(db: &DB, table: Table) -> &ColumnFamily {
     db.cf_handle(table.name()).expect("a store reads and writes only the tables it was opened with")
 }
 
-/// RocksDB counts every key comparison by default. The setting belongs to the calling thread.
+/// Turns off RocksDB's performance counters for the calling thread. By default, RocksDB counts
+/// every key comparison.
 fn disable_perf_counters() {
     set_perf_stats(PerfStatsLevel::Disable);
 }
@@ -159,13 +163,13 @@ impl Engine for RocksEngine {
     }
 
     /// Counts an unavailable property as 0, because reading metrics must never stop a node.
-    fn figures(&self) -> StoreFigures {
+    fn metrics(&self) -> DatabaseMetrics {
         let property = |table: &Table, name| {
             let value = self.db.property_int_value_cf(family(&self.db, *table), name);
             value.ok().flatten().unwrap_or(0)
         };
         let sum = |name| -> u64 { self.tables.iter().map(|table| property(table, name)).sum() };
-        StoreFigures {
+        DatabaseMetrics {
             bytes: sum("rocksdb.total-sst-files-size"),
             write_stalled: sum("rocksdb.is-write-stopped") > 0
                 || sum("rocksdb.actual-delayed-write-rate") > 0,
@@ -176,7 +180,7 @@ impl Engine for RocksEngine {
         Ok(Checkpoint::new(&*self.db)?.create_checkpoint(to)?)
     }
 
-    fn is_read(&self) -> bool {
+    fn has_live_views(&self) -> bool {
         Arc::strong_count(&self.db) > 1
     }
 
@@ -184,24 +188,25 @@ impl Engine for RocksEngine {
         false
     }
 
-    fn view(&self) -> Arc<dyn Reader> {
+    fn view(&self) -> Arc<dyn EngineSnapshot> {
         let snapshot = self.db.snapshot();
         // SAFETY: the snapshot borrows the database behind the `Arc`, whose address is stable.
         // `RocksView` keeps that `Arc` and drops it after the snapshot (fields drop in order of
         // declaration), so the borrow never outlives the database. The extended lifetime does not
-        // escape: what `RocksView` lends borrows from itself.
+        // escape, because everything that `RocksView` returns borrows from the `RocksView`.
         let snapshot = unsafe { std::mem::transmute::<Snapshot<'_>, Snapshot<'static>>(snapshot) };
         Arc::new(RocksView { snapshot, db: Arc::clone(&self.db) })
     }
 }
 
-/// A RocksDB snapshot together with the database it belongs to. The order of fields matters.
+/// A RocksDB snapshot together with its database. `snapshot` must be declared first, so that it is
+/// dropped before `db`.
 struct RocksView {
     snapshot: Snapshot<'static>,
     db: Arc<DB>,
 }
 
-impl Reader for RocksView {
+impl EngineSnapshot for RocksView {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         disable_perf_counters();
         Ok(self.snapshot.get_cf(family(&self.db, table), key)?)

@@ -25,7 +25,7 @@ fn checksum(table: Table, key: &[u8], body: &[u8]) -> [u8; CHECKSUM_BYTES] {
     *hash.0.first_chunk().expect("a hash is longer than a checksum")
 }
 
-pub(crate) fn seal(table: Table, key: &[u8], body: &[u8]) -> Vec<u8> {
+pub(crate) fn wrap(table: Table, key: &[u8], body: &[u8]) -> Vec<u8> {
     let mut value = Vec::with_capacity(ENVELOPE_BYTES + body.len());
     value.push(FORMAT_VERSION);
     value.extend_from_slice(&checksum(table, key, body));
@@ -33,7 +33,7 @@ pub(crate) fn seal(table: Table, key: &[u8], body: &[u8]) -> Vec<u8> {
     value
 }
 
-pub(crate) fn unseal(
+pub(crate) fn unwrap_checked(
     table: Table,
     key: &[u8],
     mut value: Vec<u8>,
@@ -60,30 +60,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_opens_only_where_and_as_it_was_sealed() {
-        let sealed = seal(Table::State, b"key", b"body");
-        assert_eq!(unseal(Table::State, b"key", sealed.clone()).unwrap(), b"body");
+    fn a_moved_or_damaged_value_is_refused() {
+        let wrapped = wrap(Table::State, b"key", b"body");
+        assert_eq!(unwrap_checked(Table::State, b"key", wrapped.clone()).unwrap(), b"body");
         let corrupt = |table, key: &[u8], value: Vec<u8>| {
-            matches!(unseal(table, key, value), Err(StorageError::Corrupt { .. }))
+            matches!(unwrap_checked(table, key, value), Err(StorageError::Corrupt { .. }))
         };
-        assert!(corrupt(Table::State, b"yek", sealed.clone()));
-        assert!(corrupt(Table::Blocks, b"key", sealed.clone()));
-        for bit in 8..sealed.len() * 8 {
-            let mut damaged = sealed.clone();
+        assert!(corrupt(Table::State, b"yek", wrapped.clone()));
+        assert!(corrupt(Table::Blocks, b"key", wrapped.clone()));
+        for bit in 8..wrapped.len() * 8 {
+            let mut damaged = wrapped.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
             assert!(corrupt(Table::State, b"key", damaged), "bit {bit}");
         }
         for length in 0..ENVELOPE_BYTES {
-            let error = unseal(Table::State, b"key", sealed[..length].to_vec());
+            let error = unwrap_checked(Table::State, b"key", wrapped[..length].to_vec());
             assert!(matches!(error, Err(StorageError::Corrupt { .. })), "length {length}");
         }
     }
 
     #[test]
-    fn a_newer_format_is_named() {
-        let mut sealed = seal(Table::State, b"key", b"body");
-        sealed[0] = 2;
-        let error = unseal(Table::State, b"key", sealed);
+    fn a_newer_format_is_reported_with_its_version() {
+        let mut wrapped = wrap(Table::State, b"key", b"body");
+        wrapped[0] = 2;
+        let error = unwrap_checked(Table::State, b"key", wrapped);
         assert!(matches!(error, Err(StorageError::FormatVersion { found: 2, .. })));
     }
 }

@@ -35,7 +35,7 @@ pub(crate) struct EvidenceRecord {
 
 /// The size and root this node signed last.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub(crate) struct Signed {
+pub(crate) struct LastSigned {
     #[n(0)]
     pub(crate) size: u64,
     #[n(1)]
@@ -52,7 +52,7 @@ impl Ledger {
     /// against this node. I/O errors, after which nothing can be written until a restart.
     pub fn save_own_checkpoint(&self, checkpoint: &StoredCheckpoint) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock();
-        let next = Signed { size: checkpoint.size, root: checkpoint.root };
+        let next = LastSigned { size: checkpoint.size, root: checkpoint.root };
         if !mutated("sign-below")
             && let Some(last) = self.view().signed()?
             && (next.size < last.size || (next.size == last.size && next.root != last.root))
@@ -141,7 +141,7 @@ impl Ledger {
     /// Copies this node's local data to the ledger that replaces this one, and syncs it. This
     /// ledger then refuses writes, so that it cannot store a signed checkpoint that `successor`
     /// lacks.
-    pub(crate) fn hand_over(&self, successor: &Store) -> Result<(), StorageError> {
+    pub(crate) fn transfer_local_data(&self, successor: &Store) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock();
         // Sync first: the Raft log is about to be reset, and then cannot replay unsynced blocks.
         self.shared.store.sync()?;
@@ -172,7 +172,7 @@ impl Ledger {
     /// # Errors
     /// [`StorageError::Corrupt`] if the last signed size and root are unreadable;
     /// [`StorageError::ContradictsSigned`] if this ledger lacks that root at that size; I/O errors.
-    pub(crate) fn take_over(&self, damaged: &View) -> Result<(), StorageError> {
+    pub(crate) fn copy_local_data_from(&self, damaged: &View) -> Result<(), StorageError> {
         let signed = LedgerView::new(damaged.clone()).signed()?;
         let mut batch = Batch::default();
         if let Some(signed) = signed {
@@ -230,7 +230,7 @@ fn put_checkpoint(batch: &mut Batch, checkpoint: &StoredCheckpoint) {
 }
 
 impl LedgerView {
-    fn signed(&self) -> Result<Option<Signed>, StorageError> {
+    fn signed(&self) -> Result<Option<LastSigned>, StorageError> {
         let bytes = self.view.get(Table::Meta, meta::SIGNED)?;
         bytes.map(|bytes| decode(Table::Meta, meta::SIGNED, &bytes)).transpose()
     }

@@ -48,8 +48,8 @@ impl Ledger {
         block: &BlockBatch,
         with_history: bool,
     ) -> Result<(), StorageError> {
-        let mut progress = self.progress();
-        let check = if with_history { check_whole } else { check_state };
+        let mut progress = self.shared.progress.lock();
+        let check = if with_history { check_with_history } else { check_state };
         check(progress.head.as_ref(), block);
         let summary = &block.summary;
         batch.put(Table::Summaries, keys::number(summary.height), &cbor::encode(summary));
@@ -91,7 +91,7 @@ impl Ledger {
     /// # Panics
     /// If the ledger is empty or has applied that index already.
     pub fn advance(&self, applied: Applied, membership: &[u8]) -> Result<(), StorageError> {
-        let mut progress = self.progress();
+        let mut progress = self.shared.progress.lock();
         let mut head = progress.head.clone().expect("the genesis comes before any Raft entry");
         assert!(applied.index > head.applied.index, "Raft entries are applied once and in order");
         head.applied = applied;
@@ -156,7 +156,7 @@ fn check_state(head: Option<&Head>, block: &BlockBatch) {
     assert_eq!(summary.log_size, block.frontier.size(), "the frontier is the log's");
 }
 
-fn check_whole(head: Option<&Head>, block: &BlockBatch) {
+fn check_with_history(head: Option<&Head>, block: &BlockBatch) {
     check_state(head, block);
     let summary = &block.summary;
     let first_leaf = head.map_or(0, |head| head.block.log_size);

@@ -11,34 +11,34 @@ use crate::{
 };
 
 /// Data in memory that matches one view of the tables.
-pub(super) struct Cached {
+pub(super) struct ViewCache {
     pub(super) head: Option<Head>,
     /// Shared with the views that have the same registry.
     pub(super) registry: Arc<RegistryCache>,
     /// Shared with all views, so it may contain blocks above `head`.
     pub(super) recent: Arc<RecentBlocks>,
-    /// Shared with all views too.
+    /// The cache of the log's hashes, which all views share.
     pub(super) tiles: Arc<Tiles>,
 }
 
 /// Writes to a ledger's store, and keeps the cached data in step with the tables.
-pub(super) struct Current {
+pub(super) struct CurrentView {
     store: Store,
     /// Locked during every write, so that it matches the tables whenever the lock is free.
-    cached: Mutex<Arc<Cached>>,
+    cached: Mutex<Arc<ViewCache>>,
     /// The view after the last write, so that readers neither wait for a write nor take a snapshot.
     /// Always `None` if a retained view would slow down the store's writes.
     view: RwLock<Option<LedgerView>>,
 }
 
-impl Current {
+impl CurrentView {
     /// Starts with empty caches. From now on, every write to `store` must go through
-    /// [`Current::write`].
-    pub(super) fn new(store: Store, head: Option<Head>, recent: Arc<RecentBlocks>) -> Current {
+    /// [`CurrentView::write`].
+    pub(super) fn new(store: Store, head: Option<Head>, recent: Arc<RecentBlocks>) -> CurrentView {
         let cached =
-            Arc::new(Cached { head, registry: Arc::default(), recent, tiles: Arc::default() });
+            Arc::new(ViewCache { head, registry: Arc::default(), recent, tiles: Arc::default() });
         let view = RwLock::new(retained_view(&store, &cached));
-        Current { store, cached: Mutex::new(cached), view }
+        CurrentView { store, cached: Mutex::new(cached), view }
     }
 
     /// Returns the view after the last write that succeeded.
@@ -56,7 +56,7 @@ impl Current {
         let mut cached = self.cached.lock();
         self.store.write(batch, Durability::Buffered)?;
         if head.is_some() || changes_registry {
-            let next = Cached {
+            let next = ViewCache {
                 head: head.or(cached.head.as_ref()).cloned(),
                 registry: if changes_registry { Arc::default() } else { cached.registry.clone() },
                 recent: cached.recent.clone(),
@@ -74,7 +74,7 @@ impl Current {
     }
 }
 
-fn retained_view(store: &Store, cached: &Arc<Cached>) -> Option<LedgerView> {
+fn retained_view(store: &Store, cached: &Arc<ViewCache>) -> Option<LedgerView> {
     let view = || LedgerView { view: store.view(), cached: Some(Arc::clone(cached)) };
     (!store.copies_on_write()).then(view)
 }

@@ -42,7 +42,8 @@ impl LedgerView {
         Ok(both.is_some_and(|(own, other)| own.log_root == other.log_root))
     }
 
-    /// Returns the head and the base of a ledger that starts at this view's newest block.
+    /// Returns the batch that writes the head and the base of a new ledger, which starts at this
+    /// view's newest block.
     pub(crate) fn head_as_base(&self) -> Result<Batch, StorageError> {
         let head = self.head()?.ok_or_else(|| missing(Table::Meta, 0))?;
         let mut batch = Batch::default();
@@ -95,7 +96,8 @@ impl Ledger {
             |height| source.summary(height)?.ok_or_else(|| missing(Table::Summaries, height));
         let old = summary(base)?;
         let mut batch = Batch::default();
-        // The old base's pages would overlap those of the blocks.
+        // Delete the pages that were written for the old base, because they would overlap the pages
+        // of the copied blocks.
         batch.delete(Table::Leaves, keys::page(&[], old.log_size - 1));
         for node in source.leaf_with_nodes(old.log_size - 1)?.1 {
             batch.delete(Table::LogNodes, keys::page(&[node.level], node.index));
@@ -113,7 +115,7 @@ impl Ledger {
             new = summary(height - 1)?;
         }
         source.put_base(&mut batch, &new)?;
-        // No page spans two blocks.
+        // Whole pages can be copied, because no page spans two blocks.
         let mut copy = |table, prefix: &[u8], from: u64, to: u64| {
             let from = keys::page(prefix, from);
             let to = keys::page(prefix, to);
@@ -129,7 +131,7 @@ impl Ledger {
         for level in (0..64).take_while(|level| new.log_size >> level < old.log_size >> level) {
             copy(Table::LogNodes, &[level], new.log_size >> level, old.log_size >> level)?;
         }
-        // `hand_over` holds this lock too, so the base of a replaced ledger is final.
+        // `transfer_local_data` holds this lock too, so the base of a replaced ledger is final.
         let _signing = self.shared.signing.lock();
         self.shared.current.write(batch, None).map(|()| true)
     }

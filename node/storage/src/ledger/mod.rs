@@ -16,11 +16,11 @@ mod view;
 
 use std::{path::Path, sync::Arc};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
-use self::{current::Current, recent::RecentBlocks};
+use self::{current::CurrentView, recent::RecentBlocks};
 use crate::{
-    engine::{Batch, Store, StoreFigures, Table},
+    engine::{Batch, DatabaseMetrics, Store, Table},
     error::StorageError,
     identity::StorageIdentity,
     memory::MemoryDisk,
@@ -28,7 +28,7 @@ use crate::{
     raft_log::memory_path,
 };
 
-pub(crate) use checkpoints::{CheckpointRecord, EvidenceRecord, Signed, boundary};
+pub(crate) use checkpoints::{CheckpointRecord, EvidenceRecord, LastSigned, boundary};
 pub(crate) use commit::{put_log_nodes, put_positions, put_snapshot_head};
 pub(crate) use types::HeadRecord;
 pub use types::{
@@ -46,7 +46,7 @@ struct Progress {
 struct Shared {
     store: Store,
     /// Performs all writes to `store`.
-    current: Current,
+    current: CurrentView,
     recent: Arc<RecentBlocks>,
     identity: StorageIdentity,
     /// Held while a block is written, so that blocks are written in order.
@@ -126,7 +126,7 @@ impl Ledger {
         let synced = head.as_ref().map(|head| head.applied).unwrap_or_default();
         let recent = Arc::new(RecentBlocks::default());
         let shared = Shared {
-            current: Current::new(store.clone(), head.clone(), Arc::clone(&recent)),
+            current: CurrentView::new(store.clone(), head.clone(), Arc::clone(&recent)),
             store,
             recent,
             identity,
@@ -157,19 +157,19 @@ impl Ledger {
     }
 
     /// Returns the metrics of the ledger's database.
-    pub fn figures(&self) -> StoreFigures {
-        self.shared.store.figures()
+    pub fn metrics(&self) -> DatabaseMetrics {
+        self.shared.store.metrics()
     }
 
     /// Returns the ledger's head, or `None` before the genesis.
     pub fn head(&self) -> Option<Head> {
-        self.progress().head.clone()
+        self.shared.progress.lock().head.clone()
     }
 
     /// Returns the newest Raft entry whose effects are synced to disk. The Raft log may be
     /// compacted up to its index.
     pub fn synced(&self) -> Applied {
-        self.progress().synced
+        self.shared.progress.lock().synced
     }
 
     /// Syncs all committed blocks to disk, and returns the newest synced Raft entry.
@@ -191,15 +191,10 @@ impl Ledger {
         if !mutated("skip-ledger-fsync") {
             self.shared.store.sync()?;
         }
-        let mut progress = self.progress();
+        let mut progress = self.shared.progress.lock();
         if reached.index > progress.synced.index {
             progress.synced = reached;
         }
         Ok(progress.synced)
-    }
-
-    fn progress(&self) -> MutexGuard<'_, Progress> {
-        // A panic under the lock is a broken invariant and ends the process.
-        self.shared.progress.lock()
     }
 }

@@ -2,7 +2,7 @@
 //! commit.
 //!
 //! A committed block never changes, so all views of a ledger share one list. Every look-up takes
-//! the height of its view, `top`, and ignores the blocks above it.
+//! the height of its view, `view_height`, and ignores the blocks above it.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -26,10 +26,16 @@ const ITEM_BYTES: usize = 96;
 pub(super) struct RecentBlock {
     pub(super) summary: BlockSummary,
     pub(super) encoded: Arc<[u8]>,
-    /// Index and encoded outcome, by transaction id.
-    outcomes: BTreeMap<Hash, (u32, Vec<u8>)>,
+    /// The block's outcomes, by transaction id.
+    outcomes: BTreeMap<Hash, RecentOutcome>,
     events: Vec<Vec<u8>>,
     bytes: usize,
+}
+
+/// An encoded outcome with its index in the block.
+struct RecentOutcome {
+    index: u32,
+    bytes: Vec<u8>,
 }
 
 /// Blocks of consecutive heights, oldest first.
@@ -45,7 +51,9 @@ impl RecentBlocks {
         let recent = Arc::new(RecentBlock {
             summary: block.summary.clone(),
             encoded: block.block.as_slice().into(),
-            outcomes: outcomes.map(|((id, bytes), index)| (*id, (index, bytes.clone()))).collect(),
+            outcomes: outcomes
+                .map(|((id, bytes), index)| (*id, RecentOutcome { index, bytes: bytes.clone() }))
+                .collect(),
             events: block.events.clone(),
             bytes: block.block.len() + items.map(|item| ITEM_BYTES + item.len()).sum::<usize>(),
         });
@@ -62,17 +70,17 @@ impl RecentBlocks {
     }
 
     /// Returns the block at `height`, if it is in memory.
-    pub(super) fn block(&self, height: u64, top: u64) -> Option<Arc<RecentBlock>> {
+    pub(super) fn block(&self, height: u64, view_height: u64) -> Option<Arc<RecentBlock>> {
         let blocks = self.0.read();
         let offset = height.checked_sub(blocks.front()?.summary.height)?;
-        blocks.get(usize::try_from(offset).ok()?).filter(|_| height <= top).cloned()
+        blocks.get(usize::try_from(offset).ok()?).filter(|_| height <= view_height).cloned()
     }
 
     /// Returns the outcome of a transaction, if its block is in memory.
-    pub(super) fn outcome(&self, id: &Hash, top: u64) -> Option<StoredOutcome> {
+    pub(super) fn outcome(&self, id: &Hash, view_height: u64) -> Option<StoredOutcome> {
         let blocks = self.0.read();
-        blocks.iter().rev().filter(|block| block.summary.height <= top).find_map(|block| {
-            let (index, bytes) = block.outcomes.get(id)?;
+        blocks.iter().rev().filter(|block| block.summary.height <= view_height).find_map(|block| {
+            let RecentOutcome { index, bytes } = block.outcomes.get(id)?;
             let position = Position { height: block.summary.height, index: *index };
             Some(StoredOutcome { id: *id, position, bytes: bytes.clone() })
         })
@@ -84,13 +92,13 @@ impl RecentBlocks {
         &self,
         from: Position,
         limit: usize,
-        top: u64,
+        view_height: u64,
     ) -> Option<Vec<StoredEvent>> {
         let blocks = self.0.read();
         if from.height < blocks.front()?.summary.height {
             return None;
         }
-        let wanted = from.height..=top;
+        let wanted = from.height..=view_height;
         let events = blocks
             .iter()
             .filter(|block| wanted.contains(&block.summary.height))

@@ -1,12 +1,12 @@
-//! A read-through cache of the registry, which every request, query and block reads and few blocks
-//! change.
+//! A read-through cache of the registry. Every request, query and block reads the registry, but few
+//! blocks change it.
 //!
-//! Views share one cache until a write changes the registry, so an entry is correct for all views
-//! that can reach it.
+//! Views share one cache until a write changes the registry. Later views then get a new cache, so
+//! every entry is correct for all views that share it.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
-use parking_lot::{RwLock, RwLockReadGuard};
+use parking_lot::RwLock;
 use precinto_protocol::{
     registry::{GOVERNANCE_CONTRACT, SystemKey},
     state::StateKey,
@@ -26,7 +26,7 @@ const ENTRY_BYTES: usize = 128;
 
 const PREFIX: [u8; 4] = GOVERNANCE_CONTRACT.to_be_bytes();
 
-/// System keys that are read and changed like the registry's.
+/// System keys that are cached too, because they are also read often and rarely change.
 static SYSTEM_KEYS: LazyLock<[StateKey; 2]> =
     LazyLock::new(|| [SystemKey::epoch(), SystemKey::recovery()]);
 
@@ -34,8 +34,13 @@ fn is_cached(key: &[u8]) -> bool {
     key.starts_with(&PREFIX) || SYSTEM_KEYS.iter().any(|system| system.as_bytes() == key)
 }
 
-/// Prefix, lower bound and limit of a scan.
-type ScanRange = (Vec<u8>, Vec<u8>, usize);
+/// The parameters of a scan, under which its result is cached.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ScanRange {
+    prefix: Vec<u8>,
+    lower: Vec<u8>,
+    limit: usize,
+}
 
 #[derive(Default)]
 struct Entries {
@@ -69,7 +74,7 @@ impl RegistryCache {
         if !is_cached(key) {
             return read();
         }
-        if let Some(value) = self.entries().values.get(key) {
+        if let Some(value) = self.0.read().values.get(key) {
             return Ok(value.clone());
         }
         let value = read()?;
@@ -91,20 +96,16 @@ impl RegistryCache {
         if !prefix.starts_with(&PREFIX) {
             return read();
         }
-        let range = (prefix.to_vec(), lower.to_vec(), limit);
-        if let Some(found) = self.entries().scans.get(&range) {
-            return Ok(found.clone());
+        let range = ScanRange { prefix: prefix.to_vec(), lower: lower.to_vec(), limit };
+        if let Some(page) = self.0.read().scans.get(&range) {
+            return Ok(page.clone());
         }
-        let found = read()?;
-        let sizes = found.iter().map(|(key, value)| ENTRY_BYTES + key.len() + value.len());
+        let page = read()?;
+        let sizes = page.iter().map(|(key, value)| ENTRY_BYTES + key.len() + value.len());
         self.add(prefix.len() + lower.len() + sizes.sum::<usize>(), |entries| {
-            entries.scans.insert(range, found.clone());
+            entries.scans.insert(range, page.clone());
         });
-        Ok(found)
-    }
-
-    fn entries(&self) -> RwLockReadGuard<'_, Entries> {
-        self.0.read()
+        Ok(page)
     }
 
     /// Calls `insert` for an entry of `bytes`, after emptying the cache if it is full. Skips an
@@ -139,7 +140,7 @@ mod tests {
         for number in 1..10 {
             cache.get(&key(number), || Ok(value.clone())).unwrap();
             assert_eq!(cache.get(&key(number), failing).unwrap(), value);
-            let held: usize = cache.entries().values.values().flatten().map(Vec::len).sum();
+            let held: usize = cache.0.read().values.values().flatten().map(Vec::len).sum();
             assert!(held <= MAX_BYTES);
         }
     }

@@ -1,8 +1,9 @@
-//! A cache of the log's hashes for proofs, in tiles of four levels.
+//! A cache of the log's hashes for proofs. A *tile* is a part of the log's tree that is four levels
+//! high.
 //!
-//! A path needs one hash of each level, and every level is a separate run in the database. One read
-//! of 16 hashes yields the three levels above them too. A complete node never changes, so all views
-//! of a ledger share the tiles.
+//! A Merkle path needs one hash from each level, and the database stores each level separately. A
+//! tile saves reads: its 16 lowest hashes are read together, and the three levels above them are
+//! computed. A complete node never changes, so all views of a ledger share the tiles.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +32,7 @@ impl Tile {
     fn new(number: u64, mut hashes: Vec<Hash>) -> Tile {
         let levels = std::array::from_fn(|level| {
             let below = if level + 1 < HEIGHT.into() { &hashes[..] } else { &[] };
-            let above = below.chunks_exact(2).map(|it| node_hash(&it[0], &it[1])).collect();
+            let above = below.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect();
             std::mem::replace(&mut hashes, above)
         });
         Tile { number, levels }
@@ -43,8 +44,9 @@ impl Tile {
 pub(super) struct Tiles(Mutex<BTreeMap<(u8, u64), Tile>>);
 
 impl Tiles {
-    /// Returns a complete node, or `None` if its tile lacks a hash below it. `read` returns up to
-    /// [`WIDTH`] consecutive hashes of a level, from an index on.
+    /// Returns the hash of a complete node, or `None` if a hash that is needed to compute it is not
+    /// stored. `read(level, first)` must return up to [`WIDTH`] consecutive hashes of that level,
+    /// starting at index `first`.
     pub(super) fn node(
         &self,
         (level, index): (u8, u64),
@@ -53,18 +55,18 @@ impl Tiles {
         let height = level % HEIGHT;
         let lowest = level - level % HEIGHT;
         let number = index / (WIDTH >> height);
-        let place = index % (WIDTH >> height);
+        let offset = index % (WIDTH >> height);
         let hash = |tile: &Tile| {
             let hashes = &tile.levels[usize::from(height)];
-            hashes.get(place as usize).copied().filter(|_| tile.number == number)
+            hashes.get(offset as usize).copied().filter(|_| tile.number == number)
         };
-        let (tiles, slot) = (|| self.0.lock(), (lowest, number % SLOTS));
-        if let Some(known) = tiles().get(&slot).and_then(hash) {
+        let slot = (lowest, number % SLOTS);
+        if let Some(known) = self.0.lock().get(&slot).and_then(hash) {
             return Ok(Some(known));
         }
         let tile = Tile::new(number, read(lowest, number * WIDTH)?);
         let found = hash(&tile);
-        tiles().insert(slot, tile);
+        self.0.lock().insert(slot, tile);
         Ok(found)
     }
 }
@@ -79,11 +81,11 @@ mod tests {
 
     #[test]
     fn a_path_has_the_stored_hashes_and_takes_few_reads_while_the_log_grows() {
-        // More leaves than the lowest slots hold.
+        // Use more leaves than the cache's lowest tiles can hold.
         let leaves: Vec<_> = (0..20_001_u32).map(|it| leaf_hash(&it.to_be_bytes())).collect();
         let above = |below: &Vec<Hash>| {
             let pairs = below.chunks_exact(2);
-            (below.len() > 1).then(|| pairs.map(|it| node_hash(&it[0], &it[1])).collect())
+            (below.len() > 1).then(|| pairs.map(|pair| node_hash(&pair[0], &pair[1])).collect())
         };
         let levels: Vec<Vec<Hash>> = std::iter::successors(Some(leaves), above).collect();
         let tiles = Tiles::default();

@@ -41,10 +41,10 @@ pub struct BlockSummary {
 /// The last Raft entry whose effect the ledger holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct Applied {
-    /// Its index.
+    /// The entry's index.
     #[n(0)]
     pub index: u64,
-    /// Its term.
+    /// The entry's term.
     #[n(1)]
     pub term: u64,
     /// Raft's commit index when the entry was applied. A restart never resumes below it.
@@ -57,7 +57,8 @@ pub struct Applied {
 pub struct Head {
     /// The newest block.
     pub block: BlockSummary,
-    /// The newest Raft entry, which may be above the block's: not every entry is a block.
+    /// The newest applied Raft entry. It may be later than the block's entry, because some entries
+    /// hold no block.
     pub applied: Applied,
     /// The log's frontier after the block.
     pub frontier: Frontier,
@@ -84,7 +85,7 @@ pub(crate) struct HeadRecord {
 pub struct RecordLogAppend {
     /// The record log's state key.
     pub key: Vec<u8>,
-    /// Index of the first new entry: the count so far.
+    /// Index of the first new entry, which equals the number of existing entries.
     pub first: u64,
     /// The new entries, in order.
     pub entries: Vec<Vec<u8>>,
@@ -111,7 +112,7 @@ pub struct LogNode {
     pub level: u8,
     /// Position from the left within the level.
     pub index: u64,
-    /// Its hash.
+    /// The node's hash.
     pub hash: Hash,
 }
 

@@ -9,7 +9,7 @@ use precinto_protocol::{
 
 use super::{
     BlockSummary, Head, HeadRecord, Position, RecordLogHead, StoredEvent, StoredOutcome,
-    current::Cached,
+    current::ViewCache,
     recent::{RecentBlock, RecentBlocks},
     tiles::WIDTH,
 };
@@ -41,7 +41,7 @@ pub type RecordLogs<'a> =
 pub struct LedgerView {
     pub(super) view: View,
     /// `None` if every read goes to the tables, as in checks and repairs.
-    pub(super) cached: Option<Arc<Cached>>,
+    pub(super) cached: Option<Arc<ViewCache>>,
 }
 
 impl LedgerView {
@@ -56,7 +56,7 @@ impl LedgerView {
     }
 
     fn recent_block(&self, height: u64) -> Option<Arc<RecentBlock>> {
-        self.recent().and_then(|(recent, top)| recent.block(height, top))
+        self.recent().and_then(|(recent, view_height)| recent.block(height, view_height))
     }
 
     pub(crate) fn tables(&self) -> &View {
@@ -237,7 +237,7 @@ impl LedgerView {
             let hashes = pages::adjacent(&self.view, Table::LogNodes, &[level], (first, WIDTH))?;
             hashes.iter().map(|bytes| log_hash(bytes, level, first)).collect()
         };
-        let cached = self.cached.as_ref().map(|it| it.tiles.node((level, index), read));
+        let cached = self.cached.as_ref().map(|cached| cached.tiles.node((level, index), read));
         match cached.transpose()?.flatten() {
             Some(hash) => Ok(Some(hash)),
             // A ledger that started from a snapshot has some nodes without their children.
@@ -261,7 +261,9 @@ impl LedgerView {
 
     /// The outcome of a transaction.
     pub fn outcome(&self, id: &Hash) -> Result<Option<StoredOutcome>, StorageError> {
-        if let Some(outcome) = self.recent().and_then(|(recent, top)| recent.outcome(id, top)) {
+        if let Some(outcome) =
+            self.recent().and_then(|(recent, view_height)| recent.outcome(id, view_height))
+        {
             return Ok(Some(outcome));
         }
         let table = Table::Transactions;
@@ -303,7 +305,8 @@ impl LedgerView {
     /// Up to `limit` events from the cursor on, across blocks.
     pub fn events(&self, from: Position, limit: usize) -> Result<Vec<StoredEvent>, StorageError> {
         let limit = limit.min(MAX_READ_ITEMS);
-        let recent = self.recent().and_then(|(recent, top)| recent.events(from, limit, top));
+        let recent =
+            self.recent().and_then(|(recent, view_height)| recent.events(from, limit, view_height));
         if let Some(events) = recent {
             return Ok(events);
         }

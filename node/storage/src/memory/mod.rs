@@ -9,12 +9,14 @@ mod volume;
 
 use std::{collections::BTreeMap, mem, ops::Bound, sync::Arc};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 pub use volume::MemoryVolume;
 
 use crate::{
-    engine::{Batch, Durability, Engine, Op, Pair, Pairs, Reader, Scan, StoreFigures, Table},
+    engine::{
+        Batch, DatabaseMetrics, Durability, Engine, EngineSnapshot, Op, Pair, Pairs, Scan, Table,
+    },
     error::StorageError,
 };
 
@@ -126,30 +128,30 @@ impl MemoryDisk {
 
     /// Returns the number of unsynced writes, which a power failure could lose.
     pub fn pending_writes(&self) -> usize {
-        self.lock().pending.len()
+        self.disk.lock().pending.len()
     }
 
     /// Simulates a power failure that only the first `survivors` of the pending writes survive.
     /// Stores that were opened before must be opened again. Also ends injected write failures.
     pub fn crash(&self, survivors: usize) {
-        let mut disk = self.lock();
+        let mut disk = self.disk.lock();
         let kept = survivors.min(disk.pending.len());
         for undo in disk.pending.split_off(kept).into_iter().rev() {
             disk.current.revert(undo);
         }
         disk.pending.clear();
-        locked(&self.faults).writes_left = None;
+        self.faults.lock().writes_left = None;
     }
 
     /// From now on every write and sync fails, until a [`crash`](MemoryDisk::crash).
     pub fn fail_writes(&self) {
-        locked(&self.faults).writes_left = Some(0);
+        self.faults.lock().writes_left = Some(0);
     }
 
     /// Flips one bit of one stored value. `row` and `bit` wrap around. Returns `false` if the disk
     /// is empty.
     pub fn flip_bit(&self, row: usize, bit: usize) -> bool {
-        let mut disk = self.lock();
+        let mut disk = self.disk.lock();
         let sizes = disk.current.tables.iter().map(|(table, rows)| (*table, rows.len()));
         let sizes: Vec<(Table, usize)> = sizes.collect();
         let rows: usize = sizes.iter().map(|(_, rows)| rows).sum();
@@ -173,17 +175,8 @@ impl MemoryDisk {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.lock().current.tables.values().all(|table| table.is_empty())
+        self.disk.lock().current.tables.values().all(|table| table.is_empty())
     }
-
-    fn lock(&self) -> MutexGuard<'_, Disk> {
-        locked(&self.disk)
-    }
-}
-
-/// Locks `mutex` and ignores poisoning: one panic in a simulation should not cause a second one.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 impl Engine for MemoryDisk {
@@ -191,13 +184,13 @@ impl Engine for MemoryDisk {
         Err(StorageError::Io("a simulated disk has no files to copy".into()))
     }
 
-    fn figures(&self) -> StoreFigures {
-        StoreFigures::default()
+    fn metrics(&self) -> DatabaseMetrics {
+        DatabaseMetrics::default()
     }
 
     fn write(&self, batch: Batch, durability: Durability) -> Result<(), StorageError> {
-        locked(&self.faults).check()?;
-        let mut disk = self.lock();
+        self.faults.lock().check()?;
+        let mut disk = self.disk.lock();
         let undo = disk.current.apply(&batch);
         match durability {
             Durability::Buffered => disk.pending.push(undo),
@@ -207,16 +200,16 @@ impl Engine for MemoryDisk {
     }
 
     fn sync(&self) -> Result<(), StorageError> {
-        locked(&self.faults).check()?;
-        mem::take(&mut self.lock().pending);
+        self.faults.lock().check()?;
+        mem::take(&mut self.disk.lock().pending);
         Ok(())
     }
 
-    fn view(&self) -> Arc<dyn Reader> {
-        Arc::new(self.lock().current.clone())
+    fn view(&self) -> Arc<dyn EngineSnapshot> {
+        Arc::new(self.disk.lock().current.clone())
     }
 
-    fn is_read(&self) -> bool {
+    fn has_live_views(&self) -> bool {
         // A view is an independent copy, so it does not keep the database open.
         false
     }
@@ -230,7 +223,7 @@ fn pair((key, value): (&Bytes, &Bytes)) -> Pair {
     (key.to_vec(), value.to_vec())
 }
 
-impl Reader for Contents {
+impl EngineSnapshot for Contents {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         Ok(self.tables.get(&table).and_then(|table| table.get(key)).map(|value| value.to_vec()))
     }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt, io, path::Path, sync::Arc};
 
 use parking_lot::{Mutex, MutexGuard};
 
-use super::{MemoryDisk, SharedFaults, locked};
+use super::{MemoryDisk, SharedFaults};
 use crate::{
     engine::{Store, Table},
     error::StorageError,
@@ -13,7 +13,7 @@ use crate::{
 };
 
 #[derive(Default)]
-struct Names {
+struct DirectoryEntries {
     files: BTreeMap<String, Vec<u8>>,
     disks: BTreeMap<String, MemoryDisk>,
 }
@@ -23,7 +23,7 @@ struct Names {
 /// its disks and files together.
 #[derive(Clone, Default)]
 pub struct MemoryVolume {
-    names: Arc<Mutex<Names>>,
+    names: Arc<Mutex<DirectoryEntries>>,
     faults: SharedFaults,
 }
 
@@ -35,58 +35,54 @@ impl MemoryVolume {
 
     /// Whether the directory has no files and no databases.
     pub fn is_empty(&self) -> bool {
-        let names = self.lock();
+        let names = self.names.lock();
         names.files.is_empty() && names.disks.is_empty()
     }
 
     /// Returns the number of unsynced writes, which a power failure could lose.
     pub fn pending_writes(&self) -> usize {
-        self.lock().disks.values().map(MemoryDisk::pending_writes).sum()
+        self.names.lock().disks.values().map(MemoryDisk::pending_writes).sum()
     }
 
     /// Simulates a power failure. For each database, `survivors` receives the number of pending
     /// writes, and returns how many of the oldest survive. Also ends injected write failures.
     pub fn crash(&self, mut survivors: impl FnMut(usize) -> usize) {
-        for disk in self.lock().disks.values() {
+        for disk in self.names.lock().disks.values() {
             disk.crash(survivors(disk.pending_writes()));
         }
-        self.work_again();
+        self.stop_failing();
     }
 
     /// Lets the next `writes` operations succeed. Every later write, sync or change of a directory
     /// entry fails, until a [`crash`](MemoryVolume::crash) or
-    /// [`work_again`](MemoryVolume::work_again).
+    /// [`stop_failing`](MemoryVolume::stop_failing).
     pub fn fail_writes_after(&self, writes: u64) {
-        locked(&self.faults).writes_left = Some(writes);
+        self.faults.lock().writes_left = Some(writes);
     }
 
     /// Ends [`fail_writes_after`](MemoryVolume::fail_writes_after). Unsynced writes stay unsynced.
-    pub fn work_again(&self) {
-        locked(&self.faults).writes_left = None;
+    pub fn stop_failing(&self) {
+        self.faults.lock().writes_left = None;
     }
 
     /// Flips one bit of one value in one database. `database`, `row` and `bit` wrap around. Returns
     /// `false` if that database is empty, or if there is none.
     pub fn flip_bit(&self, database: usize, row: usize, bit: usize) -> bool {
-        let names = self.lock();
+        let names = self.names.lock();
         let count = names.disks.len().max(1);
         names.disks.values().nth(database % count).is_some_and(|disk| disk.flip_bit(row, bit))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Names> {
-        locked(&self.names)
-    }
-
     /// Locks the directory entries for a change, or returns an injected failure.
-    fn change(&self) -> io::Result<MutexGuard<'_, Names>> {
-        locked(&self.faults).check().map_err(io::Error::other)?;
-        Ok(self.lock())
+    fn lock_for_change(&self) -> io::Result<MutexGuard<'_, DirectoryEntries>> {
+        self.faults.lock().check().map_err(io::Error::other)?;
+        Ok(self.names.lock())
     }
 }
 
 impl fmt::Debug for MemoryVolume {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = self.lock();
+        let names = self.names.lock();
         f.debug_set().entries(names.files.keys()).entries(names.disks.keys()).finish()
     }
 }
@@ -101,43 +97,43 @@ impl Volume for MemoryVolume {
     }
 
     fn exists(&self, name: &str) -> bool {
-        let names = self.lock();
+        let names = self.names.lock();
         names.files.contains_key(name) || names.disks.contains_key(name)
     }
 
     fn directories(&self) -> io::Result<Vec<String>> {
-        Ok(self.lock().disks.keys().cloned().collect())
+        Ok(self.names.lock().disks.keys().cloned().collect())
     }
 
     fn read(&self, name: &str) -> io::Result<String> {
-        let bytes = self.lock().files.get(name).cloned().ok_or(io::ErrorKind::NotFound)?;
+        let bytes = self.names.lock().files.get(name).cloned().ok_or(io::ErrorKind::NotFound)?;
         String::from_utf8(bytes).map_err(io::Error::other)
     }
 
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        self.change()?.files.insert(name.into(), bytes.into());
+        self.lock_for_change()?.files.insert(name.into(), bytes.into());
         Ok(())
     }
 
     fn remove_file(&self, name: &str) -> io::Result<()> {
-        self.change()?.files.remove(name);
+        self.lock_for_change()?.files.remove(name);
         Ok(())
     }
 
     fn remove_directory(&self, name: &str) -> io::Result<()> {
-        self.change()?.disks.remove(name);
+        self.lock_for_change()?.disks.remove(name);
         Ok(())
     }
 
     fn publish(&self, temporary: &str, name: &str) -> io::Result<()> {
-        let mut names = self.change()?;
+        let mut names = self.lock_for_change()?;
         let disk = names.disks.remove(temporary).ok_or(io::ErrorKind::NotFound)?;
         names.disks.insert(name.into(), disk);
         Ok(())
     }
 
     fn create_store(&self, name: &str, _: &'static [Table]) -> Result<Store, StorageError> {
-        let mut names = self.change()?;
+        let mut names = self.lock_for_change()?;
         if names.disks.contains_key(name) {
             return Err(StorageError::Exists { path: memory_path().join(name) });
         }
@@ -147,7 +143,7 @@ impl Volume for MemoryVolume {
     }
 
     fn open_store(&self, name: &str, _: &'static [Table]) -> Result<Store, StorageError> {
-        let disk = self.lock().disks.get(name).cloned();
+        let disk = self.names.lock().disks.get(name).cloned();
         let disk = disk.ok_or_else(|| StorageError::Missing { path: memory_path().join(name) })?;
         Ok(Store::new(disk))
     }

@@ -2,22 +2,29 @@
 
 use super::{HardState, SnapshotMark};
 
-/// Bounds and terms of the log. Terms never decrease and change only with elections, so a few runs
-/// give the term of every entry without a disk read.
+/// The bounds and terms of the log. Terms never decrease and change only with elections, so a short
+/// list of these changes gives the term of every entry without a disk read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Extent {
     /// The index and term after which the log starts.
     pub(super) mark: SnapshotMark,
     pub(super) last: u64,
     pub(super) hard_state: HardState,
-    /// (first index, term) of each run of entries of one term, ascending in both. The first run
-    /// may begin before the log does.
-    runs: Vec<(u64, u64)>,
+    /// The start of each term that has entries, in ascending order. The first term may start at an
+    /// entry that has been compacted.
+    term_starts: Vec<TermStart>,
+}
+
+/// The first entry of a term in the Raft log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct TermStart {
+    pub(crate) index: u64,
+    pub(crate) term: u64,
 }
 
 impl Extent {
     pub(super) fn new(mark: SnapshotMark, hard_state: HardState) -> Extent {
-        Extent { mark, last: mark.index, hard_state, runs: Vec::new() }
+        Extent { mark, last: mark.index, hard_state, term_starts: Vec::new() }
     }
 
     pub(super) fn first(&self) -> u64 {
@@ -32,19 +39,23 @@ impl Extent {
         if index < self.mark.index || index > self.last {
             return None;
         }
-        let run = self.runs.partition_point(|&(first, _)| first <= index).checked_sub(1);
-        Some(self.runs[run.expect("the first run starts no later than the first entry")].1)
+        let position =
+            self.term_starts.partition_point(|start| start.index <= index).checked_sub(1);
+        Some(
+            self.term_starts[position.expect("the first run starts no later than the first entry")]
+                .term,
+        )
     }
 
     pub(super) fn last_term(&self) -> u64 {
-        self.runs.last().map_or(self.mark.term, |&(_, term)| term)
+        self.term_starts.last().map_or(self.mark.term, |start| start.term)
     }
 
     pub(super) fn push(&mut self, index: u64, term: u64) {
         assert_eq!(index, self.last + 1, "a Raft log has no holes");
         assert!(term >= self.last_term(), "terms never decrease along a Raft log");
-        if self.runs.is_empty() || term > self.last_term() {
-            self.runs.push((index, term));
+        if self.term_starts.is_empty() || term > self.last_term() {
+            self.term_starts.push(TermStart { index, term });
         }
         self.last = index;
     }
@@ -54,7 +65,7 @@ impl Extent {
         assert!(index > self.mark.index, "compacted Raft log entries are never overwritten");
         assert!(index > self.hard_state.commit, "committed Raft log entries are never overwritten");
         self.last = self.last.min(index - 1);
-        self.runs.retain(|&(first, _)| first < index);
+        self.term_starts.retain(|start| start.index < index);
     }
 
     /// Forgets the entries up to and including `index`.
@@ -62,8 +73,8 @@ impl Extent {
         let term = self.term(index).expect("only entries of the log are compacted");
         assert!(index <= self.hard_state.commit, "only committed Raft log entries are compacted");
         self.mark = SnapshotMark { index, term };
-        let covered = self.runs.partition_point(|&(first, _)| first <= index + 1);
-        self.runs.drain(..covered.saturating_sub(1));
+        let covered = self.term_starts.partition_point(|start| start.index <= index + 1);
+        self.term_starts.drain(..covered.saturating_sub(1));
     }
 
     /// Empties the log, because a snapshot covers everything up to `mark`.

@@ -10,12 +10,13 @@ mod extent;
 use std::{path::Path, sync::Arc};
 
 use extent::Extent;
+pub(crate) use extent::TermStart;
 use minicbor::{Decode, Encode};
 use parking_lot::{Mutex, RwLock};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 
 use crate::{
-    engine::{Batch, Durability, Store, StoreFigures, Table, View},
+    engine::{Batch, DatabaseMetrics, Durability, Store, Table, View},
     error::StorageError,
     identity::{StorageId, StorageIdentity, decode},
     keys::{self, meta},
@@ -51,10 +52,10 @@ pub struct HardState {
 /// The last entry that a snapshot covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct SnapshotMark {
-    /// Its index; 0 before the first entry.
+    /// The entry's index, or 0 if the snapshot covers no entry.
     #[n(0)]
     pub index: u64,
-    /// Its term.
+    /// The entry's term.
     #[n(1)]
     pub term: u64,
 }
@@ -161,8 +162,8 @@ impl RaftLog {
     }
 
     /// Returns the metrics of the log's database.
-    pub fn figures(&self) -> StoreFigures {
-        self.shared.store.figures()
+    pub fn metrics(&self) -> DatabaseMetrics {
+        self.shared.store.metrics()
     }
 
     /// Id of this installation's storage.
@@ -246,7 +247,6 @@ impl RaftLog {
         sync: bool,
         stage: impl FnOnce(&mut Extent, &mut Batch),
     ) -> Result<(), StorageError> {
-        // A panic under the lock is a broken invariant and ends the process.
         let _writing = self.shared.writing.lock();
         let mut extent = self.extent(Clone::clone);
         let mut writes = Batch::default();
@@ -272,12 +272,14 @@ impl RaftLog {
         self.extent(|extent| extent.mark)
     }
 
-    /// The first index; above [`last_index`](RaftLog::last_index) if the log is empty.
+    /// Returns the index of the first entry. If the log is empty, this is one more than
+    /// [`last_index`](RaftLog::last_index).
     pub fn first_index(&self) -> u64 {
         self.extent(Extent::first)
     }
 
-    /// The last index; the mark's if the log is empty.
+    /// Returns the index of the last entry, or the index of the [mark](RaftLog::mark) if the log is
+    /// empty.
     pub fn last_index(&self) -> u64 {
         self.extent(|extent| extent.last)
     }

@@ -15,7 +15,7 @@ use crate::{
     error::StorageError, files, ledger::LedgerView, mutated::mutated, raft_log::SnapshotMark,
 };
 
-/// Longest head of a CBOR array of up to 2^32 items.
+/// Maximum size of the header of a CBOR array with fewer than 2^32 items.
 const ARRAY_HEAD_BYTES: usize = 5;
 
 /// Directory of a snapshot that is being built. After a crash, opening the channel removes it.
@@ -23,7 +23,7 @@ pub(crate) const UNFINISHED: &str = "building.tmp";
 
 /// Number of snapshots to retain: the newest, and the previous one, which a peer may still be
 /// fetching.
-const SNAPSHOTS_KEPT: usize = 2;
+const RETAINED_SNAPSHOTS: usize = 2;
 
 /// Cuts the state that `view` shows into chunks, hands each to `sink` in order and returns the
 /// manifest. One chunk is in memory at a time.
@@ -127,17 +127,17 @@ impl SnapshotFiles {
         Self::build_within(parent, view, |_| true)
     }
 
-    /// Builds a snapshot like `build`, but first asks `has_room` whether the disk has space for
-    /// each chunk's size in bytes. After a failure, removes the unfinished snapshot.
+    /// Builds a snapshot like `build`, but first asks `has_disk_space` whether the disk has space
+    /// for each chunk's size in bytes. After a failure, removes the unfinished snapshot.
     ///
     /// # Errors
-    /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if `has_room` returns `false`.
+    /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if `has_disk_space` returns `false`.
     pub fn build_within(
         parent: &Path,
         view: &LedgerView,
-        has_room: impl Fn(u64) -> bool,
+        has_disk_space: impl Fn(u64) -> bool,
     ) -> Result<SnapshotFiles, StorageError> {
-        let built = Self::write(parent, view, has_room);
+        let built = Self::write(parent, view, has_disk_space);
         if built.is_err() {
             // If the removal fails, the next start removes the directory.
             let _ = files::remove_directory(&parent.join(UNFINISHED));
@@ -148,7 +148,7 @@ impl SnapshotFiles {
     fn write(
         parent: &Path,
         view: &LedgerView,
-        has_room: impl Fn(u64) -> bool,
+        has_disk_space: impl Fn(u64) -> bool,
     ) -> Result<SnapshotFiles, StorageError> {
         fs::create_dir_all(parent)?;
         let temporary = parent.join(UNFINISHED);
@@ -156,7 +156,7 @@ impl SnapshotFiles {
         fs::create_dir(&temporary)?;
         let mut number = 0;
         let manifest = build(view, |chunk| {
-            if !has_room(chunk.len() as u64) {
+            if !has_disk_space(chunk.len() as u64) {
                 return Err(StorageError::DiskFull("not enough free space for a snapshot".into()));
             }
             files::write_synced(&temporary.join(chunk_name(number)), chunk)?;
@@ -169,7 +169,7 @@ impl SnapshotFiles {
         let directory = parent.join(&name);
         files::remove_directory(&directory)?;
         files::publish(parent, UNFINISHED, &name)?;
-        Self::remove_old(parent, SNAPSHOTS_KEPT)?;
+        Self::remove_old(parent, RETAINED_SNAPSHOTS)?;
         Ok(SnapshotFiles { directory, manifest })
     }
 

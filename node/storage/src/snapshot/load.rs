@@ -42,10 +42,10 @@ impl SnapshotLoader {
         manifest: Manifest,
     ) -> Result<SnapshotLoader, StorageError> {
         assert!(disk.is_empty(), "a snapshot is loaded onto an empty disk");
-        Self::on(Store::new(disk.clone()), identity, manifest)
+        Self::with_store(Store::new(disk.clone()), identity, manifest)
     }
 
-    pub(crate) fn on(
+    pub(crate) fn with_store(
         store: Store,
         identity: StorageIdentity,
         manifest: Manifest,
@@ -148,8 +148,8 @@ impl LoadedSnapshot {
     ///
     /// # Errors
     /// I/O errors.
-    pub fn take_over(self, old: &Ledger) -> Result<(), StorageError> {
-        old.hand_over(&self.store)
+    pub fn copy_local_data_from(self, old: &Ledger) -> Result<(), StorageError> {
+        old.transfer_local_data(&self.store)
     }
 }
 
@@ -189,9 +189,9 @@ impl EntryCheck {
         let heads = view.get_many(table, &log_keys)?;
         for ((key, frontier), head) in self.finished.iter().zip(heads) {
             let head = head.map(|bytes| decode::<RecordLogHead>(table, key, &bytes)).transpose()?;
-            let named =
+            let expected =
                 RecordLogHead { count: frontier.size(), commitment: cbor::encode(frontier) };
-            if head != Some(named) {
+            if head != Some(expected) {
                 let reason = "a record log's commitment does not match its entries";
                 return Err(StorageError::BadSnapshot(reason.into()));
             }

@@ -6,7 +6,7 @@ use precinto_protocol::{
 };
 
 use super::{
-    Place,
+    Backend,
     chain::{Chain, Step, transaction_id},
     on_both_engines,
 };
@@ -16,9 +16,9 @@ fn uncached(view: &LedgerView) -> LedgerView {
     LedgerView::new(view.tables().clone())
 }
 
-fn every_view_shows_the_registry_of_its_height<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn every_view_shows_the_registry_of_its_height<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let keys =
         [RegistryKey::node(1), RegistryKey::node(2), SystemKey::recovery(), SystemKey::time()];
     let nodes = RegistryKey::nodes();
@@ -54,10 +54,10 @@ fn every_view_shows_the_registry_of_its_height<P: Place>() {
     }
 }
 
-fn every_view_shows_the_blocks_up_to_its_height<P: Place>() {
+fn every_view_shows_the_blocks_up_to_its_height<B: Backend>() {
     const HEIGHTS: u64 = 44;
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let mut chain = Chain::default();
     let mut views = Vec::new();
     let check = |view: &LedgerView| {

@@ -11,7 +11,8 @@ use proptest::prelude::*;
 
 use crate::{BlockBatch, BlockSummary, LogNode, RecordLogAppend};
 
-/// What a block does. Keys are small numbers, so that they collide.
+/// The effects of one test block. Keys are small numbers, so that different blocks often use the
+/// same key.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Step {
     pub(crate) writes: BTreeMap<u8, Option<Vec<u8>>>,
@@ -45,7 +46,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         })
 }
 
-/// State keys, among them one that is a prefix of the next.
+/// Returns a state key. Some of these keys are prefixes of others.
 pub(crate) fn state_key(number: u8) -> Vec<u8> {
     [vec![number / 4], vec![0; usize::from(number % 4)]].concat()
 }
@@ -54,7 +55,7 @@ pub(crate) fn log_key(number: u8) -> Vec<u8> {
     [vec![0xee, number / 2], vec![number; usize::from(number % 2) * 9]].concat()
 }
 
-/// What a record log with these entries commits to.
+/// Returns the commitment of a record log with these entries.
 pub(crate) fn commitment(entries: &[Vec<u8>]) -> Vec<u8> {
     let mut frontier = Frontier::new();
     entries.iter().for_each(|entry| frontier.append(leaf_hash(entry)));
@@ -65,7 +66,7 @@ pub(crate) fn transaction_id(height: u64, index: u32) -> Hash {
     sha256(&[b"transaction", &height.to_be_bytes(), &index.to_be_bytes()])
 }
 
-/// Makes blocks and remembers, naively, everything that was in them.
+/// Builds blocks, and maintains a simple model of their contents to compare a ledger with.
 #[derive(Clone, Default)]
 pub(crate) struct Chain {
     pub(crate) blocks: Vec<BlockBatch>,
@@ -154,7 +155,8 @@ impl Chain {
     }
 }
 
-/// A chain of `length` blocks that all do something, the genesis included.
+/// Returns a chain of `length` blocks, including the genesis. Every block writes to the state and
+/// the logs.
 pub(crate) fn chain(length: u8) -> Chain {
     let mut chain = Chain::default();
     for number in 0..length {

@@ -1,10 +1,10 @@
-//! The ledger, on both engines.
+//! Tests of the ledger, which run on both engines.
 
 use precinto_protocol::hash::sha256;
 use proptest::prelude::*;
 
 use super::{
-    Place,
+    Backend,
     chain::{Chain, chain, commitment, log_key, state_key, step, transaction_id},
     for_all, on_both_engines,
 };
@@ -13,7 +13,7 @@ use crate::{
     StorageError, StoredCheckpoint, StoredEvidence,
 };
 
-/// Everything a view shows is what the chain remembers, no more and no less.
+/// Checks that the view has exactly the state and the record logs of the model `chain`.
 pub(crate) fn check_state(view: &LedgerView, chain: &Chain) -> Result<(), TestCaseError> {
     let state: Vec<_> = view.state_entries().map(Result::unwrap).collect();
     let expected = chain.state.iter().map(|(key, value)| (key.clone(), value.clone()));
@@ -64,7 +64,7 @@ fn check_blocks(view: &LedgerView, chain: &Chain) -> Result<(), TestCaseError> {
     check_events(view, &events)
 }
 
-/// Reading on from each cursor, page by page, gives every event once and in order.
+/// Checks that paging through the events returns every event once and in order.
 fn check_events(view: &LedgerView, all: &[(Position, Vec<u8>)]) -> Result<(), TestCaseError> {
     for page in [1, 3, 1000] {
         let mut cursor = Position::default();
@@ -96,10 +96,10 @@ fn check_log(view: &LedgerView, chain: &Chain) -> Result<(), TestCaseError> {
     Ok(())
 }
 
-fn any_chain_reads_back_as_the_model_has_it<P: Place>() {
-    for_all(P::CASES, prop::collection::vec(step(), 1..12), |steps| {
-        let place = P::default();
-        let (raft_log, ledger) = place.new_node();
+fn any_chain_reads_back_as_the_model_has_it<B: Backend>() {
+    for_all(B::CASES, prop::collection::vec(step(), 1..12), |steps| {
+        let backend = B::default();
+        let (raft_log, ledger) = backend.new_node();
         prop_assert!(ledger.head().is_none());
         let mut chain = Chain::default();
         let mut views = Vec::new();
@@ -112,7 +112,7 @@ fn any_chain_reads_back_as_the_model_has_it<P: Place>() {
             check_state(view, chain)?;
         }
         drop((views, raft_log, ledger));
-        let (_, ledger) = place.reopen();
+        let (_, ledger) = backend.reopen();
         let view = ledger.view();
         let block = chain.blocks.last().unwrap();
         check_state(&view, &chain)?;
@@ -127,14 +127,14 @@ fn any_chain_reads_back_as_the_model_has_it<P: Place>() {
     });
 }
 
-fn a_ledger_without_history_goes_on_from_its_state<P: Place>() {
-    let place = P::default();
-    let (raft_log, ledger) = place.new_node();
+fn a_ledger_without_history_resumes_from_its_state<B: Backend>() {
+    let backend = B::default();
+    let (raft_log, ledger) = backend.new_node();
     let chain = chain(6);
     let (first, rest) = chain.blocks.split_at(3);
     first.iter().for_each(|block| ledger.commit_state(block).unwrap());
     drop((raft_log, ledger));
-    let (_, ledger) = place.reopen();
+    let (_, ledger) = backend.reopen();
     rest.iter().for_each(|block| ledger.commit_state(block).unwrap());
     let view = ledger.view();
     check_state(&view, &chain).unwrap();
@@ -154,9 +154,9 @@ pub(crate) fn commit_all(ledger: &Ledger, blocks: &[BlockBatch]) {
     }
 }
 
-fn a_scan_pages_through_exactly_its_prefix<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn a_scan_pages_through_exactly_its_prefix<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let mut chain = Chain::default();
     let writes = (0..24).map(|number| (number, Some(vec![number]))).collect();
     let step = super::chain::Step { writes, ..Default::default() };
@@ -184,21 +184,21 @@ fn a_scan_pages_through_exactly_its_prefix<P: Place>() {
     assert_eq!(view.state_many(&keys).unwrap(), [Some(vec![1]), None, Some(vec![2])]);
 }
 
-fn entries_without_a_block_move_the_applied_index_only<P: Place>() {
-    let place = P::default();
-    let (raft_log, ledger) = place.new_node();
+fn entries_without_a_block_move_the_applied_index_only<B: Backend>() {
+    let backend = B::default();
+    let (raft_log, ledger) = backend.new_node();
     commit_all(&ledger, &chain(3).blocks);
     let applied = Applied { index: 9, term: 4, commit: 12 };
     ledger.advance(applied, b"new members").unwrap();
     drop((raft_log, ledger));
-    let head = place.reopen().1.head().unwrap();
+    let head = backend.reopen().1.head().unwrap();
     assert_eq!((head.applied, head.block.height), (applied, 2));
     assert_eq!(head.membership, b"new members");
 }
 
-fn synced_follows_sync_and_checkpoints<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn synced_follows_sync_and_checkpoints<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let chain = chain(4);
     assert_eq!(ledger.synced().index, 0);
     commit_all(&ledger, &chain.blocks[..2]);
@@ -214,15 +214,15 @@ pub(crate) fn own(size: u64, root: &[u8]) -> StoredCheckpoint {
     StoredCheckpoint { node: 3, size, root: sha256(&[root]), bytes: vec![size as u8] }
 }
 
-fn no_checkpoint_is_signed_below_or_beside_another<P: Place>() {
-    let place = P::default();
-    let (raft_log, ledger) = place.new_node();
+fn a_smaller_or_conflicting_checkpoint_is_refused<B: Backend>() {
+    let backend = B::default();
+    let (raft_log, ledger) = backend.new_node();
     ledger.save_own_checkpoint(&own(5, b"a")).unwrap();
     ledger.save_own_checkpoint(&own(5, b"a")).unwrap();
     ledger.save_own_checkpoint(&own(8, b"b")).unwrap();
     ledger.prune_checkpoints(3, 100).unwrap();
     drop((raft_log, ledger));
-    let (_, ledger) = place.reopen();
+    let (_, ledger) = backend.reopen();
     for (size, root) in [(5, b"a"), (7, b"b"), (8, b"c")] {
         let refused = ledger.save_own_checkpoint(&own(size, root));
         assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 8, .. })));
@@ -230,9 +230,9 @@ fn no_checkpoint_is_signed_below_or_beside_another<P: Place>() {
     ledger.save_own_checkpoint(&own(9, b"d")).unwrap();
 }
 
-fn checkpoints_are_found_by_node_and_size<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn checkpoints_are_found_by_node_and_size<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let of = |node, size| StoredCheckpoint { node, ..own(size, b"root") };
     for (node, size) in [(1, 300), (1, 4), (1, 256), (2, 7), (4, 1)] {
         ledger.save_peer_checkpoint(&of(node, size)).unwrap();
@@ -249,9 +249,9 @@ fn checkpoints_are_found_by_node_and_size<P: Place>() {
     assert_eq!(ledger.view().checkpoints(2, 0, 9).unwrap(), [of(2, 7)]);
 }
 
-fn evidence_is_kept_once_and_listed<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn evidence_is_kept_once_and_listed<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let chain = chain(2);
     ledger.commit_block(&chain.blocks[0]).unwrap();
     ledger.commit_block(&chain.blocks[1]).unwrap();
@@ -263,26 +263,26 @@ fn evidence_is_kept_once_and_listed<P: Place>() {
     assert_eq!(ledger.view().evidence(1, 9).unwrap(), [stored(2, b"two")]);
 }
 
-fn a_block_out_of_order_is_refused<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn a_block_out_of_order_is_refused<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let chain = chain(3);
     ledger.commit_block(&chain.blocks[0]).unwrap();
     let _ = ledger.commit_block(&chain.blocks[2]);
 }
 
-fn an_entry_is_never_applied_twice<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn an_entry_is_never_applied_twice<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let chain = chain(2);
     ledger.commit_block(&chain.blocks[0]).unwrap();
     ledger.advance(Applied { index: 2, term: 1, commit: 2 }, b"").unwrap();
     let _ = ledger.commit_block(&chain.blocks[1]);
 }
 
-fn a_record_log_is_never_overwritten<P: Place>() {
-    let place = P::default();
-    let (_, ledger) = place.new_node();
+fn a_record_log_is_never_overwritten<B: Backend>() {
+    let backend = B::default();
+    let (_, ledger) = backend.new_node();
     let mut chain = chain(7);
     commit_all(&ledger, &chain.blocks);
     let mut block = chain.next(&super::chain::Step::default());
@@ -297,11 +297,11 @@ fn a_record_log_is_never_overwritten<P: Place>() {
 
 on_both_engines! {
     any_chain_reads_back_as_the_model_has_it;
-    a_ledger_without_history_goes_on_from_its_state;
+    a_ledger_without_history_resumes_from_its_state;
     a_scan_pages_through_exactly_its_prefix;
     entries_without_a_block_move_the_applied_index_only;
     synced_follows_sync_and_checkpoints;
-    no_checkpoint_is_signed_below_or_beside_another;
+    a_smaller_or_conflicting_checkpoint_is_refused;
     checkpoints_are_found_by_node_and_size;
     evidence_is_kept_once_and_listed;
     a_block_out_of_order_is_refused panics "blocks are committed in order";

@@ -1,10 +1,10 @@
-//! The Raft log, on both engines.
+//! Tests of the Raft log, which run on both engines.
 
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 
-use super::{Place, for_all, on_both_engines};
+use super::{Backend, for_all, on_both_engines};
 use crate::{HardState, LogBatch, LogEntry, RaftLog, SnapshotMark, StorageError};
 
 pub(crate) fn entry(index: u64, term: u64) -> LogEntry {
@@ -26,7 +26,8 @@ pub(crate) fn committed(term: u64, commit: u64) -> LogBatch {
 
 #[derive(Clone, Debug)]
 enum Action {
-    /// Drop this many uncommitted entries, then append as many of a term this much higher.
+    /// Drops up to `dropped` uncommitted entries, raises the term by `term_step`, and appends
+    /// `added` entries.
     Append {
         dropped: u64,
         added: u64,
@@ -70,7 +71,7 @@ impl Model {
         entry.or((index == self.mark.index).then_some(self.mark.term))
     }
 
-    /// Applies the action and returns the batches that ask a log for the same.
+    /// Applies the action to the model, and returns the batches that apply it to a real log.
     fn act(&mut self, action: &Action) -> Vec<LogBatch> {
         match *action {
             Action::Append { dropped, added, term_step } => {
@@ -114,10 +115,10 @@ impl Model {
     }
 }
 
-fn any_history_reads_back_as_the_model_has_it<P: Place>() {
-    for_all(P::CASES, prop::collection::vec(action(), 1..30), |actions| {
-        let place = P::default();
-        let (mut log, _) = place.new_node();
+fn any_history_reads_back_as_the_model_has_it<B: Backend>() {
+    for_all(B::CASES, prop::collection::vec(action(), 1..30), |actions| {
+        let backend = B::default();
+        let (mut log, _) = backend.new_node();
         let mut model = Model::default();
         for action in &actions {
             match action {
@@ -129,20 +130,20 @@ fn any_history_reads_back_as_the_model_has_it<P: Place>() {
                 }
                 Action::Reopen => {
                     drop(log);
-                    log = place.reopen().0;
+                    log = backend.reopen().0;
                 }
                 other => log.append(&model.act(other)).unwrap(),
             }
             model.check(&log)?;
         }
         drop(log);
-        model.check(&place.reopen().0)
+        model.check(&backend.reopen().0)
     });
 }
 
-fn entries_stop_at_the_byte_limit_but_never_before_the_first<P: Place>() {
-    let place = P::default();
-    let (log, _) = place.new_node();
+fn entries_stop_at_the_byte_limit_but_never_before_the_first<B: Backend>() {
+    let backend = B::default();
+    let (log, _) = backend.new_node();
     log.append(&[entries(1..=6, 1)]).unwrap();
     let read = |low, high, max| -> Vec<u64> {
         let entries = log.entries(low, high, max).unwrap();
@@ -156,9 +157,9 @@ fn entries_stop_at_the_byte_limit_but_never_before_the_first<P: Place>() {
     assert_eq!(read(3, 3, 100), [0u64; 0]);
 }
 
-fn what_is_compacted_is_told_from_what_is_not_there_yet<P: Place>() {
-    let place = P::default();
-    let (log, _) = place.new_node();
+fn compacted_and_future_entries_give_different_errors<B: Backend>() {
+    let backend = B::default();
+    let (log, _) = backend.new_node();
     log.append(&[entries(1..=5, 1), committed(1, 4)]).unwrap();
     log.compact_to(3).unwrap();
     log.compact_to(2).unwrap();
@@ -168,17 +169,17 @@ fn what_is_compacted_is_told_from_what_is_not_there_yet<P: Place>() {
     assert!(matches!(log.entries(4, 7, 9), Err(StorageError::Unavailable { last: 5 })));
 }
 
-fn another_handle_reads_what_was_appended<P: Place>() {
-    let place = P::default();
-    let (writer, _) = place.new_node();
+fn another_handle_reads_what_was_appended<B: Backend>() {
+    let backend = B::default();
+    let (writer, _) = backend.new_node();
     let reader = writer.clone();
     writer.append(&[entries(1..=2, 1)]).unwrap();
     assert_eq!(reader.entries(1, 3, 99).unwrap(), [entry(1, 1), entry(2, 1)]);
 }
 
-fn a_refused_batch_leaves_the_log_as_it_was<P: Place>() {
-    let place = P::default();
-    let (log, _) = place.new_node();
+fn a_refused_batch_leaves_the_log_as_it_was<B: Backend>() {
+    let backend = B::default();
+    let (log, _) = backend.new_node();
     log.append(&[entries(1..=2, 1), committed(1, 2)]).unwrap();
     let before = log.hard_state();
     let bad = [entries(3..=3, 1), entries(5..=5, 1)];
@@ -186,19 +187,19 @@ fn a_refused_batch_leaves_the_log_as_it_was<P: Place>() {
     assert!(refused.is_err());
     assert_eq!((log.last_index(), log.hard_state()), (2, before));
     drop(log);
-    assert_eq!(place.reopen().0.last_index(), 2);
+    assert_eq!(backend.reopen().0.last_index(), 2);
 }
 
-fn a_committed_entry_is_never_overwritten<P: Place>() {
-    let place = P::default();
-    let (log, _) = place.new_node();
+fn a_committed_entry_is_never_overwritten<B: Backend>() {
+    let backend = B::default();
+    let (log, _) = backend.new_node();
     log.append(&[entries(1..=2, 1), committed(1, 2)]).unwrap();
     let _ = log.append(&[LogBatch { truncate_from: Some(2), ..entries(2..=2, 2) }]);
 }
 
-fn an_uncommitted_entry_is_never_compacted<P: Place>() {
-    let place = P::default();
-    let (log, _) = place.new_node();
+fn an_uncommitted_entry_is_never_compacted<B: Backend>() {
+    let backend = B::default();
+    let (log, _) = backend.new_node();
     log.append(&[entries(1..=2, 1), committed(1, 1)]).unwrap();
     let _ = log.compact_to(2);
 }
@@ -206,7 +207,7 @@ fn an_uncommitted_entry_is_never_compacted<P: Place>() {
 on_both_engines! {
     any_history_reads_back_as_the_model_has_it;
     entries_stop_at_the_byte_limit_but_never_before_the_first;
-    what_is_compacted_is_told_from_what_is_not_there_yet;
+    compacted_and_future_entries_give_different_errors;
     another_handle_reads_what_was_appended;
     a_refused_batch_leaves_the_log_as_it_was;
     a_committed_entry_is_never_overwritten panics "committed Raft log entries are never overwritten";

@@ -24,9 +24,9 @@ pub(crate) fn identity() -> StorageIdentity {
     StorageIdentity { storage_id: [7; 16], node: 3, genesis: genesis() }
 }
 
-/// Where a node's storage lives: both engines offer the same.
-pub(crate) trait Place: Default {
-    /// Cases of a property test that are affordable here.
+/// A storage backend, so that one test can run on both engines.
+pub(crate) trait Backend: Default {
+    /// Number of cases for a property test. A slower backend runs fewer.
     const CASES: u32;
     fn create(&self, identity: StorageIdentity) -> Result<(RaftLog, Ledger), StorageError>;
     fn open(&self, node: u64, genesis: &Hash) -> Result<(RaftLog, Ledger), StorageError>;
@@ -46,7 +46,7 @@ pub(crate) struct InMemory {
     pub(crate) ledger: MemoryDisk,
 }
 
-impl Place for InMemory {
+impl Backend for InMemory {
     const CASES: u32 = 128;
 
     fn create(&self, identity: StorageIdentity) -> Result<(RaftLog, Ledger), StorageError> {
@@ -77,7 +77,7 @@ impl OnDisk {
     }
 }
 
-impl Place for OnDisk {
+impl Backend for OnDisk {
     const CASES: u32 = 8;
 
     fn create(&self, identity: StorageIdentity) -> Result<(RaftLog, Ledger), StorageError> {
@@ -104,7 +104,7 @@ macro_rules! on_both_engines {
 }
 pub(crate) use on_both_engines;
 
-/// Runs `test` on values of `strategy`; a failure prints the smallest one.
+/// Runs `test` on values of `strategy`. On failure, prints the smallest failing value.
 pub(crate) fn for_all<S: proptest::strategy::Strategy>(
     cases: u32,
     strategy: S,
@@ -115,22 +115,22 @@ pub(crate) fn for_all<S: proptest::strategy::Strategy>(
     TestRunner::new(config).run(&strategy, test).unwrap_or_else(|error| panic!("{error}"));
 }
 
-/// A node without storage is told from one that is another's, on both engines.
-fn storage_is_created_once_and_opened_by_its_owner_only<P: Place>() {
-    let place = P::default();
-    assert!(matches!(place.open(3, &genesis()), Err(StorageError::Missing { .. })));
-    let (raft_log, ledger) = place.new_node();
+/// Missing storage and another node's storage give different errors.
+fn storage_is_created_once_and_opened_by_its_owner_only<B: Backend>() {
+    let backend = B::default();
+    assert!(matches!(backend.open(3, &genesis()), Err(StorageError::Missing { .. })));
+    let (raft_log, ledger) = backend.new_node();
     assert_eq!((raft_log.storage_id(), ledger.identity()), ([7; 16], &identity()));
     drop((raft_log, ledger));
-    assert!(matches!(place.create(identity()), Err(StorageError::Exists { .. })));
+    assert!(matches!(backend.create(identity()), Err(StorageError::Exists { .. })));
     for (node, network, expected) in [(4, genesis(), "node"), (3, sha256(&[b"another"]), "network")]
     {
-        match place.open(node, &network) {
+        match backend.open(node, &network) {
             Err(StorageError::Foreign { what, .. }) => assert_eq!(what, expected),
             other => panic!("{:?}", other.err()),
         }
     }
-    place.reopen();
+    backend.reopen();
 }
 
 on_both_engines! {

@@ -7,7 +7,7 @@ use precinto_protocol::log::inclusion_proof;
 use proptest::prelude::*;
 
 use super::{
-    InMemory, OnDisk, Place,
+    Backend, InMemory, OnDisk,
     chain::{Chain, Step, chain, commitment, step},
     conformance_ledger::{check_state, commit_all, own},
     for_all, identity,
@@ -34,21 +34,21 @@ fn load(manifest: &Manifest, chunks: &[Vec<u8>], old: &Ledger) -> Result<Ledger,
         assert_eq!(loader.next_chunk(), Some(number));
         loader.put_chunk(chunk)?;
     }
-    loader.verify(|_| Ok(()))?.take_over(old)?;
+    loader.verify(|_| Ok(()))?.copy_local_data_from(old)?;
     disk.crash(0);
     Ledger::open_in_memory(&disk, &identity())
 }
 
 /// A ledger of `length` blocks, with the chain that made it.
 fn ledger(length: u8) -> (Ledger, Chain) {
-    let place = InMemory::default();
-    let (_, ledger) = place.new_node();
+    let backend = InMemory::default();
+    let (_, ledger) = backend.new_node();
     let chain = chain(length);
     commit_all(&ledger, &chain.blocks);
     (ledger, chain)
 }
 
-/// Entries larger than a few pages, so that there are several chunks.
+/// Commits large entries, so that a snapshot has several chunks.
 fn large(chain: &mut Chain, ledger: &Ledger) {
     for round in 0..3u8 {
         let writes = (0..48).map(|number| (number, Some(vec![round; 32 * 1024]))).collect();
@@ -86,10 +86,10 @@ fn both_engines_cut_the_same_bytes_and_each_loads_the_other() {
 }
 
 #[test]
-fn any_state_survives_the_journey_and_goes_on() {
+fn any_state_round_trips_and_accepts_the_next_block() {
     for_all(48, (prop::collection::vec(step(), 1..10), step()), |(steps, next)| {
-        let place = InMemory::default();
-        let (_, source) = place.new_node();
+        let backend = InMemory::default();
+        let (_, source) = backend.new_node();
         let mut chain = Chain::default();
         for step in &steps {
             source.commit_block(&chain.next(step)).unwrap();
@@ -99,14 +99,14 @@ fn any_state_survives_the_journey_and_goes_on() {
         let loaded = load(&manifest, &chunks, &ledger(1).0).unwrap();
         check_state(&loaded.view(), &chain)?;
         prop_assert_eq!(snapshot_of(&loaded), (manifest, chunks));
-        // The next block builds on the frontier, whose nodes are there for proofs.
+        // The loaded ledger has the frontier's nodes, which proofs of later blocks need.
         let size = chain.leaves.len() as u64;
         for level in (0..20u8).filter(|level| size >> level & 1 == 1) {
             let index = (size >> level) - 1;
             let node = chain.nodes.iter().find(|node| (node.level, node.index) == (level, index));
             prop_assert_eq!(loaded.view().log_node(level, index).unwrap(), node.map(|n| n.hash));
         }
-        // So is the block's own leaf, without which nothing of the state could be proven before the
+        // The loaded ledger also has the block's own leaf, which every state proof needs until the
         // next block.
         let node = |level, index| loaded.view().log_node(level, index).unwrap();
         prop_assert!(inclusion_proof(size - 1, size, node).is_ok());
@@ -118,7 +118,7 @@ fn any_state_survives_the_journey_and_goes_on() {
 }
 
 #[test]
-fn what_is_the_nodes_own_survives_a_snapshot() {
+fn checkpoints_and_evidence_survive_a_snapshot() {
     let (source, _) = ledger(9);
     let (old, _) = ledger(2);
     old.save_own_checkpoint(&own(30, b"signed")).unwrap();
@@ -130,7 +130,7 @@ fn what_is_the_nodes_own_survives_a_snapshot() {
     assert!(matches!(refused, Err(StorageError::ContradictsSigned { signed: 30, .. })));
     assert_eq!(new.view().last_checkpoint(1).unwrap().unwrap().size, 31);
     assert_eq!(new.view().evidence(0, 9).unwrap()[0].number, evidence);
-    // Nothing is signed on the old one that the new one would not know of.
+    // The old ledger refuses further checkpoints, because the new ledger would lack them.
     let late = old.save_own_checkpoint(&own(40, b"late"));
     assert!(matches!(late, Err(StorageError::WritesDisabled)));
 }
@@ -149,10 +149,11 @@ fn a_chunk_that_is_not_the_listed_one_is_refused_and_can_be_put_again() {
     loader.put_chunk(&chunks[0]).unwrap();
     assert_eq!(loader.next_chunk(), None);
     assert!(matches!(loader.put_chunk(&chunks[0]), Err(StorageError::BadSnapshot(_))));
-    loader.verify(|_| Ok(())).unwrap().take_over(&ledger(1).0).unwrap();
+    loader.verify(|_| Ok(())).unwrap().copy_local_data_from(&ledger(1).0).unwrap();
 }
 
-/// A manifest a liar made: its chunks are the ones it lists, but are no snapshot.
+/// Loads a forged snapshot whose only chunk holds `items`. The manifest has the correct hash of
+/// that chunk.
 fn forged(items: &[(u8, &[u8], &[u8])]) -> Result<Ledger, StorageError> {
     let (source, _) = ledger(2);
     let (mut manifest, _) = snapshot_of(&source);
@@ -215,10 +216,10 @@ fn an_inconsistent_manifest_is_refused() {
 
 #[test]
 fn files_serve_the_newest_snapshots_and_notice_damage() {
-    let place = OnDisk::default();
-    let (_, ledger) = place.new_node();
+    let backend = OnDisk::default();
+    let (_, ledger) = backend.new_node();
     let chain = chain(5);
-    let parent = place.channel().snapshots();
+    let parent = backend.channel().snapshots();
     assert!(SnapshotFiles::open_newest(&parent).unwrap().is_none());
     commit_all(&ledger, &chain.blocks[..2]);
     for block in &chain.blocks[2..] {
@@ -238,13 +239,13 @@ fn files_serve_the_newest_snapshots_and_notice_damage() {
 }
 
 #[test]
-fn nothing_is_left_of_a_snapshot_without_room_or_of_one_that_a_crash_ended() {
-    let place = OnDisk::default();
-    let (log, ledger) = place.new_node();
+fn an_unfinished_snapshot_is_removed_after_a_full_disk_or_a_crash() {
+    let backend = OnDisk::default();
+    let (log, ledger) = backend.new_node();
     let mut chain = chain(2);
     commit_all(&ledger, &chain.blocks);
     large(&mut chain, &ledger);
-    let parent = place.channel().snapshots();
+    let parent = backend.channel().snapshots();
     let left = || fs::read_dir(&parent).unwrap().count();
     let first = Cell::new(true);
     let full = SnapshotFiles::build_within(&parent, &ledger.view(), |_| first.replace(false));
@@ -252,6 +253,6 @@ fn nothing_is_left_of_a_snapshot_without_room_or_of_one_that_a_crash_ended() {
     assert_eq!(left(), 0);
     drop((log, ledger));
     fs::create_dir(parent.join("building.tmp")).unwrap();
-    place.reopen();
+    backend.reopen();
     assert_eq!(left(), 0);
 }

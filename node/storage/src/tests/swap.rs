@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::{
-    InMemory, OnDisk, Place,
+    Backend, InMemory, OnDisk,
     chain::{Chain, chain},
     conformance_ledger::{check_state, commit_all, own},
     conformance_raft::{committed, entries},
@@ -16,8 +16,8 @@ use crate::{
 };
 
 /// A node at height 2 with a few entries in its log, and a snapshot of height 8.
-struct Behind {
-    place: OnDisk,
+struct LaggingNode {
+    backend: OnDisk,
     manifest: Manifest,
     chunks: Vec<Vec<u8>>,
     old: Chain,
@@ -26,25 +26,25 @@ struct Behind {
 
 const MARK: SnapshotMark = SnapshotMark { index: 16, term: 2 };
 
-fn behind() -> (Behind, RaftLog, Ledger) {
-    let place = InMemory::default();
-    let (_, source) = place.new_node();
+fn lagging_node() -> (LaggingNode, RaftLog, Ledger) {
+    let backend = InMemory::default();
+    let (_, source) = backend.new_node();
     let old = chain(3);
     let new = chain(9);
     commit_all(&source, &new.blocks);
     let (manifest, chunks) = snapshot_of(&source);
     assert_eq!(manifest.applied, MARK);
-    let place = OnDisk::default();
-    let (log, ledger) = place.new_node();
+    let backend = OnDisk::default();
+    let (log, ledger) = backend.new_node();
     commit_all(&ledger, &old.blocks);
     ledger.save_own_checkpoint(&own(6, b"signed")).unwrap();
     log.append(&[entries(1..=7, 1), committed(1, 5)]).unwrap();
-    (Behind { place, manifest, chunks, old, new }, log, ledger)
+    (LaggingNode { backend, manifest, chunks, old, new }, log, ledger)
 }
 
-impl Behind {
+impl LaggingNode {
     fn begin(&self, chunks: usize) -> LedgerInstall {
-        let channel = self.place.channel();
+        let channel = self.backend.channel();
         let mut install = channel.begin_install(identity(), self.manifest.clone()).unwrap();
         for chunk in self.chunks.iter().take(chunks) {
             install.loader().put_chunk(chunk).unwrap();
@@ -57,28 +57,29 @@ impl Behind {
     }
 
     fn check_old(&self) {
-        let (log, ledger) = self.place.reopen();
+        let (log, ledger) = self.backend.reopen();
         check_state(&ledger.view(), &self.old).unwrap();
         assert_eq!((log.last_index(), log.hard_state().commit), (7, 5));
         self.check(&log, &ledger);
     }
 
     fn check_new(&self) {
-        let (log, ledger) = self.place.reopen();
+        let (log, ledger) = self.backend.reopen();
         check_state(&ledger.view(), &self.new).unwrap();
         assert_eq!((log.mark(), log.last_index()), (MARK, 16));
         assert_eq!(log.hard_state(), HardState { term: 2, vote: 0, commit: 16 });
         self.check(&log, &ledger);
     }
 
-    /// Nothing is announced, nothing left over, and what was signed is remembered.
+    /// Checks that no installation is announced, that no unused ledger remains, and that the last
+    /// signed checkpoint is still stored.
     fn check(&self, log: &RaftLog, ledger: &Ledger) {
         assert_eq!(log.announced_install().unwrap(), None);
-        let names = fs::read_dir(self.place.directory.path().join("channel")).unwrap();
+        let names = fs::read_dir(self.backend.directory.path().join("channel")).unwrap();
         let names = names.map(|name| name.unwrap().file_name().into_string().unwrap());
         let ledgers =
             names.filter(|name| name.starts_with("ledger-") && !name.ends_with(".keep")).count();
-        let segments = self.place.channel().segments().unwrap();
+        let segments = self.backend.channel().segments().unwrap();
         let kept: Vec<_> = segments.iter().map(|it| (it.base, it.end)).collect();
         let is_replaced = ledger.view().base().unwrap() > 0;
         assert_eq!(kept, Vec::from_iter(is_replaced.then_some((0, Some(2)))));
@@ -91,14 +92,14 @@ impl Behind {
 #[test]
 fn a_crash_between_any_two_steps_leaves_the_old_ledger_or_the_new_one() {
     for steps in 0..=crate::channel::SWAP_STEPS.len() {
-        let (node, log, ledger) = behind();
+        let (node, log, ledger) = lagging_node();
         let swap = node.staged().complete(&log, &ledger).unwrap();
         swap.run(steps).unwrap();
         drop((swap, log, ledger));
         if steps < crate::channel::SWAP_STEPS.len() {
             node.check_old();
-            // The next attempt goes through.
-            let (log, ledger) = node.place.reopen();
+            // The next attempt succeeds.
+            let (log, ledger) = node.backend.reopen();
             drop(node.staged().activate(&log, &ledger).unwrap());
             drop((log, ledger));
         }
@@ -109,7 +110,7 @@ fn a_crash_between_any_two_steps_leaves_the_old_ledger_or_the_new_one() {
 
 #[test]
 fn a_crash_while_loading_leaves_the_old_ledger() {
-    let (node, log, ledger) = behind();
+    let (node, log, ledger) = lagging_node();
     drop((node.begin(0), log, ledger));
     node.check_old();
     drop(node.begin(usize::MAX));
@@ -118,7 +119,7 @@ fn a_crash_while_loading_leaves_the_old_ledger() {
 
 #[test]
 fn the_raft_log_is_reset_with_the_same_mark() {
-    let (node, log, ledger) = behind();
+    let (node, log, ledger) = lagging_node();
     let new = node.staged().activate(&log, &ledger).unwrap();
     check_state(&new.view(), &node.new).unwrap();
     assert_eq!(log.announced_install().unwrap(), Some(MARK));
@@ -132,24 +133,24 @@ fn the_raft_log_is_reset_with_the_same_mark() {
     };
     log.append(&[reset]).unwrap();
     drop((log, ledger, new));
-    let (log, ledger) = node.place.reopen();
+    let (log, ledger) = node.backend.reopen();
     assert_eq!((log.hard_state(), log.mark(), log.last_index()), (hard_state, MARK, 18));
     node.check(&log, &ledger);
 }
 
 #[test]
 fn a_snapshot_that_fails_its_check_changes_nothing() {
-    let (node, _log, ledger) = behind();
+    let (node, _log, ledger) = lagging_node();
     let refuse = |_: &crate::LedgerView| Err(StorageError::BadSnapshot("another root".into()));
     assert!(node.begin(usize::MAX).verify(refuse).is_err());
-    // The old ledger goes on.
+    // The old ledger still accepts writes.
     ledger.save_own_checkpoint(&own(6, b"signed")).unwrap();
     ledger.commit_block(&node.new.blocks[3]).unwrap();
 }
 
 #[test]
 fn a_snapshot_that_the_node_is_past_is_refused() {
-    let (node, log, ledger) = behind();
+    let (node, log, ledger) = lagging_node();
     log.append(&[entries(8..=20, 1), committed(1, 17)]).unwrap();
     let refused = node.staged().activate(&log, &ledger);
     assert!(matches!(refused, Err(StorageError::BadSnapshot(_))));
@@ -158,26 +159,26 @@ fn a_snapshot_that_the_node_is_past_is_refused() {
 
 #[test]
 fn an_install_given_up_long_ago_does_not_reset_the_log() {
-    let (node, log, ledger) = behind();
+    let (node, log, ledger) = lagging_node();
     log.announce_install(MARK).unwrap();
     // The announced ledger never took over, and the node caught up by the log instead.
     log.append(&[entries(8..=20, 1), committed(1, 20)]).unwrap();
     commit_all(&ledger, &node.new.blocks[3..]);
     drop((log, ledger));
-    let (log, ledger) = node.place.reopen();
+    let (log, ledger) = node.backend.reopen();
     assert_eq!((log.last_index(), log.mark().index), (20, 0));
     node.check(&log, &ledger);
 }
 
 #[test]
-fn entries_promised_while_the_ledger_was_replaced_are_kept() {
-    let (node, log, ledger) = behind();
+fn entries_acknowledged_while_the_ledger_was_replaced_are_kept() {
+    let (node, log, ledger) = lagging_node();
     let swap = node.staged().complete(&log, &ledger).unwrap();
     // The log caught up meanwhile: it holds the snapshot's last entry and some after it.
     log.append(&[entries(8..=12, 1), entries(13..=19, MARK.term)]).unwrap();
     swap.run(crate::channel::SWAP_STEPS.len()).unwrap();
     drop((swap, log, ledger));
-    let (log, ledger) = node.place.reopen();
+    let (log, ledger) = node.backend.reopen();
     assert_eq!(ledger.head().unwrap().applied.index, MARK.index);
     assert_eq!((log.mark().index, log.last_index()), (0, 19));
     node.check(&log, &ledger);
@@ -185,7 +186,7 @@ fn entries_promised_while_the_ledger_was_replaced_are_kept() {
 
 #[test]
 fn entries_of_a_history_that_the_snapshot_overtook_are_dropped() {
-    let (node, log, ledger) = behind();
+    let (node, log, ledger) = lagging_node();
     let swap = node.staged().complete(&log, &ledger).unwrap();
     log.append(&[entries(8..=19, 1)]).unwrap();
     swap.run(crate::channel::SWAP_STEPS.len()).unwrap();
@@ -193,10 +194,10 @@ fn entries_of_a_history_that_the_snapshot_overtook_are_dropped() {
     node.check_new();
 }
 
-/// The same on a simulated volume, where every single write can be the last one.
+/// This test uses a simulated volume, so that it can make each write fail in turn.
 #[test]
 fn a_failure_of_any_write_leaves_the_old_ledger_or_the_new_one() {
-    let (node, log, ledger) = behind();
+    let (node, log, ledger) = lagging_node();
     drop((log, ledger));
     let mut outcomes = [0, 0];
     for writes in 0.. {

@@ -13,8 +13,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    Pass, Problem,
-    run::{At, Numbered},
+    CheckContext, Problem,
+    run::{Lookup, NumberedScan},
 };
 use crate::{
     engine::{Table, View},
@@ -26,10 +26,13 @@ use crate::{
 };
 
 /// Checks the summaries and blocks, and returns their total number.
-pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
-    let Some(begins_at) = pass.facts.begins_at else {
+pub(super) fn check(
+    context: &mut CheckContext<'_>,
+    head: &HeadRecord,
+) -> Result<u64, StorageError> {
+    let Some(begins_at) = context.earlier.begins_at else {
         let key = keys::number(head.height);
-        pass.found.add(
+        context.findings.add(
             Problem::Missing,
             Table::Summaries,
             &key,
@@ -37,19 +40,19 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         );
         return Ok(0);
     };
-    let ledger = pass.ledger;
-    let mut summaries = Numbered::new(ledger, Table::Summaries);
-    let mut blocks = Numbered::new(ledger, Table::Blocks);
+    let ledger = context.ledger;
+    let mut summaries = NumberedScan::new(ledger, Table::Summaries);
+    let mut blocks = NumberedScan::new(ledger, Table::Blocks);
     let leaders = leaders(ledger);
     let mut rows = 0;
     let mut before = None;
     for height in begins_at..=head.height {
         let key = keys::number(height);
-        let summary = match summaries.at(height, pass.found)? {
-            At::There(bytes) => read_summary(pass, height, &bytes),
-            At::Unreadable => None,
-            At::Absent => {
-                pass.found.add(
+        let summary = match summaries.at(height, context.findings)? {
+            Lookup::Present(bytes) => read_summary(context, height, &bytes),
+            Lookup::Unreadable => None,
+            Lookup::Absent => {
+                context.findings.add(
                     Problem::Missing,
                     Table::Summaries,
                     &key,
@@ -58,49 +61,54 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
                 None
             }
         };
-        let block = blocks.at(height, pass.found)?;
+        let block = blocks.at(height, context.findings)?;
         rows += 2;
         if let Some(summary) = &summary {
-            check_order(pass, summary, before.as_ref());
+            check_order(context, summary, before.as_ref());
             // A ledger that started from a snapshot has only the summary of the snapshot's block.
             let without_bytes = height == begins_at && begins_at > 0;
             match block {
-                At::There(bytes) => {
-                    let place = Place { summary, before: before.as_ref(), leaders: &leaders };
-                    check_block(pass, place, &bytes)?;
+                Lookup::Present(bytes) => {
+                    let expected =
+                        Expectation { summary, before: before.as_ref(), leaders: &leaders };
+                    check_block(context, expected, &bytes)?;
                 }
-                At::Absent if !without_bytes => {
-                    pass.found.add(
+                Lookup::Absent if !without_bytes => {
+                    context.findings.add(
                         Problem::Missing,
                         Table::Blocks,
                         &key,
                         "the block is missing, but its summary exists",
                     );
                 }
-                At::Absent | At::Unreadable => {}
+                Lookup::Absent | Lookup::Unreadable => {}
             }
         }
         before = summary;
     }
-    summaries.finish(pass.found)?;
-    blocks.finish(pass.found)?;
+    summaries.finish(context.findings)?;
+    blocks.finish(context.findings)?;
     Ok(rows)
 }
 
-fn read_summary(pass: &mut Pass<'_>, height: u64, bytes: &[u8]) -> Option<BlockSummary> {
+fn read_summary(context: &mut CheckContext<'_>, height: u64, bytes: &[u8]) -> Option<BlockSummary> {
     let key = keys::number(height);
     match decode::<BlockSummary>(Table::Summaries, &key, bytes) {
         Ok(summary) if summary.height == height => return Some(summary),
         Ok(summary) => {
             let detail = format!("the summary is for height {}", summary.height);
-            pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
+            context.findings.add(Problem::StaleSummary, Table::Summaries, &key, detail);
         }
-        Err(error) => pass.found.add(Problem::Undecodable, Table::Summaries, &key, error),
+        Err(error) => context.findings.add(Problem::Undecodable, Table::Summaries, &key, error),
     }
     None
 }
 
-fn check_order(pass: &mut Pass<'_>, summary: &BlockSummary, before: Option<&BlockSummary>) {
+fn check_order(
+    context: &mut CheckContext<'_>,
+    summary: &BlockSummary,
+    before: Option<&BlockSummary>,
+) {
     let Some(before) = before else { return };
     let follows = summary.raft_index > before.raft_index
         && summary.raft_term >= before.raft_term
@@ -109,61 +117,67 @@ fn check_order(pass: &mut Pass<'_>, summary: &BlockSummary, before: Option<&Bloc
     if !follows {
         let detail = "index, term, time or log size is inconsistent with the previous block";
         let key = keys::number(summary.height);
-        pass.found.add(Problem::OutOfOrder, Table::Summaries, &key, detail);
+        context.findings.add(Problem::OutOfOrder, Table::Summaries, &key, detail);
     }
 }
 
 /// The data against which a block is checked.
-struct Place<'a> {
+struct Expectation<'a> {
     summary: &'a BlockSummary,
     before: Option<&'a BlockSummary>,
     leaders: &'a BTreeMap<KeyId, PublicKey>,
 }
 
-fn check_block(pass: &mut Pass<'_>, place: Place<'_>, bytes: &[u8]) -> Result<(), StorageError> {
-    let Place { summary, before, leaders } = place;
+fn check_block(
+    context: &mut CheckContext<'_>,
+    expected: Expectation<'_>,
+    bytes: &[u8],
+) -> Result<(), StorageError> {
+    let Expectation { summary, before, leaders } = expected;
     let key = keys::number(summary.height);
-    let mut wrong = |problem, detail: &str| pass.found.add(problem, Table::Blocks, &key, detail);
+    let mut report =
+        |problem, detail: &str| context.findings.add(problem, Table::Blocks, &key, detail);
     if summary.height == 0 {
-        if tagged("precinto/genesis", &[bytes]) != pass.genesis || summary.content != Hash::ZERO {
-            wrong(Problem::BrokenChain, "not the genesis of this network");
+        if tagged("precinto/genesis", &[bytes]) != context.genesis || summary.content != Hash::ZERO
+        {
+            report(Problem::BrokenChain, "not the genesis of this network");
         }
         return Ok(());
     }
     let block = match Block::decode(bytes) {
         Ok(block) => block,
         Err(error) => {
-            wrong(Problem::Undecodable, &error.to_string());
+            report(Problem::Undecodable, &error.to_string());
             return Ok(());
         }
     };
     let header = &block.header;
-    if header.origin.channel != pass.genesis
+    if header.origin.channel != context.genesis
         || before.is_some_and(|before| before.content != header.previous)
     {
-        wrong(Problem::BrokenChain, "the block does not link to the previous block");
+        report(Problem::BrokenChain, "the block does not link to the previous block");
     }
     match leaders.get(&header.leader) {
         Some(leader) if block.verify(leader).is_ok() => {}
         None if header.is_recovery() => {}
-        _ => wrong(Problem::BadSignature, "not signed by a registered node"),
+        _ => report(Problem::BadSignature, "not signed by a registered node"),
     }
-    let said = (summary.content, summary.time_ms, summary.raft_index, summary.raft_term);
-    if said != (header.content, block.time_ms(), header.raft_index, header.term) {
+    let from_summary = (summary.content, summary.time_ms, summary.raft_index, summary.raft_term);
+    if from_summary != (header.content, block.time_ms(), header.raft_index, header.term) {
         let detail = "content, time, Raft index or term does not match the block";
-        pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
+        context.findings.add(Problem::StaleSummary, Table::Summaries, &key, detail);
     }
-    check_ordered(pass, header.raft_index, &key, bytes)
+    check_against_raft_log(context, header.raft_index, &key, bytes)
 }
 
 /// Checks that the block equals its Raft log entry, if the log still has that entry.
-fn check_ordered(
-    pass: &mut Pass<'_>,
+fn check_against_raft_log(
+    context: &mut CheckContext<'_>,
     index: u64,
     key: &[u8],
     bytes: &[u8],
 ) -> Result<(), StorageError> {
-    let (Some(raft), Some(log)) = (pass.raft, &pass.facts.log) else { return Ok(()) };
+    let (Some(raft), Some(log)) = (context.raft, &context.earlier.log) else { return Ok(()) };
     if index <= log.mark.index || index > log.last {
         return Ok(());
     }
@@ -172,7 +186,7 @@ fn check_ordered(
     let Ok(Some(body)) = raft.get(Table::RaftEntries, &entry_key) else { return Ok(()) };
     if decode_entry(&entry_key, body).is_ok_and(|entry| entry.payload != bytes) {
         let detail = format!("entry {index} of the Raft log is a different block");
-        pass.found.add(Problem::NotTheOrderedBlock, Table::Blocks, key, detail);
+        context.findings.add(Problem::NotTheOrderedBlock, Table::Blocks, key, detail);
     }
     Ok(())
 }

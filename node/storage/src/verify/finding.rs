@@ -216,7 +216,7 @@ impl Finding {
 #[derive(Default)]
 pub(super) struct Findings {
     count: u64,
-    kept: Vec<Finding>,
+    retained: Vec<Finding>,
 }
 
 impl Findings {
@@ -239,8 +239,9 @@ impl Findings {
         (table, key): (Table, &[u8]),
         detail: impl fmt::Display,
     ) {
-        let (table, key) = (table.name(), describe(table, key));
-        self.keep(Finding { problem, severity, table, key, detail: detail.to_string() });
+        let key = describe(table, key);
+        let table = table.name();
+        self.push(Finding { problem, severity, table, key, detail: detail.to_string() });
     }
 
     /// Adds a finding for the whole store `name`. `table` only determines the severity.
@@ -253,23 +254,23 @@ impl Findings {
     ) {
         let severity = problem.severity(table);
         let detail = error.to_string();
-        self.keep(Finding { problem, severity, table: name, key: String::new(), detail });
+        self.push(Finding { problem, severity, table: name, key: String::new(), detail });
     }
 
-    fn keep(&mut self, finding: Finding) {
+    fn push(&mut self, finding: Finding) {
         self.count += 1;
-        if self.kept.len() == MAX_FINDINGS {
-            if self.kept.iter().any(|kept| kept.severity >= finding.severity) {
+        if self.retained.len() == MAX_FINDINGS {
+            if self.retained.iter().any(|retained| retained.severity >= finding.severity) {
                 return;
             }
             // Retain the most severe finding, because it determines what can be repaired.
-            self.kept.pop();
+            self.retained.pop();
         }
-        self.kept.push(finding);
+        self.retained.push(finding);
     }
 
     pub(super) fn into_parts(self) -> (u64, Vec<Finding>) {
-        (self.count, self.kept)
+        (self.count, self.retained)
     }
 }
 
@@ -307,14 +308,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_gravest_finding_is_kept_however_many_came_before_it() {
-        let mut found = Findings::default();
+    fn the_most_severe_finding_is_retained_beyond_the_limit() {
+        let mut findings = Findings::default();
         for number in 0..=MAX_FINDINGS as u64 {
-            found.add(Problem::Missing, Table::Transactions, &number.to_be_bytes(), "");
+            findings.add(Problem::Missing, Table::Transactions, &number.to_be_bytes(), "");
         }
-        found.add(Problem::Missing, Table::RaftEntries, &keys::number(1), "");
-        let (count, kept) = found.into_parts();
-        assert_eq!((count, kept.len()), (MAX_FINDINGS as u64 + 2, MAX_FINDINGS));
-        assert_eq!(kept.iter().map(|it| it.severity).max(), Some(Severity::Promise));
+        findings.add(Problem::Missing, Table::RaftEntries, &keys::number(1), "");
+        let (count, retained) = findings.into_parts();
+        assert_eq!((count, retained.len()), (MAX_FINDINGS as u64 + 2, MAX_FINDINGS));
+        assert_eq!(retained.iter().map(|it| it.severity).max(), Some(Severity::Promise));
     }
 }

@@ -3,63 +3,68 @@
 use precinto_protocol::{cbor, hash::Hash, leaf::OutcomeLeaf, outcome::OutcomeRecord};
 
 use super::{
-    Pass, Problem,
+    CheckContext, Problem,
     log::summary,
-    run::{At, Numbered, Run},
+    run::{Lookup, NumberedScan, PageScan},
 };
 use crate::{engine::Table, error::StorageError, keys, pages};
 
 /// Checks the outcomes and the transaction index, and returns the total number of entries in both.
-pub(super) fn outcomes(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
-    let walked = per_block(pass, Table::Outcomes, |summary| summary.outcomes, check_outcome)?;
-    Ok(walked + transactions(pass)?)
+pub(super) fn outcomes(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
+    let walked = per_block(context, Table::Outcomes, |summary| summary.outcomes, check_outcome)?;
+    Ok(walked + transactions(context)?)
 }
 
 /// Checks the events, and returns their number.
-pub(super) fn events(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
-    per_block(pass, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
+pub(super) fn events(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
+    per_block(context, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
 }
 
-type CheckItem = fn(&mut Pass<'_>, (u64, u64), &[u8]) -> Result<(), StorageError>;
+type CheckItem = fn(&mut CheckContext<'_>, (u64, u64), &[u8]) -> Result<(), StorageError>;
 
 /// Scans a paged table, and checks that each block has as many items as its summary counts.
 fn per_block(
-    pass: &mut Pass<'_>,
+    context: &mut CheckContext<'_>,
     table: Table,
     count: fn(&crate::BlockSummary) -> u32,
     check: CheckItem,
 ) -> Result<u64, StorageError> {
-    let Some(begins_at) = pass.facts.begins_at else { return Ok(0) };
-    let Some(head) = pass.facts.head.as_ref() else { return Ok(0) };
-    let mut summaries = Numbered::new(pass.ledger, Table::Summaries);
-    let mut items = Run::new(pass.ledger, table, &[]);
+    let Some(begins_at) = context.earlier.begins_at else { return Ok(0) };
+    let Some(head) = context.earlier.head.as_ref() else { return Ok(0) };
+    let mut summaries = NumberedScan::new(context.ledger, Table::Summaries);
+    let mut items = PageScan::new(context.ledger, table, &[]);
     // The block of a snapshot has no outcomes or events in the ledger.
     let from = if begins_at == 0 { 0 } else { begins_at + 1 };
     for height in from..=head.height {
         let prefix = keys::number(height);
         let Some(summary) = summary(&mut summaries, height)? else {
-            items.skip(&prefix, pass.found)?;
+            items.skip(&prefix, context.findings)?;
             continue;
         };
         for index in 0..u64::from(count(&summary)) {
-            match items.at(&prefix, index, pass.found)? {
-                At::There(item) => check(pass, (height, index), &item)?,
-                At::Unreadable => {}
-                At::Absent => {
+            match items.at(&prefix, index, context.findings)? {
+                Lookup::Present(item) => check(context, (height, index), &item)?,
+                Lookup::Unreadable => {}
+                Lookup::Absent => {
                     let detail = format!("the block has {}", count(&summary));
-                    pass.found.add(Problem::Missing, table, &keys::page(&prefix, index), detail);
+                    context.findings.add(
+                        Problem::Missing,
+                        table,
+                        &keys::page(&prefix, index),
+                        detail,
+                    );
                 }
             }
         }
     }
     let rows = items.count;
-    items.finish(pass.found)?;
+    items.finish(context.findings)?;
     Ok(rows)
 }
 
 /// Checks that an outcome decodes, matches its leaf, and has an entry in the transaction index.
 fn check_outcome(
-    pass: &mut Pass<'_>,
+    context: &mut CheckContext<'_>,
     (height, index): (u64, u64),
     item: &[u8],
 ) -> Result<(), StorageError> {
@@ -68,11 +73,11 @@ fn check_outcome(
         .split_first_chunk::<32>()
         .and_then(|(id, record)| Some((Hash(*id), cbor::decode::<OutcomeRecord>(record).ok()?)));
     let Some((id, record)) = record else {
-        pass.found.add(Problem::Undecodable, Table::Outcomes, &key, "not an outcome");
+        context.findings.add(Problem::Undecodable, Table::Outcomes, &key, "not an outcome");
         return Ok(());
     };
     // `Check::Log` reports a missing leaf.
-    if let Ok(Some(leaf)) = pages::get(pass.ledger, Table::Leaves, &[], record.leaf) {
+    if let Ok(Some(leaf)) = pages::get(context.ledger, Table::Leaves, &[], record.leaf) {
         let same = cbor::decode::<OutcomeLeaf>(&leaf).is_ok_and(|leaf| {
             (leaf.transaction.0, leaf.height, leaf.index) == (id, height, record.index)
                 && leaf.outcome == record.outcome
@@ -80,31 +85,31 @@ fn check_outcome(
         });
         if !same {
             let detail = format!("leaf {} does not match this outcome", record.leaf);
-            pass.found.add(Problem::WrongLeaf, Table::Outcomes, &key, detail);
+            context.findings.add(Problem::WrongLeaf, Table::Outcomes, &key, detail);
         }
     }
     // `transactions` checks that the index entry points to the right outcome.
-    if matches!(pass.ledger.get(Table::Transactions, id.as_bytes()), Ok(None)) {
+    if matches!(context.ledger.get(Table::Transactions, id.as_bytes()), Ok(None)) {
         let detail = format!("outcome {index} of block {height}");
-        pass.found.add(Problem::Missing, Table::Transactions, id.as_bytes(), detail);
+        context.findings.add(Problem::Missing, Table::Transactions, id.as_bytes(), detail);
     }
     Ok(())
 }
 
 /// Checks that each index entry points to an outcome of its transaction.
-fn transactions(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
+fn transactions(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
     let mut rows = 0;
-    for row in pass.ledger.rows(Table::Transactions, Vec::new(), None) {
+    for row in context.ledger.rows(Table::Transactions, Vec::new(), None) {
         let row = row?;
         rows += 1;
         let Ok(position) = row.body else { continue };
         let outcome = position.split_first_chunk::<8>().and_then(|(height, index)| {
             let index = u32::from_be_bytes(index.try_into().ok()?);
-            Some(pages::get(pass.ledger, Table::Outcomes, height, u64::from(index)))
+            Some(pages::get(context.ledger, Table::Outcomes, height, u64::from(index)))
         });
         match outcome {
             None => {
-                pass.found.add(
+                context.findings.add(
                     Problem::Undecodable,
                     Table::Transactions,
                     &row.key,
@@ -113,11 +118,11 @@ fn transactions(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
             }
             Some(Ok(None)) => {
                 let detail = "the index points to a missing outcome";
-                pass.found.add(Problem::Surplus, Table::Transactions, &row.key, detail);
+                context.findings.add(Problem::Surplus, Table::Transactions, &row.key, detail);
             }
             Some(Ok(Some(item))) if !item.starts_with(&row.key) => {
                 let detail = "the index points to another transaction's outcome";
-                pass.found.add(Problem::WrongIndex, Table::Transactions, &row.key, detail);
+                context.findings.add(Problem::WrongIndex, Table::Transactions, &row.key, detail);
             }
             // `Check::Values` reports an unreadable page.
             Some(_) => {}

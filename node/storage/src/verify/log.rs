@@ -9,8 +9,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    Findings, Pass, Problem,
-    run::{At, Numbered, Run},
+    CheckContext, Findings, Problem,
+    run::{Lookup, NumberedScan, PageScan},
 };
 use crate::{
     engine::Table,
@@ -22,72 +22,78 @@ use crate::{
 };
 
 /// Checks the log, and returns the total number of leaves and nodes.
-pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
-    let Some(begins_at) = pass.facts.begins_at else { return Ok(0) };
-    let ledger = pass.ledger;
-    let mut summaries = Numbered::new(ledger, Table::Summaries);
+pub(super) fn check(
+    context: &mut CheckContext<'_>,
+    head: &HeadRecord,
+) -> Result<u64, StorageError> {
+    let Some(begins_at) = context.earlier.begins_at else { return Ok(0) };
+    let ledger = context.ledger;
+    let mut summaries = NumberedScan::new(ledger, Table::Summaries);
     let begin = summary(&mut summaries, begins_at)?
-        .ok_or_else(|| unknown(begins_at, "failed to read the first block summary"))?;
-    let mut walk = Walk::begin(pass, &begin)?;
-    walk.block(pass, &begin)?;
+        .ok_or_else(|| corrupt_summary(begins_at, "failed to read the first block summary"))?;
+    let mut scan = TreeScan::begin(context, &begin)?;
+    scan.check_block(context, &begin)?;
     let mut checked_head = begins_at == head.height;
     for height in begins_at + 1..=head.height {
         // Other checks report an unreadable summary. Continue at the next block boundary.
         let Some(summary) = summary(&mut summaries, height)? else { continue };
-        if summary.log_size < walk.frontier.size() || summary.log_size > head.frontier.size() {
-            return Err(unknown(height, "the block's log size is out of order"));
+        if summary.log_size < scan.frontier.size() || summary.log_size > head.frontier.size() {
+            return Err(corrupt_summary(height, "the block's log size is out of order"));
         }
-        walk.block(pass, &summary)?;
+        scan.check_block(context, &summary)?;
         checked_head = height == head.height;
     }
-    if checked_head && walk.frontier != head.frontier {
+    if checked_head && scan.frontier != head.frontier {
         let detail = "the frontier does not match the leaves";
-        pass.found.add(Problem::WrongRoot, Table::Meta, meta::HEAD, detail);
+        context.findings.add(Problem::WrongRoot, Table::Meta, meta::HEAD, detail);
     }
-    walk.finish(pass)
+    scan.finish(context)
 }
 
-fn unknown(height: u64, reason: &str) -> StorageError {
+fn corrupt_summary(height: u64, reason: &str) -> StorageError {
     StorageError::corrupt(Table::Summaries.name(), &keys::number(height), reason)
 }
 
 /// Returns the summary at `height`, if it is readable. Other checks report one that is not.
 pub(super) fn summary(
-    summaries: &mut Numbered<'_>,
+    summaries: &mut NumberedScan<'_>,
     height: u64,
 ) -> Result<Option<BlockSummary>, StorageError> {
     match summaries.at(height, &mut Findings::default())? {
-        At::There(bytes) => Ok(decode(Table::Summaries, &keys::number(height), &bytes).ok()),
-        At::Unreadable | At::Absent => Ok(None),
+        Lookup::Present(bytes) => Ok(decode(Table::Summaries, &keys::number(height), &bytes).ok()),
+        Lookup::Unreadable | Lookup::Absent => Ok(None),
     }
 }
 
 /// A scan that recomputes the tree from the leaves, and compares it with the stored nodes.
-struct Walk<'a> {
+struct TreeScan<'a> {
     frontier: Frontier,
-    leaves: Run<'a>,
+    leaves: PageScan<'a>,
     /// The stored nodes, with one scan for each level.
-    nodes: Vec<Run<'a>>,
+    nodes: Vec<PageScan<'a>>,
     rows: u64,
 }
 
-impl<'a> Walk<'a> {
-    fn begin(pass: &mut Pass<'a>, begin: &BlockSummary) -> Result<Walk<'a>, StorageError> {
+impl<'a> TreeScan<'a> {
+    fn begin(
+        context: &mut CheckContext<'a>,
+        begin: &BlockSummary,
+    ) -> Result<TreeScan<'a>, StorageError> {
         let levels = 0..=u64::BITS as u8;
-        let ledger = pass.ledger;
+        let ledger = context.ledger;
         let mut nodes: Vec<_> =
-            levels.map(|level| Run::new(ledger, Table::LogNodes, &[level])).collect();
+            levels.map(|level| PageScan::new(ledger, Table::LogNodes, &[level])).collect();
         // A snapshot includes the leaf of its block.
         let size = begin.log_size.saturating_sub(1);
         let mut subtrees = Vec::new();
         for level in (0..u64::BITS as u8).rev().filter(|level| size >> level & 1 == 1) {
             let index = (size >> level) - 1;
-            match nodes[usize::from(level)].at(&[level], index, pass.found)? {
-                At::There(hash) => subtrees.push(to_hash(&hash)),
-                At::Unreadable => {}
-                At::Absent => {
+            match nodes[usize::from(level)].at(&[level], index, context.findings)? {
+                Lookup::Present(hash) => subtrees.push(to_hash(&hash)),
+                Lookup::Unreadable => {}
+                Lookup::Absent => {
                     let key = keys::page(&[level], index);
-                    pass.found.add(
+                    context.findings.add(
                         Problem::Missing,
                         Table::LogNodes,
                         &key,
@@ -97,28 +103,36 @@ impl<'a> Walk<'a> {
             }
         }
         let frontier = Frontier::of(size, subtrees).ok_or_else(|| {
-            unknown(begin.height, "failed to read the ledger's initial log nodes")
+            corrupt_summary(begin.height, "failed to read the ledger's initial log nodes")
         })?;
-        Ok(Walk { frontier, leaves: Run::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
+        Ok(TreeScan { frontier, leaves: PageScan::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
     }
 
     /// Appends a block's leaves, and checks the resulting root and the block leaf.
-    fn block(&mut self, pass: &mut Pass<'_>, summary: &BlockSummary) -> Result<(), StorageError> {
-        let last = self.to(pass, summary.log_size)?;
-        self.check_boundary(pass, summary, last.as_deref());
+    fn check_block(
+        &mut self,
+        context: &mut CheckContext<'_>,
+        summary: &BlockSummary,
+    ) -> Result<(), StorageError> {
+        let last = self.append_up_to(context, summary.log_size)?;
+        self.check_boundary(context, summary, last.as_deref());
         Ok(())
     }
 
     /// Appends the leaves up to `size`, and returns the last one, if it is readable.
-    fn to(&mut self, pass: &mut Pass<'_>, size: u64) -> Result<Option<Vec<u8>>, StorageError> {
+    fn append_up_to(
+        &mut self,
+        context: &mut CheckContext<'_>,
+        size: u64,
+    ) -> Result<Option<Vec<u8>>, StorageError> {
         let mut last = None;
         for index in self.frontier.size()..size {
-            last = match self.leaves.at(&[], index, pass.found)? {
-                At::There(leaf) => Some(leaf),
-                At::Unreadable => None,
-                At::Absent => {
+            last = match self.leaves.at(&[], index, context.findings)? {
+                Lookup::Present(leaf) => Some(leaf),
+                Lookup::Unreadable => None,
+                Lookup::Absent => {
                     let key = keys::page(&[], index);
-                    pass.found.add(
+                    context.findings.add(
                         Problem::Missing,
                         Table::Leaves,
                         &key,
@@ -130,51 +144,56 @@ impl<'a> Walk<'a> {
             let hash = match &last {
                 Some(leaf) => leaf_hash(leaf),
                 // Continue with the stored hash of the leaf.
-                None => stored_leaf_hash(pass, index)?,
+                None => stored_leaf_hash(context, index)?,
             };
-            self.append(pass, hash)?;
+            self.append(context, hash)?;
         }
         Ok(last)
     }
 
-    fn append(&mut self, pass: &mut Pass<'_>, leaf: Hash) -> Result<(), StorageError> {
+    fn append(&mut self, context: &mut CheckContext<'_>, leaf: Hash) -> Result<(), StorageError> {
         let mut completed = Vec::new();
         self.frontier.append_with(leaf, |level, index, hash| completed.push((level, index, *hash)));
         for (level, index, hash) in completed {
             self.rows += 1;
             let key = keys::page(&[level], index);
-            match self.nodes[usize::from(level)].at(&[level], index, pass.found)? {
-                At::There(stored) if stored == hash.as_bytes() => {}
-                At::There(_) => {
+            match self.nodes[usize::from(level)].at(&[level], index, context.findings)? {
+                Lookup::Present(stored) if stored == hash.as_bytes() => {}
+                Lookup::Present(_) => {
                     let detail = "the hash does not match the child nodes";
-                    pass.found.add(Problem::WrongNode, Table::LogNodes, &key, detail);
+                    context.findings.add(Problem::WrongNode, Table::LogNodes, &key, detail);
                 }
-                At::Absent => {
+                Lookup::Absent => {
                     let detail = "a complete node of the log is missing";
-                    pass.found.add(Problem::Missing, Table::LogNodes, &key, detail);
+                    context.findings.add(Problem::Missing, Table::LogNodes, &key, detail);
                 }
-                At::Unreadable => {}
+                Lookup::Unreadable => {}
             }
         }
         Ok(())
     }
 
     /// Checks the log root and the block's own leaf against the block's summary.
-    fn check_boundary(&self, pass: &mut Pass<'_>, summary: &BlockSummary, leaf: Option<&[u8]>) {
+    fn check_boundary(
+        &self,
+        context: &mut CheckContext<'_>,
+        summary: &BlockSummary,
+        leaf: Option<&[u8]>,
+    ) {
         let key = keys::number(summary.height);
         if self.frontier.root() != summary.log_root {
             let detail = "the log root does not match the leaves";
-            pass.found.add(Problem::WrongRoot, Table::Summaries, &key, detail);
+            context.findings.add(Problem::WrongRoot, Table::Summaries, &key, detail);
         }
         let Some(leaf) = leaf else { return };
         let index = keys::page(&[], self.frontier.size() - 1);
         let Ok(leaf) = cbor::decode::<BlockLeaf>(leaf) else {
             let detail = "the block's last leaf is not a block leaf";
-            pass.found.add(Problem::WrongLeaf, Table::Leaves, &index, detail);
+            context.findings.add(Problem::WrongLeaf, Table::Leaves, &index, detail);
             return;
         };
-        let says = (leaf.height, leaf.content, leaf.time_ms, leaf.term, leaf.state_root);
-        let summary_says = (
+        let from_leaf = (leaf.height, leaf.content, leaf.time_ms, leaf.term, leaf.state_root);
+        let from_summary = (
             summary.height,
             summary.content,
             summary.time_ms,
@@ -182,25 +201,25 @@ impl<'a> Walk<'a> {
             summary.state_root,
         );
         let outcomes = leaf.committed.checked_add(leaf.rejected);
-        if says != summary_says || outcomes != Some(summary.outcomes) {
+        if from_leaf != from_summary || outcomes != Some(summary.outcomes) {
             let detail =
                 "height, content, time, term, state root or outcomes do not match the block leaf";
-            pass.found.add(Problem::StaleSummary, Table::Summaries, &key, detail);
+            context.findings.add(Problem::StaleSummary, Table::Summaries, &key, detail);
         }
     }
 
-    fn finish(self, pass: &mut Pass<'_>) -> Result<u64, StorageError> {
+    fn finish(self, context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
         let leaves = self.leaves.count;
-        self.leaves.finish(pass.found)?;
+        self.leaves.finish(context.findings)?;
         for run in self.nodes {
-            run.finish(pass.found)?;
+            run.finish(context.findings)?;
         }
         Ok(self.rows + leaves)
     }
 }
 
-fn stored_leaf_hash(pass: &Pass<'_>, index: u64) -> Result<Hash, StorageError> {
-    let stored = pages::get(pass.ledger, Table::LogNodes, &[0], index)?;
+fn stored_leaf_hash(context: &CheckContext<'_>, index: u64) -> Result<Hash, StorageError> {
+    let stored = pages::get(context.ledger, Table::LogNodes, &[0], index)?;
     stored.map(|hash| to_hash(&hash)).ok_or_else(|| {
         let key = keys::page(&[], index);
         StorageError::corrupt(Table::Leaves.name(), &key, "both the leaf and its hash are missing")

@@ -48,7 +48,7 @@ use crate::{
     raft_log::decode_entry,
 };
 use finding::Findings;
-use raft::LogFacts;
+use raft::RaftLogSummary;
 
 /// A part of the examination.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -113,7 +113,7 @@ impl Check {
 
 /// The result of one check.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Checked {
+pub struct CheckReport {
     /// The check that was run.
     pub check: Check,
     /// Number of rows, entries or items examined.
@@ -132,26 +132,26 @@ pub struct Examination {
     identity: StorageIdentity,
     raft: Option<View>,
     ledger: Option<View>,
-    opening: Findings,
-    facts: Facts,
+    open_findings: Findings,
+    earlier: EarlierResults,
 }
 
 /// Results that earlier checks pass to later checks.
 #[derive(Default)]
-struct Facts {
-    log: Option<LogFacts>,
+struct EarlierResults {
+    log: Option<RaftLogSummary>,
     head: Option<HeadRecord>,
     begins_at: Option<u64>,
 }
 
 /// The inputs of one ledger check, and the collector of its findings.
-struct Pass<'a> {
+struct CheckContext<'a> {
     genesis: Hash,
     node: NodeId,
     raft: Option<&'a View>,
     ledger: &'a View,
-    facts: &'a Facts,
-    found: &'a mut Findings,
+    earlier: &'a EarlierResults,
+    findings: &'a mut Findings,
 }
 
 /// The number of rows examined, or the error that stopped the check.
@@ -169,32 +169,32 @@ impl Examination {
         node: NodeId,
         genesis: &Hash,
     ) -> Result<Examination, StorageError> {
-        let mut opening = Findings::default();
-        let parts = directory.parts()?;
-        let raft = usable(parts.raft, Table::RaftMeta, "raft", &mut opening)?;
-        let ledger = usable(parts.ledger, Table::Meta, "ledger", &mut opening)?;
+        let mut open_findings = Findings::default();
+        let stores = directory.open_stores()?;
+        let raft = identify_store(stores.raft, Table::RaftMeta, "raft", &mut open_findings)?;
+        let ledger = identify_store(stores.ledger, Table::Meta, "ledger", &mut open_findings)?;
         let identity = match (&raft, &ledger) {
             (Some((_, identity)), _) | (None, Some((_, identity))) => *identity,
             (None, None) => StorageIdentity { storage_id: [0; 16], node, genesis: *genesis },
         };
-        let differs = [&raft, &ledger].into_iter().flatten().any(|(_, found)| {
-            (found.node, found.genesis) != (node, *genesis) || *found != identity
+        let differs = [&raft, &ledger].into_iter().flatten().any(|(_, stored)| {
+            (stored.node, stored.genesis) != (node, *genesis) || *stored != identity
         });
         if differs {
             let detail = "the stores belong to a different node, network or installation";
-            opening.add(Problem::IdentityDiffers, Table::RaftMeta, meta::IDENTITY, detail);
+            open_findings.add(Problem::IdentityDiffers, Table::RaftMeta, meta::IDENTITY, detail);
         }
         let raft = raft.map(|(store, _)| store.view());
         let ledger = ledger.map(|(store, _)| store.view());
         let directory = directory.clone();
-        let facts = Facts::default();
-        Ok(Examination { directory, identity, raft, ledger, opening, facts })
+        let earlier = EarlierResults::default();
+        Ok(Examination { directory, identity, raft, ledger, open_findings, earlier })
     }
 
     /// Returns the height at which the ledger starts: 0, or more if it started from a snapshot.
     /// Known after [`Check::RaftLog`] has run.
     pub fn begins_at(&self) -> Option<u64> {
-        self.facts.begins_at
+        self.earlier.begins_at
     }
 
     /// Returns the identity of the storage's owner.
@@ -209,7 +209,7 @@ impl Examination {
 
     /// The height of the newest block. Known once [`Check::RaftLog`] was run.
     pub fn height(&self) -> Option<u64> {
-        self.facts.head.as_ref().map(|head| head.height)
+        self.earlier.head.as_ref().map(|head| head.height)
     }
 
     /// Returns the greatest height that has a summary. This gives the newest block's height when
@@ -242,10 +242,10 @@ impl Examination {
         {
             return Ok(Some(bytes));
         }
-        let (Some(raft), Some(facts)) = (&self.raft, &self.facts.log) else { return Ok(None) };
-        let applied = self.facts.head.as_ref().map_or(0, |head| head.applied.index);
-        let last = facts.committed.max(applied).min(facts.last);
-        if after < facts.mark.index || after >= last {
+        let (Some(raft), Some(summary)) = (&self.raft, &self.earlier.log) else { return Ok(None) };
+        let applied = self.earlier.head.as_ref().map_or(0, |head| head.applied.index);
+        let last = summary.committed.max(applied).min(summary.last);
+        if after < summary.mark.index || after >= last {
             return Ok(None);
         }
         let from = keys::number(after + 1).to_vec();
@@ -261,41 +261,41 @@ impl Examination {
     }
 
     /// Runs a check. The caller must first run the checks that precede it in [`Check::ALL`].
-    pub fn run(&mut self, check: Check) -> Checked {
-        let mut found = Findings::default();
+    pub fn run(&mut self, check: Check) -> CheckReport {
+        let mut findings = Findings::default();
         let outcome = match check {
             Check::Stores => {
-                found = std::mem::take(&mut self.opening);
+                findings = std::mem::take(&mut self.open_findings);
                 Ok(u64::from(self.raft.is_some()) + u64::from(self.ledger.is_some()))
             }
             Check::Values => {
-                Ok(values::check(self.raft.as_ref(), self.ledger.as_ref(), &mut found))
+                Ok(values::check(self.raft.as_ref(), self.ledger.as_ref(), &mut findings))
             }
-            Check::RaftLog => self.raft_log(&mut found),
-            Check::Snapshots => snapshots::check(&self.directory, &mut found),
-            _ => self.ledger_check(check, &mut found),
+            Check::RaftLog => self.raft_log(&mut findings),
+            Check::Snapshots => snapshots::check(&self.directory, &mut findings),
+            _ => self.ledger_check(check, &mut findings),
         };
         let (rows, unchecked) = match outcome {
             Ok(rows) => (rows, None),
             Err(error) => (0, Some(reason(&error))),
         };
-        let (count, findings) = found.into_parts();
-        Checked { check, rows, count, findings, unchecked }
+        let (count, findings) = findings.into_parts();
+        CheckReport { check, rows, count, findings, unchecked }
     }
 
-    fn raft_log(&mut self, found: &mut Findings) -> Outcome {
-        self.facts.head = self.read_head(found);
-        self.facts.begins_at = self.ledger.as_ref().and_then(first_height);
+    fn raft_log(&mut self, findings: &mut Findings) -> Outcome {
+        self.earlier.head = self.read_head(findings);
+        self.earlier.begins_at = self.ledger.as_ref().and_then(first_height);
         let raft = self.raft.as_ref().ok_or_else(|| not_open("raft"))?;
-        let (facts, rows) = raft::check(raft, found)?;
-        if let Some(head) = &self.facts.head {
-            raft::check_ledger(&facts, head, found);
+        let (summary, rows) = raft::check(raft, findings)?;
+        if let Some(head) = &self.earlier.head {
+            raft::check_ledger(&summary, head, findings);
         }
-        self.facts.log = Some(facts);
+        self.earlier.log = Some(summary);
         Ok(rows)
     }
 
-    fn read_head(&self, found: &mut Findings) -> Option<HeadRecord> {
+    fn read_head(&self, findings: &mut Findings) -> Option<HeadRecord> {
         let table = Table::Meta;
         let key = meta::HEAD;
         // `Check::Values` reports a damaged value.
@@ -303,33 +303,33 @@ impl Examination {
         match decode(table, key, &bytes) {
             Ok(head) => Some(head),
             Err(error) => {
-                found.add(Problem::Undecodable, table, key, error);
+                findings.add(Problem::Undecodable, table, key, error);
                 None
             }
         }
     }
 
-    fn ledger_check(&mut self, check: Check, found: &mut Findings) -> Outcome {
+    fn ledger_check(&mut self, check: Check, findings: &mut Findings) -> Outcome {
         let ledger = self.ledger.as_ref().ok_or_else(|| not_open("ledger"))?;
-        let Some(head) = &self.facts.head else {
+        let Some(head) = &self.earlier.head else {
             return without_head(ledger);
         };
-        let mut pass = Pass {
+        let mut context = CheckContext {
             genesis: self.identity.genesis,
             node: self.identity.node,
             raft: self.raft.as_ref(),
             ledger,
-            facts: &self.facts,
-            found,
+            earlier: &self.earlier,
+            findings,
         };
         match check {
-            Check::Blocks => blocks::check(&mut pass, head),
-            Check::Log => log::check(&mut pass, head),
-            Check::Outcomes => index::outcomes(&mut pass),
-            Check::Events => index::events(&mut pass),
-            Check::RecordLogs => record_logs::check(&mut pass),
-            Check::State => state::check(&mut pass, head),
-            _ => checkpoints::check(&mut pass, head),
+            Check::Blocks => blocks::check(&mut context, head),
+            Check::Log => log::check(&mut context, head),
+            Check::Outcomes => index::outcomes(&mut context),
+            Check::Events => index::events(&mut context),
+            Check::RecordLogs => record_logs::check(&mut context),
+            Check::State => state::check(&mut context, head),
+            _ => checkpoints::check(&mut context, head),
         }
     }
 }
@@ -365,11 +365,11 @@ fn not_open(store: &str) -> StorageError {
 }
 
 /// Returns the store and its identity, or adds a finding if either is unreadable.
-fn usable(
+fn identify_store(
     opened: Result<Store, StorageError>,
     table: Table,
     name: &'static str,
-    found: &mut Findings,
+    findings: &mut Findings,
 ) -> Result<Option<(Store, StorageIdentity)>, StorageError> {
     let read = opened.and_then(|store| {
         let identity = StorageIdentity::read(&store, table)?;
@@ -379,11 +379,11 @@ fn usable(
         Ok(store) => Ok(Some(store)),
         Err(error @ StorageError::InUse { .. }) => Err(error),
         Err(error @ StorageError::Missing { .. }) => {
-            found.add_store(Problem::StoreMissing, table, name, error);
+            findings.add_store(Problem::StoreMissing, table, name, error);
             Ok(None)
         }
         Err(error) => {
-            found.add_store(Problem::StoreUnreadable, table, name, error);
+            findings.add_store(Problem::StoreUnreadable, table, name, error);
             Ok(None)
         }
     }

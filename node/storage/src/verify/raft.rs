@@ -12,7 +12,7 @@ use crate::{
     identity::decode,
     keys::{self, meta},
     ledger::HeadRecord,
-    raft_log::decode_entry,
+    raft_log::{TermStart, decode_entry},
 };
 
 /// Maximum size of an entry that is not a block. A Raft membership change takes a few bytes.
@@ -20,18 +20,18 @@ const MAX_CHANGE_BYTES: usize = 64;
 
 /// The bounds, commit index and terms that a scan of the Raft log found.
 #[derive(Default)]
-pub(super) struct LogFacts {
+pub(super) struct RaftLogSummary {
     pub(super) mark: SnapshotMark,
     pub(super) last: u64,
     /// The commit index in this node's hard state.
     pub(super) committed: u64,
     /// The snapshot whose installation was announced.
     pub(super) announced: Option<SnapshotMark>,
-    /// (first index, term) of each run of entries of one term.
-    runs: Vec<(u64, u64)>,
+    /// The start of each term that has entries, in ascending order.
+    term_starts: Vec<TermStart>,
 }
 
-impl LogFacts {
+impl RaftLogSummary {
     /// The term of the entry at `index`, if it is in the log.
     pub(super) fn term(&self, index: u64) -> Option<u64> {
         if index == self.mark.index {
@@ -40,103 +40,112 @@ impl LogFacts {
         if index < self.mark.index || index > self.last {
             return None;
         }
-        let run = self.runs.partition_point(|(first, _)| *first <= index).checked_sub(1)?;
-        Some(self.runs[run].1)
+        let position =
+            self.term_starts.partition_point(|start| start.index <= index).checked_sub(1)?;
+        Some(self.term_starts[position].term)
     }
 }
 
 /// Scans the Raft log, and returns its metadata and the number of its entries.
-pub(super) fn check(view: &View, found: &mut Findings) -> Result<(LogFacts, u64), StorageError> {
-    let mark: SnapshotMark = read(view, meta::MARK, found).unwrap_or_default();
-    let hard_state: HardState = read(view, meta::HARD_STATE, found).unwrap_or_default();
-    let announced = read(view, meta::INSTALLING, found);
+pub(super) fn check(
+    view: &View,
+    findings: &mut Findings,
+) -> Result<(RaftLogSummary, u64), StorageError> {
+    let mark: SnapshotMark = read(view, meta::MARK, findings).unwrap_or_default();
+    let hard_state: HardState = read(view, meta::HARD_STATE, findings).unwrap_or_default();
+    let announced = read(view, meta::INSTALLING, findings);
     let last = mark.index;
     let committed = hard_state.commit;
-    let mut facts = LogFacts { mark, last, committed, announced, runs: Vec::new() };
+    let mut summary = RaftLogSummary { mark, last, committed, announced, term_starts: Vec::new() };
     let mut rows = 0;
     let mut term = mark.term;
     for row in view.rows(Table::RaftEntries, Vec::new(), None) {
         let row = row?;
         rows += 1;
         let Some(index) = keys::parse_number(&row.key) else {
-            found.add(Problem::BadKey, Table::RaftEntries, &row.key, "not an index");
+            findings.add(Problem::BadKey, Table::RaftEntries, &row.key, "not an index");
             continue;
         };
-        if index != facts.last + 1 {
-            let detail = format!("the previous entry of the log is {}", facts.last);
-            found.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
+        if index != summary.last + 1 {
+            let detail = format!("the previous entry of the log is {}", summary.last);
+            findings.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
         }
-        facts.last = index.max(facts.last);
+        summary.last = index.max(summary.last);
         // `Check::Values` reports a damaged value.
         let Ok(body) = row.body else { continue };
         match decode_entry(&row.key, body) {
             Ok(entry) if entry.term < term => {
                 let detail = format!("term {} after term {term}", entry.term);
-                found.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
+                findings.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
             }
             Ok(entry) => {
-                if entry.term > term || facts.runs.is_empty() {
-                    facts.runs.push((index, entry.term));
+                if entry.term > term || summary.term_starts.is_empty() {
+                    summary.term_starts.push(TermStart { index, term: entry.term });
                 }
                 term = entry.term;
                 if let Err(reason) = check_payload(index, term, &entry.payload) {
-                    found.add(Problem::Undecodable, Table::RaftEntries, &row.key, reason);
+                    findings.add(Problem::Undecodable, Table::RaftEntries, &row.key, reason);
                 }
             }
             Err(_) => {
-                found.add(Problem::Undecodable, Table::RaftEntries, &row.key, "not a log entry");
+                findings.add(Problem::Undecodable, Table::RaftEntries, &row.key, "not a log entry");
             }
         }
     }
-    check_hard_state(&facts, hard_state, term, found);
-    Ok((facts, rows))
+    check_hard_state(&summary, hard_state, term, findings);
+    Ok((summary, rows))
 }
 
-fn check_hard_state(facts: &LogFacts, state: HardState, term: u64, found: &mut Findings) {
-    let mut wrong = |problem, detail: String| {
-        found.add(problem, Table::RaftMeta, meta::HARD_STATE, detail);
+fn check_hard_state(
+    summary: &RaftLogSummary,
+    state: HardState,
+    term: u64,
+    findings: &mut Findings,
+) {
+    let mut report = |problem, detail: String| {
+        findings.add(problem, Table::RaftMeta, meta::HARD_STATE, detail);
     };
-    if state.commit > facts.last {
+    if state.commit > summary.last {
         let detail =
-            format!("entry {} is committed, but the log ends at {}", state.commit, facts.last);
-        wrong(Problem::LogTailLost, detail);
+            format!("entry {} is committed, but the log ends at {}", state.commit, summary.last);
+        report(Problem::LogTailLost, detail);
     }
     if state.term < term {
         let detail = format!("term {} is below the log's term {term}", state.term);
-        wrong(Problem::HardStateBehind, detail);
+        report(Problem::HardStateBehind, detail);
     }
-    if state.commit < facts.mark.index {
+    if state.commit < summary.mark.index {
         let detail =
-            format!("commit {} is below the log's mark {}", state.commit, facts.mark.index);
-        wrong(Problem::HardStateBehind, detail);
+            format!("commit {} is below the log's mark {}", state.commit, summary.mark.index);
+        report(Problem::HardStateBehind, detail);
     }
 }
 
 /// Checks that the ledger's last applied entry is consistent with the Raft log.
-pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Findings) {
+pub(super) fn check_ledger(summary: &RaftLogSummary, head: &HeadRecord, findings: &mut Findings) {
     let applied = head.applied;
     let key = (Table::Meta, meta::HEAD);
-    if let Some(mark) = facts.announced {
+    if let Some(mark) = summary.announced {
         let detail = format!("a snapshot of entry {} was being installed", mark.index);
-        found.add(Problem::InstallUnfinished, Table::RaftMeta, meta::INSTALLING, detail);
+        findings.add(Problem::InstallUnfinished, Table::RaftMeta, meta::INSTALLING, detail);
         if (applied.index, applied.term) == (mark.index, mark.term) {
             // The next start completes the installation, and resets the log to match the ledger.
             return;
         }
     }
-    if applied.index < facts.mark.index {
+    if applied.index < summary.mark.index {
         let detail = format!(
             "entry {} is applied, but the log starts after {}",
-            applied.index, facts.mark.index
+            applied.index, summary.mark.index
         );
-        found.add(Problem::LogStartsAfterLedger, key.0, key.1, detail);
-    } else if applied.index > facts.last {
+        findings.add(Problem::LogStartsAfterLedger, key.0, key.1, detail);
+    } else if applied.index > summary.last {
         let detail =
-            format!("entry {} is applied, but the log ends at {}", applied.index, facts.last);
-        found.add(Problem::LogEndsBeforeLedger, key.0, key.1, detail);
-    } else if applied.index > 0 && facts.term(applied.index) != Some(applied.term) {
+            format!("entry {} is applied, but the log ends at {}", applied.index, summary.last);
+        findings.add(Problem::LogEndsBeforeLedger, key.0, key.1, detail);
+    } else if applied.index > 0 && summary.term(applied.index) != Some(applied.term) {
         let detail = format!("entry {} was applied with a different term", applied.index);
-        found.add(Problem::NotTheOrderedBlock, key.0, key.1, detail);
+        findings.add(Problem::NotTheOrderedBlock, key.0, key.1, detail);
     }
 }
 
@@ -152,7 +161,7 @@ fn check_payload(index: u64, term: u64, payload: &[u8]) -> Result<(), String> {
 }
 
 /// Reads a value of the Raft log's meta table. `Check::Values` reports a damaged value.
-fn read<T>(view: &View, key: &[u8], found: &mut Findings) -> Option<T>
+fn read<T>(view: &View, key: &[u8], findings: &mut Findings) -> Option<T>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {
@@ -160,7 +169,7 @@ where
     match decode(Table::RaftMeta, key, &bytes) {
         Ok(value) => Some(value),
         Err(error) => {
-            found.add(Problem::Undecodable, Table::RaftMeta, key, error);
+            findings.add(Problem::Undecodable, Table::RaftMeta, key, error);
             None
         }
     }

@@ -5,7 +5,7 @@ use precinto_protocol::{
     log::{Frontier, leaf_hash},
 };
 
-use super::{Pass, Problem};
+use super::{CheckContext, Problem};
 use crate::{engine::Table, error::StorageError, identity::decode, keys, ledger::RecordLogHead};
 
 /// A record log being read.
@@ -14,19 +14,19 @@ struct Log {
     next: u64,
     entries: Frontier,
     /// Whether all entries so far were readable. If not, the commitment cannot be checked.
-    whole: bool,
+    is_intact: bool,
 }
 
 /// Checks the entries, and returns the total number of entries and record logs.
-pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
+pub(super) fn check(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
     let mut rows = 0;
     let mut logs = 0;
     let mut current: Option<Log> = None;
-    for row in pass.ledger.rows(Table::RecordEntries, Vec::new(), None) {
+    for row in context.ledger.rows(Table::RecordEntries, Vec::new(), None) {
         let row = row?;
         rows += 1;
         let Some((key, index)) = keys::parse_record_entry(&row.key) else {
-            pass.found.add(
+            context.findings.add(
                 Problem::BadKey,
                 Table::RecordEntries,
                 &row.key,
@@ -35,36 +35,36 @@ pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
             continue;
         };
         if current.as_ref().is_none_or(|log| log.key != key) {
-            logs += finish(pass, current.take());
+            logs += finish(context, current.take());
             let key = key.to_vec();
             let entries = Frontier::new();
-            current = Some(Log { key, next: 0, entries, whole: true });
+            current = Some(Log { key, next: 0, entries, is_intact: true });
         }
         let Some(log) = &mut current else { continue };
         if index != log.next {
             let missing = keys::record_entry(&log.key, log.next);
             let detail = format!("the next stored entry is {index}");
-            pass.found.add(Problem::Missing, Table::RecordEntries, &missing, detail);
-            log.whole = false;
+            context.findings.add(Problem::Missing, Table::RecordEntries, &missing, detail);
+            log.is_intact = false;
         }
         log.next = index + 1;
         match row.body {
             Ok(entry) => log.entries.append(leaf_hash(&entry)),
-            Err(_) => log.whole = false,
+            Err(_) => log.is_intact = false,
         }
     }
-    logs += finish(pass, current);
-    Ok(rows + without_entries(pass, logs)?)
+    logs += finish(context, current);
+    Ok(rows + without_entries(context, logs)?)
 }
 
 /// Compares a fully read record log with its stored head. Returns 1 if it has a head, otherwise 0.
-fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
+fn finish(context: &mut CheckContext<'_>, log: Option<Log>) -> u64 {
     let Some(log) = log else { return 0 };
     let table = Table::RecordLogs;
-    let stored = match pass.ledger.get(table, &log.key) {
+    let stored = match context.ledger.get(table, &log.key) {
         Ok(Some(stored)) => stored,
         Ok(None) => {
-            pass.found.add(
+            context.findings.add(
                 Problem::Missing,
                 table,
                 &log.key,
@@ -76,21 +76,23 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
         Err(_) => return 1,
     };
     match decode::<RecordLogHead>(table, &log.key, &stored) {
-        Err(error) => pass.found.add(Problem::Undecodable, table, &log.key, error),
+        Err(error) => context.findings.add(Problem::Undecodable, table, &log.key, error),
         Ok(head) if head.count > log.next => {
             let missing = keys::record_entry(&log.key, log.next);
             let detail = format!("the record log has {} entries", head.count);
-            pass.found.add(Problem::Missing, Table::RecordEntries, &missing, detail);
+            context.findings.add(Problem::Missing, Table::RecordEntries, &missing, detail);
         }
         Ok(head) if head.count < log.next => {
             let surplus = keys::record_entry(&log.key, head.count);
             let detail = format!("the record log has {} entries", head.count);
-            pass.found.add(Problem::Surplus, Table::RecordEntries, &surplus, detail);
+            context.findings.add(Problem::Surplus, Table::RecordEntries, &surplus, detail);
         }
-        Ok(head) if log.whole => {
-            if !cbor::decode::<Frontier>(&head.commitment).is_ok_and(|it| it == log.entries) {
+        Ok(head) if log.is_intact => {
+            if !cbor::decode::<Frontier>(&head.commitment)
+                .is_ok_and(|frontier| frontier == log.entries)
+            {
                 let detail = "the commitment does not match the entries";
-                pass.found.add(Problem::WrongFrontier, table, &log.key, detail);
+                context.findings.add(Problem::WrongFrontier, table, &log.key, detail);
             }
         }
         Ok(_) => {}
@@ -99,21 +101,21 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
 }
 
 /// Reports the record logs that have no entries, and returns the number of all record logs.
-fn without_entries(pass: &mut Pass<'_>, with_entries: u64) -> Result<u64, StorageError> {
+fn without_entries(context: &mut CheckContext<'_>, with_entries: u64) -> Result<u64, StorageError> {
     let mut rows = 0;
-    for row in pass.ledger.rows(Table::RecordLogs, Vec::new(), None) {
+    for row in context.ledger.rows(Table::RecordLogs, Vec::new(), None) {
         row?;
         rows += 1;
     }
     if rows == with_entries {
         return Ok(rows);
     }
-    for row in pass.ledger.rows(Table::RecordLogs, Vec::new(), None) {
+    for row in context.ledger.rows(Table::RecordLogs, Vec::new(), None) {
         let key = row?.key;
         let from = keys::record_entry(&key, 0);
         let to = keys::record_entry(&key, u64::MAX);
-        if pass.ledger.rows(Table::RecordEntries, from, Some(to)).next().is_none() {
-            pass.found.add(
+        if context.ledger.rows(Table::RecordEntries, from, Some(to)).next().is_none() {
+            context.findings.add(
                 Problem::Surplus,
                 Table::RecordLogs,
                 &key,

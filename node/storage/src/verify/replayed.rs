@@ -15,7 +15,7 @@ use crate::{
 
 /// Tables whose contents are determined by executing blocks. The other tables depend on this node:
 /// how it received the blocks, what it signed, and what its peers reported.
-const DETERMINED: [Table; 9] = [
+const DETERMINISTIC_TABLES: [Table; 9] = [
     Table::State,
     Table::RecordLogs,
     Table::RecordEntries,
@@ -28,7 +28,7 @@ const DETERMINED: [Table; 9] = [
 ];
 
 /// Compares a ledger, row by row, with the ledger that a replay of its blocks produced. Returns the
-/// number of rows, the number of differences, and the [kept](super::MAX_FINDINGS) differences.
+/// number of rows, the number of differences, and the [retained](super::MAX_FINDINGS) differences.
 ///
 /// Both ledgers must start at the genesis and have the same height.
 ///
@@ -38,20 +38,20 @@ pub fn differences(
     stored: &LedgerView,
     replayed: &LedgerView,
 ) -> Result<(u64, u64, Vec<Finding>), StorageError> {
-    let mut found = Findings::default();
+    let mut findings = Findings::default();
     let mut rows = 0;
-    for table in DETERMINED {
-        rows += compare(table, stored, replayed, &mut found)?;
+    for table in DETERMINISTIC_TABLES {
+        rows += compare(table, stored, replayed, &mut findings)?;
     }
-    let (count, kept) = found.into_parts();
-    Ok((rows, count, kept))
+    let (count, retained) = findings.into_parts();
+    Ok((rows, count, retained))
 }
 
 fn compare(
     table: Table,
     stored: &LedgerView,
     replayed: &LedgerView,
-    found: &mut Findings,
+    findings: &mut Findings,
 ) -> Result<u64, StorageError> {
     let mut left = rows_of(stored.tables(), table);
     let mut right = rows_of(replayed.tables(), table);
@@ -68,7 +68,7 @@ fn compare(
         rows += 1;
         match (order, &ours, &theirs) {
             (Ordering::Less, Some(ours), _) => {
-                found.add(
+                findings.add(
                     Problem::Surplus,
                     table,
                     &ours.key,
@@ -76,7 +76,7 @@ fn compare(
                 );
             }
             (Ordering::Greater, _, Some(theirs)) => {
-                found.add(
+                findings.add(
                     Problem::Missing,
                     table,
                     &theirs.key,
@@ -85,7 +85,7 @@ fn compare(
             }
             (Ordering::Equal, Some(ours), Some(theirs)) if differ(ours, theirs) => {
                 let detail = "replaying the blocks produces a different value";
-                found.add(Problem::DiffersFromReplay, table, &ours.key, detail);
+                findings.add(Problem::DiffersFromReplay, table, &ours.key, detail);
             }
             _ => {}
         }

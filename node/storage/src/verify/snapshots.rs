@@ -8,7 +8,7 @@ use crate::{
 /// Reads and verifies every chunk, and returns the number of valid chunks read.
 pub(super) fn check(
     directory: &ChannelDirectory,
-    found: &mut Findings,
+    findings: &mut Findings,
 ) -> Result<u64, StorageError> {
     let mut rows = 0;
     let read = (|| {
@@ -23,7 +23,7 @@ pub(super) fn check(
     match read {
         Err(error @ StorageError::BadSnapshot(_)) => {
             // Snapshots are in no table, so pass the table that they are built from.
-            found.add_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
+            findings.add_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
         }
         Err(error) => return Err(error),
         Ok(()) => {}

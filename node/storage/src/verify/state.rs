@@ -7,7 +7,7 @@ use precinto_protocol::{
     state::{Entry, StateKey, Trie},
 };
 
-use super::{Pass, Problem};
+use super::{CheckContext, Problem};
 use crate::{
     engine::{Row, Table},
     error::StorageError,
@@ -17,30 +17,33 @@ use crate::{
 };
 
 /// Compares the computed state root with the newest block's, and returns the number of keys.
-pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
+pub(super) fn check(
+    context: &mut CheckContext<'_>,
+    head: &HeadRecord,
+) -> Result<u64, StorageError> {
     let key = keys::number(head.height);
-    let summary = pass.ledger.get(Table::Summaries, &key)?;
+    let summary = context.ledger.get(Table::Summaries, &key)?;
     let summary: Option<BlockSummary> =
         summary.map(|bytes| decode(Table::Summaries, &key, &bytes)).transpose()?;
     let expected = summary.map(|summary| summary.state_root);
-    let (root, rows) = match root(pass)? {
+    let (root, rows) = match root(context)? {
         Ok(tree) => (tree.root(), tree.len()),
         Err(key) => {
             let detail = "a plain value and a record log have the same key";
-            pass.found.add(Problem::Surplus, Table::RecordLogs, &key, detail);
+            context.findings.add(Problem::Surplus, Table::RecordLogs, &key, detail);
             return Ok(0);
         }
     };
     if expected.is_some_and(|expected: Hash| expected != root) {
         let detail = format!("the computed state root of block {} is {root}", head.height);
-        pass.found.add(Problem::WrongStateRoot, Table::Meta, meta::HEAD, detail);
+        context.findings.add(Problem::WrongStateRoot, Table::Meta, meta::HEAD, detail);
     }
     Ok(rows)
 }
 
 /// Builds the state tree, or returns the key that occurs twice. Fails at an unreadable value.
-fn root(pass: &Pass<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
-    let entries = |table| pass.ledger.rows(table, Vec::new(), None);
+fn root(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
+    let entries = |table| context.ledger.rows(table, Vec::new(), None);
     let mut plain = entries(Table::State).map(plain_entry).peekable();
     let mut logs = entries(Table::RecordLogs).map(log_entry).peekable();
     let mut failed = None;
@@ -69,14 +72,14 @@ fn root(pass: &Pass<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
     }
 }
 
-type Loaded = Result<(StateKey, Entry), StorageError>;
+type LoadedEntry = Result<(StateKey, Entry), StorageError>;
 
-fn plain_entry(row: Result<Row, StorageError>) -> Loaded {
+fn plain_entry(row: Result<Row, StorageError>) -> LoadedEntry {
     let Row { key, body } = row?;
     Ok((state_key(Table::State, &key)?, Entry::plain(&body?)))
 }
 
-fn log_entry(row: Result<Row, StorageError>) -> Loaded {
+fn log_entry(row: Result<Row, StorageError>) -> LoadedEntry {
     let Row { key, body } = row?;
     let head: RecordLogHead = decode(Table::RecordLogs, &key, &body?)?;
     let log: Frontier = cbor::decode(&head.commitment).map_err(|error| {

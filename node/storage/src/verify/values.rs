@@ -11,13 +11,13 @@ use crate::{
     verify::Severity,
 };
 
-pub(super) fn check(raft: Option<&View>, ledger: Option<&View>, found: &mut Findings) -> u64 {
+pub(super) fn check(raft: Option<&View>, ledger: Option<&View>, findings: &mut Findings) -> u64 {
     let raft = raft.into_iter().flat_map(|view| RAFT_TABLES.iter().map(move |t| (view, *t)));
     let ledger = ledger.into_iter().flat_map(|view| LEDGER_TABLES.iter().map(move |t| (view, *t)));
-    raft.chain(ledger).map(|(view, table)| check_table(view, table, found)).sum()
+    raft.chain(ledger).map(|(view, table)| check_table(view, table, findings)).sum()
 }
 
-fn check_table(view: &View, table: Table, found: &mut Findings) -> u64 {
+fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
     let mut rows = 0;
     let mut last = Vec::new();
     for row in view.rows(table, Vec::new(), None) {
@@ -25,7 +25,7 @@ fn check_table(view: &View, table: Table, found: &mut Findings) -> u64 {
             Ok(row) => row,
             Err(error) => {
                 let detail = format!("failed to read the rest of the table: {}", reason(&error));
-                found.add(Problem::TableUnreadable, table, &last, detail);
+                findings.add(Problem::TableUnreadable, table, &last, detail);
                 return rows;
             }
         };
@@ -37,9 +37,9 @@ fn check_table(view: &View, table: Table, found: &mut Findings) -> u64 {
             };
             if (table, row.key.as_slice()) == (Table::Meta, meta::SIGNED) {
                 // A rebuilt ledger could not recover the last signed size and root.
-                found.add_as(Severity::Promise, problem, (table, &row.key), reason(&error));
+                findings.add_as(Severity::Promise, problem, (table, &row.key), reason(&error));
             } else {
-                found.add(problem, table, &row.key, reason(&error));
+                findings.add(problem, table, &row.key, reason(&error));
             }
         }
         last = row.key;

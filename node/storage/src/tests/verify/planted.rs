@@ -4,25 +4,26 @@
 use precinto_protocol::{cbor, hash::Hash, log::Frontier};
 
 use super::{
-    Copy, n, whole,
+    StorageCopy, intact, n,
     world::{BLOCKS, LEAVES, NODE, identity, log_key, plain_key, transaction},
 };
 use crate::{
     HardState, SnapshotMark,
     engine::{Engine, Table, options::LEDGER_TABLES, rocks::RocksEngine},
     keys::{self, meta},
-    ledger::{CheckpointRecord, HeadRecord, RecordLogHead, Signed},
+    ledger::{CheckpointRecord, HeadRecord, LastSigned, RecordLogHead},
 };
 
-type Plant = fn(&Copy);
+type Injection = fn(&StorageCopy);
 type Expected<'a> = (&'a str, &'a str, &'a str, &'a str);
 
-/// Damage that is named by exactly these findings: check, code, table, key.
-fn assert_named(plants: &[(&str, Plant, &[Expected<'_>])]) {
-    let whole = whole();
-    for (what, plant, expected) in plants {
-        let copy = Copy::of(&whole);
-        plant(&copy);
+/// Injects each kind of damage into a fresh copy, and asserts that verification reports exactly the
+/// expected findings.
+fn assert_findings(injections: &[(&str, Injection, &[Expected<'_>])]) {
+    let intact = intact();
+    for (what, inject, expected) in injections {
+        let copy = StorageCopy::of(&intact);
+        inject(&copy);
         let found = copy.findings();
         let found: Vec<_> = found.iter().map(|(a, b, c, key)| (*a, *b, *c, key.as_str())).collect();
         assert_eq!(found, *expected, "{what}");
@@ -31,7 +32,7 @@ fn assert_named(plants: &[(&str, Plant, &[Expected<'_>])]) {
 
 #[test]
 fn damage_of_the_raft_log_is_named() {
-    assert_named(&[
+    assert_findings(&[
         (
             "a hole",
             |copy| copy.delete(Table::RaftEntries, &n(5)),
@@ -110,16 +111,16 @@ fn damage_of_the_raft_log_is_named() {
 
 #[test]
 fn damage_of_blocks_and_summaries_is_named() {
-    assert_named(&[
+    assert_findings(&[
         (
             "another block's bytes under a checksum that is wrong",
             |copy| {
                 let engine = RocksEngine::open(
-                    &copy.place.directory.path().join("channel/ledger-0"),
+                    &copy.backend.directory.path().join("channel/ledger-0"),
                     LEDGER_TABLES,
                 );
-                let sealed = engine.unwrap().view().get(Table::Blocks, &n(1)).unwrap().unwrap();
-                copy.put_raw(Table::Blocks, &n(2), &sealed);
+                let wrapped = engine.unwrap().view().get(Table::Blocks, &n(1)).unwrap().unwrap();
+                copy.put_raw(Table::Blocks, &n(2), &wrapped);
             },
             &[("values", "bad-value", "blocks", "2")],
         ),
@@ -179,7 +180,7 @@ fn damage_of_blocks_and_summaries_is_named() {
 
 #[test]
 fn damage_of_the_log_is_named() {
-    assert_named(&[
+    assert_findings(&[
         (
             "the leaves of a block dropped",
             |copy| copy.delete(Table::Leaves, &keys::page(&[], LEAVES)),
@@ -254,7 +255,7 @@ fn damage_of_outcomes_events_and_the_index_is_named() {
     let first = &first[..];
     let second = &second[..];
     let surplus = &Hash([9; 32]).to_hex()[..];
-    assert_named(&[
+    assert_findings(&[
         (
             "a transaction's entry dropped",
             |copy| copy.delete(Table::Transactions, transaction(2, 0).as_bytes()),
@@ -325,7 +326,7 @@ fn damage_of_state_and_record_logs_is_named() {
     let log = &hex(log_key().as_bytes())[..];
     let entry = &format!("{log}/5")[..];
     let last = &format!("{log}/13")[..];
-    assert_named(&[
+    assert_findings(&[
         (
             "an entry dropped",
             |copy| {
@@ -376,11 +377,11 @@ fn damage_of_state_and_record_logs_is_named() {
 }
 
 #[test]
-fn what_was_signed_and_contradicts_the_log_is_named() {
+fn checkpoints_that_contradict_the_log_are_reported() {
     let size = BLOCKS * LEAVES;
     let key = keys::checkpoint(NODE, size);
     assert_eq!(key, keys::checkpoint(3, 24));
-    assert_named(&[
+    assert_findings(&[
         (
             "a checkpoint beside the log",
             |copy| {
@@ -397,14 +398,16 @@ fn what_was_signed_and_contradicts_the_log_is_named() {
         (
             "signed beside the log",
             |copy| {
-                let beside = |signed: &mut Signed| signed.root = Hash::ZERO;
+                let beside = |signed: &mut LastSigned| signed.root = Hash::ZERO;
                 copy.change(Table::Meta, meta::SIGNED, beside);
             },
             &[("checkpoints", "checkpoint-beside-log", "meta", "signed")],
         ),
         (
             "signed above the log",
-            |copy| copy.change(Table::Meta, meta::SIGNED, |signed: &mut Signed| signed.size = 30),
+            |copy| {
+                copy.change(Table::Meta, meta::SIGNED, |signed: &mut LastSigned| signed.size = 30)
+            },
             &[("checkpoints", "checkpoint-above-log", "meta", "signed")],
         ),
         (

@@ -55,9 +55,9 @@ pub(super) fn transaction(height: u64, index: u32) -> Hash {
     sha256(&[b"transaction", &height.to_be_bytes(), &index.to_be_bytes()])
 }
 
-/// What carries over from one block to the next.
+/// The state of the block generator, which carries over from one block to the next.
 #[derive(Default)]
-pub(super) struct World {
+pub(super) struct BlockGenerator {
     summaries: Vec<BlockSummary>,
     entries: Vec<LogEntry>,
     trie: Trie,
@@ -68,17 +68,19 @@ pub(super) struct World {
 /// Keys and their new values.
 type Writes = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
-impl World {
-    /// The genesis and this many blocks after it, with the world that they leave.
-    pub(super) fn of(blocks: u64) -> (World, Vec<BlockBatch>) {
-        let mut world = World::default();
+impl BlockGenerator {
+    /// Generates the genesis and `blocks` further blocks. Returns the generator's final state, and
+    /// the batches.
+    pub(super) fn of(blocks: u64) -> (BlockGenerator, Vec<BlockBatch>) {
+        let mut world = BlockGenerator::default();
         let batches = (0..=blocks).map(|height| world.next(height)).collect();
         (world, batches)
     }
 
-    /// Fills the storage with the genesis, [`BLOCKS`] blocks and what a node signs.
+    /// Fills the storage with the genesis, [`BLOCKS`] blocks, two signed checkpoints and one
+    /// evidence entry.
     pub(super) fn fill(raft_log: &RaftLog, ledger: &Ledger) {
-        let (world, batches) = World::of(BLOCKS);
+        let (world, batches) = BlockGenerator::of(BLOCKS);
         for batch in &batches {
             ledger.commit_block(batch).unwrap();
         }
@@ -124,7 +126,7 @@ impl World {
             outcomes: 0,
             events: 0,
         };
-        let mut batch = Grown::default();
+        let mut batch = BlockAdditions::default();
         let block = if height == 0 {
             GENESIS.to_vec()
         } else {
@@ -157,7 +159,7 @@ impl World {
         }
     }
 
-    /// A block after an empty entry.
+    /// Appends an empty Raft entry, and then an entry with `payload`.
     fn order(&mut self, index: u64, term: u64, payload: Vec<u8>) {
         self.entries.push(LogEntry { index: index - 1, term, payload: Vec::new() });
         self.entries.push(LogEntry { index, term, payload });
@@ -196,7 +198,7 @@ impl World {
         (writes.collect(), vec![append])
     }
 
-    fn outcomes(&mut self, summary: &BlockSummary, batch: &mut Grown) {
+    fn outcomes(&mut self, summary: &BlockSummary, batch: &mut BlockAdditions) {
         self.leaf(batch, vec![0xd2, summary.height as u8]);
         let rejected = Outcome::Rejected { code: "no".into() };
         for (index, outcome) in (0..).zip([Outcome::Committed, rejected]) {
@@ -233,7 +235,7 @@ impl World {
         }
     }
 
-    fn leaf(&mut self, batch: &mut Grown, leaf: Vec<u8>) {
+    fn leaf(&mut self, batch: &mut BlockAdditions, leaf: Vec<u8>) {
         self.log.append_with(leaf_hash(&leaf), |level, index, hash| {
             batch.nodes.push(LogNode { level, index, hash: *hash });
         });
@@ -241,9 +243,9 @@ impl World {
     }
 }
 
-/// What a block adds to the log.
+/// The leaves, tree nodes and outcomes that one block adds.
 #[derive(Default)]
-struct Grown {
+struct BlockAdditions {
     leaves: Vec<Vec<u8>>,
     nodes: Vec<LogNode>,
     outcomes: Vec<(Hash, Vec<u8>)>,
