@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, fmt, mem};
 use minicbor::bytes::ByteVec;
 use precinto_consensus::{Applied, Committed, Input};
 use precinto_execution::{
-    BlockEffects, EmittedEvent, Fatal, ItemFate, Ledger as Executor, Prechecked, PreparedBlock,
-    Registry, ViewError,
+    BlockEffects, EmittedEvent, Fatal, ItemResult, Ledger as Executor, PrecheckedItem,
+    PreparedBlock, Registry, ViewError,
 };
 use precinto_protocol::{
     block::Block,
@@ -29,13 +29,22 @@ use crate::{
     provable::{Provable, Version},
 };
 
+/// The position of an entry in the Raft log.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct EntryId {
+    /// Raft index.
+    pub index: u64,
+    /// Raft term.
+    pub term: u64,
+}
+
 /// A committed entry, ready to be executed.
 pub struct Job {
     /// Raft index.
     index: u64,
     /// Raft term.
     term: u64,
-    what: What,
+    payload: Payload,
 }
 
 impl fmt::Debug for Job {
@@ -44,9 +53,9 @@ impl fmt::Debug for Job {
     }
 }
 
-enum What {
+enum Payload {
     /// An empty entry, which a new leader appends.
-    Nothing,
+    Empty,
     Change(MembershipChange),
     Block {
         bytes: Vec<u8>,
@@ -59,18 +68,18 @@ enum What {
 ///
 /// # Panics
 /// If the entry's block cannot be decoded. Every block is checked before it is appended.
-pub fn prepare(entry: Committed, check: impl FnOnce(&[ByteVec]) -> Vec<Prechecked>) -> Job {
+pub fn prepare(entry: Committed, check: impl FnOnce(&[ByteVec]) -> Vec<PrecheckedItem>) -> Job {
     let Committed { index, term, block: bytes, change } = entry;
-    let what = match change {
-        Some(change) => What::Change(change),
-        None if bytes.is_empty() => What::Nothing,
+    let payload = match change {
+        Some(change) => Payload::Change(change),
+        None if bytes.is_empty() => Payload::Empty,
         None => {
             let block = Block::decode(&bytes).expect("a block was checked before it was appended");
             let block = Box::new(PreparedBlock::prechecked_by(block, check));
-            What::Block { bytes, block }
+            Payload::Block { bytes, block }
         }
     };
-    Job { index, term, what }
+    Job { index, term, payload }
 }
 
 /// The reason why an entry cannot be executed. Except after `MissingCode`, the node must stop.
@@ -102,9 +111,9 @@ pub enum ApplyError {
     Registry(#[from] ViewError),
 }
 
-/// The result of a job that is now in the ledger. The caller reports its parts in the order of the
-/// fields.
-pub struct Done {
+/// The result of a job whose effects are now in the ledger. The caller must report the fields in
+/// their declared order.
+pub struct JobResult {
     /// The registry's nodes, if the job may have changed them. The replica receives them first.
     pub nodes: Option<Vec<Node>>,
     /// The active protocol version, if the job may have changed it.
@@ -123,7 +132,7 @@ pub struct Done {
     installed: Option<LedgerView>,
 }
 
-impl Done {
+impl JobResult {
     /// Removes the transactions that ended from the pending table, and returns their ids. Call this
     /// before reporting any result of the job.
     ///
@@ -135,7 +144,7 @@ impl Done {
             ended.extend(pending.finish(self.finished(), self.time_ms));
             return Ok(ended);
         };
-        pending.forget_overtaken(self.time_ms, |expires_ms, id| {
+        pending.remove_covered_by_snapshot(self.time_ms, |expires_ms, id| {
             Ok(view.state(SystemKey::replay(expires_ms, id).as_bytes())?.is_some())
         })
     }
@@ -148,11 +157,11 @@ impl Done {
 
     /// Returns the transactions that the job finished.
     fn finished(&self) -> impl Iterator<Item = TransactionId> + '_ {
-        let fates = self.effects.iter().flat_map(|effects| &effects.fates);
-        fates.filter_map(|fate| match fate {
-            ItemFate::Executed(id) | ItemFate::Duplicate(id) => Some(*id),
+        let item_results = self.effects.iter().flat_map(|effects| &effects.item_results);
+        item_results.filter_map(|item_result| match item_result {
+            ItemResult::Executed(id) | ItemResult::Duplicate(id) => Some(*id),
             // Void and expired items stay pending until ledger time passes their expiry.
-            ItemFate::Void(_) | ItemFate::Expired(_) => None,
+            ItemResult::Void(_) | ItemResult::Expired(_) => None,
         })
     }
 }
@@ -201,15 +210,17 @@ impl Applier {
     /// # Errors
     /// See [`ApplyError`]. The ledger never holds a part of an entry. Except after `MissingCode`,
     /// nothing more may be applied.
-    pub fn apply(&mut self, job: Job) -> Result<Done, ApplyError> {
-        let Job { index, term, what } = job;
-        match what {
-            What::Nothing => {
+    pub fn apply(&mut self, job: Job) -> Result<JobResult, ApplyError> {
+        let Job { index, term, payload } = job;
+        match payload {
+            Payload::Empty => {
                 self.advance(index, term)?;
-                Ok(self.done(Input::Applied(self.last)))
+                Ok(self.base_result(Input::Applied(self.last)))
             }
-            What::Change(change) => self.change((index, term), change),
-            What::Block { bytes, block } => self.block((index, term), bytes, block),
+            Payload::Change(change) => self.apply_change(EntryId { index, term }, change),
+            Payload::Block { bytes, block } => {
+                self.apply_block(EntryId { index, term }, bytes, block)
+            }
         }
     }
 
@@ -221,23 +232,23 @@ impl Applier {
     ///
     /// # Panics
     /// If the ledger is empty.
-    pub fn install(&mut self, ledger: Ledger, executor: Executor) -> Result<Done, ApplyError> {
+    pub fn install(&mut self, ledger: Ledger, executor: Executor) -> Result<JobResult, ApplyError> {
         self.ledger.replace(ledger);
         *self = Applier::new(executor, self.ledger.clone(), self.provable.clone());
         let nodes = self.nodes()?;
         let installed = Some(self.ledger.view());
-        let done = self.done(Input::Applied(self.last));
-        Ok(Done {
+        let result = self.base_result(Input::Applied(self.last));
+        Ok(JobResult {
             nodes: Some(nodes),
             protocol: Some(self.protocol()?),
             applied: None,
             installed,
-            ..done
+            ..result
         })
     }
 
-    fn done(&self, applied: Input) -> Done {
-        Done {
+    fn base_result(&self, applied: Input) -> JobResult {
+        JobResult {
             nodes: None,
             protocol: None,
             effects: None,
@@ -249,11 +260,11 @@ impl Applier {
         }
     }
 
-    fn change(
+    fn apply_change(
         &mut self,
-        (index, term): (u64, u64),
+        EntryId { index, term }: EntryId,
         change: MembershipChange,
-    ) -> Result<Done, ApplyError> {
+    ) -> Result<JobResult, ApplyError> {
         let view = StatePort(self.ledger.view());
         let changed = self.executor.change_members(change, &view);
         let changed = changed.map_err(|error| ApplyError::Execution { index, error })?;
@@ -263,8 +274,8 @@ impl Applier {
         // from former voters that may be permanently gone.
         self.ledger.get().sync()?;
         let membership = self.executor.membership().clone();
-        let done = self.done(Input::Changed { applied: self.last, membership });
-        Ok(Done { change: Some((change, changed)), ..done })
+        let result = self.base_result(Input::Changed { applied: self.last, membership });
+        Ok(JobResult { change: Some((change, changed)), ..result })
     }
 
     /// Records an entry without a block as applied.
@@ -276,17 +287,17 @@ impl Applier {
         Ok(())
     }
 
-    fn block(
+    fn apply_block(
         &mut self,
-        (index, term): (u64, u64),
+        EntryId { index, term }: EntryId,
         bytes: Vec<u8>,
         block: Box<PreparedBlock>,
-    ) -> Result<Done, ApplyError> {
+    ) -> Result<JobResult, ApplyError> {
         let view = StatePort(self.ledger.view());
         let mut effects = match self.executor.execute(&block, &view) {
             Ok(effects) => effects,
             Err(Fatal::MissingCode(hash)) => {
-                let job = Job { index, term, what: What::Block { bytes, block } };
+                let job = Job { index, term, payload: Payload::Block { bytes, block } };
                 return Err(ApplyError::MissingCode { hash, job });
             }
             Err(error) => return Err(ApplyError::Execution { index, error }),
@@ -295,7 +306,7 @@ impl Applier {
         let prefix = RegistryKey::nodes();
         let registered = effects.writes.plain.keys().any(|key| prefix.is_prefix_of(key));
         let membership = cbor::encode(self.executor.membership());
-        let batch = batch((index, term), bytes, &mut effects, membership);
+        let batch = batch(EntryId { index, term }, bytes, &mut effects, membership);
         let ledger = self.ledger.get();
         ledger.commit_block(&batch)?;
         let trie = self.executor.trie().clone();
@@ -306,7 +317,12 @@ impl Applier {
         self.height = effects.height;
         let nodes = registered.then(|| self.nodes()).transpose()?;
         let protocol = activated.then(|| self.protocol()).transpose()?;
-        Ok(Done { nodes, protocol, effects: Some(effects), ..self.done(Input::Applied(self.last)) })
+        Ok(JobResult {
+            nodes,
+            protocol,
+            effects: Some(effects),
+            ..self.base_result(Input::Applied(self.last))
+        })
     }
 
     /// Returns the active protocol version. The replica must be given it at the start.
@@ -324,7 +340,7 @@ impl Applier {
 
 /// Builds the ledger's write batch for a block. Writes, leaves and log nodes move out of `effects`.
 pub(crate) fn batch(
-    entry: (u64, u64),
+    entry: EntryId,
     bytes: Vec<u8>,
     effects: &mut BlockEffects,
     membership: Vec<u8>,
@@ -349,7 +365,7 @@ pub(crate) fn batch(
 /// Builds a write batch with the block's state changes, but without its history. The writes move
 /// out of `effects`.
 pub(crate) fn state_batch(
-    (index, term): (u64, u64),
+    EntryId { index, term }: EntryId,
     effects: &mut BlockEffects,
     membership: Vec<u8>,
 ) -> BlockBatch {
@@ -384,9 +400,9 @@ fn state_writes(plain: BTreeMap<StateKey, Option<Vec<u8>>>) -> Vec<(Vec<u8>, Opt
 }
 
 fn record_logs(
-    grown: BTreeMap<StateKey, precinto_execution::RecordLogAppend>,
+    appends: BTreeMap<StateKey, precinto_execution::RecordLogAppend>,
 ) -> Vec<RecordLogAppend> {
-    grown
+    appends
         .into_iter()
         .map(|(key, append)| RecordLogAppend {
             key: key.into_bytes(),

@@ -23,14 +23,15 @@
 //! A majority is not evidence against a node that executed different blocks: see [`Dispute`].
 
 mod dispute;
+mod store;
 
 pub use dispute::Dispute;
+pub use store::stored;
 
 use std::{collections::BTreeMap, mem, sync::Arc};
 
 use precinto_protocol::{
     block::{Origin, SignedHeader},
-    cbor,
     checkpoint::{Checkpoint, SignedCheckpoint},
     evidence::{Evidence, Misconduct},
     hash::Hash,
@@ -38,22 +39,17 @@ use precinto_protocol::{
     keys::{PublicKey, SigningKey},
     registry::Node,
 };
-use precinto_storage::{BlockSummary, Head, Ledger, LedgerView, StorageError, StoredCheckpoint};
+use precinto_storage::{BlockSummary, Head, Ledger, LedgerView, StorageError};
 
+use self::store::{load_stored, prune, unless_writes_disabled};
 use crate::{
     LedgerCell,
     boundary::{Boundary, boundary, root_at},
-    compare::{Case, Compare, Verdict},
+    compare::{EvidenceStrength, PeerComparison, Verdict},
     evidence,
     mutated::mutated,
     provable::{Provable, signer_set},
 };
-
-/// Minimum number of checkpoints per node that remain after pruning.
-const KEEP: usize = 64;
-
-/// Counting reads every checkpoint, so only about one in this many triggers pruning.
-const LOOK_EVERY: u8 = 16;
 
 /// Ledger time between two checkpoints under load, in milliseconds. Each checkpoint costs every
 /// node an fsync.
@@ -132,25 +128,25 @@ impl Draft {
     /// # Errors
     /// Any storage error; [`StorageError::ContradictsSigned`] if the checkpoint conflicts with one
     /// that this node signed before.
-    pub fn save(self) -> Result<Saved, StorageError> {
+    pub fn save(self) -> Result<SavedCheckpoint, StorageError> {
         let stored = stored(&self.signed);
         self.ledger.save_own_checkpoint(&stored)?;
         prune(&self.ledger, &stored)?;
-        Ok(Saved(self.signed, self.block))
+        Ok(SavedCheckpoint(self.signed, self.block))
     }
 }
 
 /// A checkpoint of this node that is durable, and so survives a power failure.
-pub struct Saved(SignedCheckpoint, BlockSummary);
+pub struct SavedCheckpoint(SignedCheckpoint, BlockSummary);
 
 /// The state of a node's attestation: its newest checkpoint, and the comparison with its peers.
 pub struct Attestation {
-    parts: Attester,
+    attester: Attester,
     nodes: Arc<Vec<Node>>,
     /// Parsed attestation keys of the active nodes.
     keys: BTreeMap<NodeId, PublicKey>,
-    compare: Compare,
-    inquiries: dispute::Inquiries,
+    comparison: PeerComparison,
+    disputes: dispute::Disputes,
     /// The checkpoint that this node signed last, possibly before a restart.
     newest: Option<SignedCheckpoint>,
     /// The block of `newest`, unless that was signed before a restart.
@@ -167,15 +163,15 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error.
-    pub fn new(parts: Attester, nodes: Arc<Vec<Node>>) -> Result<Attestation, StorageError> {
-        let mut compare = Compare::new(parts.member.clone(), &nodes);
-        let newest = recall(&parts, &nodes, &mut compare)?;
+    pub fn new(attester: Attester, nodes: Arc<Vec<Node>>) -> Result<Attestation, StorageError> {
+        let mut comparison = PeerComparison::new(attester.member.clone(), &nodes);
+        let newest = load_stored(&attester, &nodes, &mut comparison)?;
         Ok(Attestation {
-            parts,
+            attester,
             keys: attestation_keys(&nodes),
             nodes,
-            compare,
-            inquiries: dispute::Inquiries::default(),
+            comparison,
+            disputes: dispute::Disputes::default(),
             newest,
             newest_block: None,
             suspended: false,
@@ -186,10 +182,10 @@ impl Attestation {
 
     /// Updates the registry's nodes. The replacement of a node may end a dispute.
     pub fn set_nodes(&mut self, nodes: Arc<Vec<Node>>) {
-        self.compare.set_nodes(&nodes);
+        self.comparison.set_nodes(&nodes);
         self.keys = attestation_keys(&nodes);
         self.nodes = nodes;
-        self.judge();
+        self.apply_verdict();
     }
 
     /// Returns the checkpoint that this node signed last. It is durable, so it may be sent at any
@@ -216,7 +212,7 @@ impl Attestation {
         if self.suspended || self.halted || !self.is_registered() {
             return Ok(None);
         }
-        let ledger = self.parts.ledger.get();
+        let ledger = self.attester.ledger.get();
         let Some(Head { mut block, .. }) = ledger.head() else { return Ok(None) };
         if !quiet {
             let view = ledger.view();
@@ -233,13 +229,16 @@ impl Attestation {
             block = ledger.view().summary(block.height.saturating_sub(2))?.unwrap_or(block);
         }
         let checkpoint = self.checkpoint(&block);
-        // The empty log needs no signature. A checkpoint below the last signed one indicates a
-        // fault, so it is drafted and storage refuses it. The exception is a slot's first block: a
-        // later block of that slot may have been signed when it seemed to be the last.
-        let done = self.newest.map_or(checkpoint.size == 0, |newest| {
+        // Skip the empty log, and the checkpoint that is already signed.
+        //
+        // A checkpoint that is smaller than the last signed one normally indicates a fault. It is
+        // still drafted, so that storage refuses it and the node halts. The first block of a slot
+        // is the exception and is skipped, because the node may have signed a later block of that
+        // slot while the network was idle.
+        let skip = self.newest.map_or(checkpoint.size == 0, |newest| {
             newest.checkpoint == checkpoint || !quiet && checkpoint.size < newest.checkpoint.size
         });
-        Ok((!done).then(|| Draft { signed: self.sign(checkpoint, time_s), block, ledger }))
+        Ok((!skip).then(|| Draft { signed: self.sign(checkpoint, time_s), block, ledger }))
     }
 
     /// Returns the attested log size: the number of leaves that as many members have signed as the
@@ -248,9 +247,9 @@ impl Attestation {
     /// # Errors
     /// Any storage error.
     pub fn attested(&self) -> Result<u64, StorageError> {
-        let signers = signer_set(&self.parts.ledger.view())?;
+        let signers = signer_set(&self.attester.ledger.view())?;
         let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
-        Ok(self.compare.attested(&signers, (self.parts.node, own)))
+        Ok(self.comparison.attested(&signers, (self.attester.node, own)))
     }
 
     /// Returns the log size that more than half of the members have signed, as a proof requires.
@@ -258,9 +257,9 @@ impl Attestation {
     /// # Errors
     /// Any storage error.
     pub fn signed_by_majority(&self) -> Result<u64, StorageError> {
-        let signers = signer_set(&self.parts.ledger.view())?;
+        let signers = signer_set(&self.attester.ledger.view())?;
         let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
-        Ok(self.compare.signed_by(signers.majority(), &signers, (self.parts.node, own)))
+        Ok(self.comparison.signed_by(signers.majority(), &signers, (self.attester.node, own)))
     }
 
     /// Handles the result of saving a draft. Returns the checkpoint if it may now be sent to peers.
@@ -269,17 +268,19 @@ impl Attestation {
     /// Any storage error, after which the node must stop.
     pub fn saved(
         &mut self,
-        saved: Result<Saved, StorageError>,
+        saved: Result<SavedCheckpoint, StorageError>,
     ) -> Result<Option<SignedCheckpoint>, StorageError> {
         if let Err(error @ StorageError::ContradictsSigned { .. }) = saved {
             self.halt(format!("this node contradicts its own earlier checkpoint: {error}"));
             return Ok(None);
         }
-        let Some(Saved(signed, block)) = written(saved)? else { return Ok(None) };
+        let Some(SavedCheckpoint(signed, block)) = unless_writes_disabled(saved)? else {
+            return Ok(None);
+        };
         self.newest = Some(signed);
         self.newest_block = Some(block);
-        self.parts.provable.cosigned(&signed)?;
-        self.prove_with(&signed)?;
+        self.attester.provable.cosigned(&signed)?;
+        self.strengthen_evidence(&signed)?;
         Ok(Some(signed))
     }
 
@@ -288,16 +289,21 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error, after which the node must stop.
-    pub fn hear(&mut self, signed: SignedCheckpoint, from: NodeId) -> Result<(), StorageError> {
+    pub fn receive_checkpoint(
+        &mut self,
+        signed: SignedCheckpoint,
+        from: NodeId,
+    ) -> Result<(), StorageError> {
         let key = self.keys.get(&signed.node);
         let ours = self.is_ours(&signed.checkpoint);
         if ours && key.is_none() && signed.node == from {
             // The peer was just retired, or this ledger has not reached its registration yet.
             return Ok(());
         }
-        let by_other = signed.node != self.parts.node && key.is_some_and(|key| signed.verify(key));
+        let by_other =
+            signed.node != self.attester.node && key.is_some_and(|key| signed.verify(key));
         if !ours || !by_other {
-            self.dropped("bad-checkpoint", from);
+            self.report_dropped("bad-checkpoint", from);
             return Ok(());
         }
         self.check(signed)
@@ -307,9 +313,9 @@ impl Attestation {
     /// when a checkpoint of that size contradicts this node.
     ///
     /// # Errors
-    /// As [`Attestation::hear_block`].
-    pub fn block_around(&self, size: u64) -> Result<Option<SignedHeader>, StorageError> {
-        evidence::block_around(&self.parts.ledger.view(), size)
+    /// As [`Attestation::receive_header`].
+    pub fn header_at_size(&self, size: u64) -> Result<Option<SignedHeader>, StorageError> {
+        evidence::header_at_size(&self.attester.ledger.view(), size)
     }
 
     /// Compares the waiting checkpoints whose size this node's log has now reached.
@@ -317,20 +323,20 @@ impl Attestation {
     /// # Errors
     /// Any storage error, after which the node must stop.
     pub fn check_waiting(&mut self) -> Result<(), StorageError> {
-        let size = self.parts.ledger.view().head()?.map_or(0, |head| head.block.log_size);
-        let waiting = self.compare.take_waiting(size);
+        let size = self.attester.ledger.view().head()?.map_or(0, |head| head.block.log_size);
+        let waiting = self.comparison.take_waiting(size);
         waiting.into_iter().try_for_each(|signed| self.check(signed))
     }
 
     /// Returns the height of the newest state that can be proven; 0 if there is none.
     pub fn proven(&self) -> u64 {
-        self.parts.provable.proven().map_or(0, |proven| proven.version.block.height)
+        self.attester.provable.proven().map_or(0, |proven| proven.version.block.height)
     }
 
     fn checkpoint(&self, summary: &BlockSummary) -> Checkpoint {
         Checkpoint {
-            genesis: self.parts.origin.channel,
-            epoch: u64::from(self.parts.origin.epoch),
+            genesis: self.attester.origin.channel,
+            epoch: u64::from(self.attester.origin.epoch),
             size: summary.log_size,
             root: summary.log_root,
         }
@@ -338,91 +344,93 @@ impl Attestation {
 
     /// Whether the checkpoint belongs to this channel and epoch.
     fn is_ours(&self, checkpoint: &Checkpoint) -> bool {
-        let Origin { channel, epoch } = self.parts.origin;
+        let Origin { channel, epoch } = self.attester.origin;
         checkpoint.genesis == channel && checkpoint.epoch == u64::from(epoch)
     }
 
     fn sign(&self, checkpoint: Checkpoint, time_s: u64) -> SignedCheckpoint {
-        SignedCheckpoint::sign(checkpoint, self.parts.node, time_s, &self.parts.key)
+        SignedCheckpoint::sign(checkpoint, self.attester.node, time_s, &self.attester.key)
     }
 
     /// Whether this node is active in the registry, so that its signature counts. A joining node
     /// may not have reached its own registration yet.
     fn is_registered(&self) -> bool {
-        self.nodes.iter().any(|node| node.id == self.parts.node && node.is_active())
+        self.nodes.iter().any(|node| node.id == self.attester.node && node.is_active())
     }
 
     fn check(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
-        let view = self.parts.ledger.view();
+        let view = self.attester.ledger.view();
         match boundary(&view, theirs.checkpoint.size)? {
             Boundary::At(summary) if summary.log_root == theirs.checkpoint.root => {
-                self.agreed(&theirs)?;
+                self.record_agreement(&theirs)?;
             }
-            Boundary::At(_) => self.contradicted(theirs)?,
-            Boundary::Ahead => self.compare.wait(theirs),
+            Boundary::At(_) => self.record_contradiction(theirs)?,
+            Boundary::Ahead => self.comparison.wait(theirs),
             // No honest node signs inside a block, but such a checkpoint misleads nobody if its
             // root is correct.
             Boundary::Within => match root_at(&view, theirs.checkpoint.size)? {
-                Some(root) if root != theirs.checkpoint.root => self.contradicted(theirs)?,
-                _ => self.dropped("checkpoint-within-block", theirs.node),
+                Some(root) if root != theirs.checkpoint.root => {
+                    self.record_contradiction(theirs)?
+                }
+                _ => self.report_dropped("checkpoint-within-block", theirs.node),
             },
             Boundary::Unknown => {}
         }
         Ok(())
     }
 
-    fn agreed(&mut self, theirs: &SignedCheckpoint) -> Result<(), StorageError> {
-        self.parts.provable.cosigned(theirs)?;
-        if !self.compare.agreed(theirs.node, theirs.checkpoint.size) {
+    fn record_agreement(&mut self, theirs: &SignedCheckpoint) -> Result<(), StorageError> {
+        self.attester.provable.cosigned(theirs)?;
+        if !self.comparison.record_agreement(theirs.node, theirs.checkpoint.size) {
             return Ok(());
         }
-        let ledger = self.parts.ledger.get();
+        let ledger = self.attester.ledger.get();
         let stored = stored(theirs);
-        if written(ledger.save_peer_checkpoint(&stored))?.is_some() {
-            written(prune(&ledger, &stored))?;
+        if unless_writes_disabled(ledger.save_peer_checkpoint(&stored))?.is_some() {
+            unless_writes_disabled(prune(&ledger, &stored))?;
         }
-        self.prove_with(theirs)?;
-        self.judge();
+        self.strengthen_evidence(theirs)?;
+        self.apply_verdict();
         Ok(())
     }
 
-    fn contradicted(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
+    fn record_contradiction(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
         let node = theirs.node;
         let size = theirs.checkpoint.size;
-        if let Some(before) = self.compare.contradiction(node, size).copied() {
+        if let Some(before) = self.comparison.contradiction(node, size).copied() {
             // The node either repeated its checkpoint, or signed different roots for the same size.
             return match before.checkpoint.conflicts_with(&theirs.checkpoint) {
-                true => self.convict(before, theirs),
+                true => self.store_equivocation(before, theirs),
                 false => Ok(()),
             };
         }
-        let first = self.compare.case(node).is_none();
+        let first = self.comparison.strength(node).is_none();
         self.notices.push(Notice::Contradiction { signed: theirs, first });
-        self.compare.contradicted(theirs);
-        self.parts.distrust(node)?;
-        self.prove(&theirs)?;
-        self.judge();
+        self.comparison.record_contradiction(theirs);
+        self.attester.distrust(node)?;
+        self.build_evidence(&theirs)?;
+        self.apply_verdict();
         Ok(())
     }
 
     /// Uses a checkpoint that agrees with this node's log to strengthen the evidence against
     /// contradicting nodes.
-    fn prove_with(&mut self, agreeing: &SignedCheckpoint) -> Result<(), StorageError> {
-        let open = self.compare.to_be_proven(agreeing.node, agreeing.checkpoint.size);
-        open.iter().try_for_each(|signed| self.prove(signed))
+    fn strengthen_evidence(&mut self, agreeing: &SignedCheckpoint) -> Result<(), StorageError> {
+        let open = self.comparison.unproven_contradictions(agreeing.node, agreeing.checkpoint.size);
+        open.iter().try_for_each(|signed| self.build_evidence(signed))
     }
 
     /// Builds and stores evidence against the signer of `signed`, which contradicts this node.
-    fn prove(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
-        let view = self.parts.ledger.view();
+    fn build_evidence(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
+        let view = self.attester.ledger.view();
         let evidence =
             evidence::against(&view, signed, &self.nodes, self.may_outvote(&view, signed)?)?;
-        evidence.map_or(Ok(()), |evidence| self.keep(&evidence))
+        evidence.map_or(Ok(()), |evidence| self.store_evidence(&evidence))
     }
 
     /// Stores evidence that one node signed two checkpoints that conflict with each other. Both
     /// also contradict this node's log.
-    fn convict(
+    fn store_equivocation(
         &mut self,
         first: SignedCheckpoint,
         second: SignedCheckpoint,
@@ -431,26 +439,31 @@ impl Attestation {
             return Ok(());
         };
         let misconduct = Misconduct::TwoHistories { first, second, path: Vec::new() };
-        self.keep(&Evidence { node: accused.id, key: accused.attestation_key, misconduct })
+        self.store_evidence(&Evidence {
+            node: accused.id,
+            key: accused.attestation_key,
+            misconduct,
+        })
     }
 
     /// Stores evidence if it is stronger than the existing evidence against the same node.
-    fn keep(&mut self, evidence: &Evidence) -> Result<(), StorageError> {
-        if self.compare.case(evidence.node) == Some(Case::Convicted) {
+    fn store_evidence(&mut self, evidence: &Evidence) -> Result<(), StorageError> {
+        if self.comparison.strength(evidence.node) == Some(EvidenceStrength::Equivocated) {
             return Ok(());
         }
-        let case = case(evidence, &self.parts.origin.channel, &self.nodes);
-        if self.compare.case(evidence.node) < Some(case)
-            && written(self.parts.ledger.get().save_evidence(&evidence.encode()))?.is_some()
+        let strength = strength(evidence, &self.attester.origin.channel, &self.nodes);
+        if self.comparison.strength(evidence.node) < Some(strength)
+            && unless_writes_disabled(self.attester.ledger.get().save_evidence(&evidence.encode()))?
+                .is_some()
         {
-            self.compare.set_case(evidence.node, case);
-            self.inquiries.due = true;
+            self.comparison.set_strength(evidence.node, strength);
+            self.disputes.due = true;
         }
         Ok(())
     }
 
-    fn judge(&mut self) {
-        match self.compare.verdict() {
+    fn apply_verdict(&mut self) {
+        match self.comparison.verdict() {
             Verdict::Upheld => {
                 if mem::take(&mut self.suspended) {
                     self.notices.push(Notice::Upheld);
@@ -464,7 +477,7 @@ impl Attestation {
             Verdict::Refuted { size, against } => self.halt(format!(
                 "the checkpoints of {against} of {} members at size {size} contradict this \
                  node's root",
-                self.compare.members()
+                self.comparison.members()
             )),
         }
     }
@@ -475,7 +488,7 @@ impl Attestation {
         }
     }
 
-    fn dropped(&mut self, kind: &'static str, node: NodeId) {
+    fn report_dropped(&mut self, kind: &'static str, node: NodeId) {
         self.notices.push(Notice::Dropped { kind, node });
     }
 }
@@ -488,7 +501,8 @@ fn attestation_keys(nodes: &[Node]) -> BTreeMap<NodeId, PublicKey> {
 
 /// Returns the first stored block in the slot of `block`.
 fn first_of_slot(view: &LedgerView, mut block: BlockSummary) -> Result<BlockSummary, StorageError> {
-    while let Some(before) = block.height.checked_sub(1).map(|it| view.summary(it)).transpose()?
+    while let Some(before) =
+        block.height.checked_sub(1).map(|height| view.summary(height)).transpose()?
         && let Some(before) = before
         && !opens_slot(&before, &block)
     {
@@ -498,89 +512,10 @@ fn first_of_slot(view: &LedgerView, mut block: BlockSummary) -> Result<BlockSumm
 }
 
 /// Returns the strength of this evidence against the accused node.
-fn case(evidence: &Evidence, channel: &Hash, nodes: &[Node]) -> Case {
+fn strength(evidence: &Evidence, channel: &Hash, nodes: &[Node]) -> EvidenceStrength {
     match (evidence.verify(channel, nodes), &evidence.misconduct) {
-        (Err(_), _) => Case::Open,
-        (Ok(_), Misconduct::Outvoted { .. }) => Case::Outvoted,
-        (Ok(_), _) => Case::Convicted,
-    }
-}
-
-/// Loads the stored checkpoints and evidence. Returns the checkpoint that this node signed last.
-fn recall(
-    parts: &Attester,
-    nodes: &[Node],
-    compare: &mut Compare,
-) -> Result<Option<SignedCheckpoint>, StorageError> {
-    let view = parts.ledger.view();
-    for evidence in evidence::kept(&view)? {
-        match &evidence.misconduct {
-            // Misconduct as a leader does not discredit the checkpoints that a node signed.
-            Misconduct::TwoBlocks { .. } | Misconduct::BadItem { .. } => continue,
-            Misconduct::TwoHistories { .. } => {}
-            Misconduct::Outvoted { checkpoint, .. } => {
-                let size = checkpoint.checkpoint.size;
-                if let Boundary::At(block) = boundary(&view, size)?
-                    && block.log_root == checkpoint.checkpoint.root
-                {
-                    // This node was wrong, and its ledger has been repaired since.
-                    continue;
-                }
-                compare.contradicted(*checkpoint);
-            }
-        }
-        let case = case(&evidence, &parts.origin.channel, nodes);
-        if compare.case(evidence.node) < Some(case) {
-            compare.set_case(evidence.node, case);
-        }
-        parts.distrust(evidence.node)?;
-    }
-    let mut own = None;
-    for node in nodes {
-        let Some(stored) = view.last_checkpoint(node.id)? else { continue };
-        let signed: Option<SignedCheckpoint> = cbor::decode(&stored.bytes).ok();
-        if let Some(signed) = &signed {
-            parts.provable.cosigned(signed)?;
-        }
-        match node.id == parts.node {
-            true => own = signed,
-            false => drop(compare.agreed(node.id, stored.size)),
-        }
-    }
-    Ok(own)
-}
-
-/// Returns the result of a write, or `None` if the ledger no longer accepts writes. In that case
-/// either a snapshot is replacing the ledger, and the snapshot's height is reported next; or an
-/// earlier write failed, and the caller of that write stops the node.
-fn written<T>(result: Result<T, StorageError>) -> Result<Option<T>, StorageError> {
-    match result {
-        Ok(written) => Ok(Some(written)),
-        Err(StorageError::WritesDisabled) => Ok(None),
-        Err(error) => Err(error),
-    }
-}
-
-/// Converts a signed checkpoint to its stored format.
-pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
-    StoredCheckpoint {
-        node: signed.node,
-        size: signed.checkpoint.size,
-        root: signed.checkpoint.root,
-        bytes: cbor::encode(signed),
-    }
-}
-
-/// Deletes the signer's oldest [`KEEP`] checkpoints once at least twice as many are stored.
-/// Counting reads them all, so it runs only occasionally: the last byte of the newest root serves
-/// as the random choice.
-fn prune(ledger: &Ledger, newest: &StoredCheckpoint) -> Result<(), StorageError> {
-    if !newest.root.0[31].is_multiple_of(LOOK_EVERY) {
-        return Ok(());
-    }
-    let kept = ledger.view().checkpoints(newest.node, 0, 2 * KEEP)?;
-    match kept.len() {
-        n if n == 2 * KEEP => ledger.prune_checkpoints(newest.node, kept[KEEP].size),
-        _ => Ok(()),
+        (Err(_), _) => EvidenceStrength::Unproven,
+        (Ok(_), Misconduct::Outvoted { .. }) => EvidenceStrength::Outvoted,
+        (Ok(_), _) => EvidenceStrength::Equivocated,
     }
 }

@@ -26,7 +26,7 @@ use crate::{
     StatePort,
     boundary::{Boundary, boundary},
     open::{OpenError, Tools},
-    replay::{Executed, Replay, ReplayError},
+    replay::{Replay, ReplayError, ReplayedBlock},
 };
 
 /// The reason why a block is not a valid next block of this ledger.
@@ -68,7 +68,7 @@ impl From<ViewError> for AuditError {
 
 /// The result of comparing a node's checkpoint with the auditor's ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Compared {
+pub enum CheckpointComparison {
     /// The node computed the same log up to this block.
     Same(BlockSummary),
     /// The node signed a different log.
@@ -122,13 +122,17 @@ impl Audit {
         &self.replay
     }
 
-    /// Checks and executes the next block; [`Audit::go_on`] then advances past it. `said` is the
-    /// state root that the block's supplier claims. It is only a hint (see [`crate::replay`]), and
-    /// the caller must compare it with the computed root.
+    /// Checks and executes the next block; [`Audit::advance`] then advances past it. `claimed_root`
+    /// is the state root that the block's supplier claims. It is only a hint (see
+    /// [`crate::replay`]), and the caller must compare it with the computed root.
     ///
     /// # Errors
     /// See [`AuditError`].
-    pub fn execute(&mut self, block: &PreparedBlock, said: Hash) -> Result<Executed, AuditError> {
+    pub fn execute(
+        &mut self,
+        block: &PreparedBlock,
+        claimed_root: Hash,
+    ) -> Result<ReplayedBlock, AuditError> {
         let header = &block.block().header;
         // A recovery block has no leader. Execution accepts nothing after it except the root
         // signatures that authorize it.
@@ -139,13 +143,15 @@ impl Audit {
                 PublicKey::from_bytes(&leader.identity_key).map_err(|_| BlockError::BadSignature);
             key.and_then(|key| block.block().verify(&key)).map_err(Refusal::Invalid)?;
         }
-        let (index, term) = self.replay.entry();
-        if header.raft_index <= index || header.term < term {
+        let previous = self.replay.entry();
+        if header.raft_index <= previous.index || header.term < previous.term {
             return Err(Refusal::OutOfOrder.into());
         }
-        self.replay.execute(block, Some(said)).map_err(|error| match error {
-            ReplayError::Execution(Fatal::Discontinuous(why)) => Refusal::Discontinuous(why).into(),
-            ReplayError::Execution(Fatal::Recovery(why)) => Refusal::Recovery(why).into(),
+        self.replay.execute(block, Some(claimed_root)).map_err(|error| match error {
+            ReplayError::Execution(Fatal::Discontinuous(reason)) => {
+                Refusal::Discontinuous(reason).into()
+            }
+            ReplayError::Execution(Fatal::Recovery(reason)) => Refusal::Recovery(reason).into(),
             other => other.into(),
         })
     }
@@ -156,14 +162,14 @@ impl Audit {
     ///
     /// # Errors
     /// Any storage error. The audit cannot continue afterwards.
-    pub fn go_on(&mut self, executed: Executed) -> Result<Arc<BlockBatch>, StorageError> {
-        self.replay.go_on(executed)
+    pub fn advance(&mut self, executed: ReplayedBlock) -> Result<Arc<BlockBatch>, StorageError> {
+        self.replay.advance(executed)
     }
 
     /// Stores an executed block with its history; see [`Replay::commit`].
     pub(crate) fn commit(
         &mut self,
-        executed: Executed,
+        executed: ReplayedBlock,
         bytes: Vec<u8>,
     ) -> Result<(), StorageError> {
         self.replay.commit(executed, bytes)
@@ -202,15 +208,21 @@ impl Audit {
         note: &str,
         node: NodeId,
         key: &[u8; 32],
-    ) -> Result<Compared, StorageError> {
-        let Some(signed) = self.signed(note, node, key) else { return Ok(Compared::NotSigned) };
+    ) -> Result<CheckpointComparison, StorageError> {
+        let Some(signed) = self.signed(note, node, key) else {
+            return Ok(CheckpointComparison::NotSigned);
+        };
         let view = self.ledger.view();
         Ok(match boundary(&view, signed.size)? {
-            Boundary::At(block) if block.log_root == signed.root => Compared::Same(block),
-            Boundary::At(block) => Compared::Differs { signed, block: Some(block) },
+            Boundary::At(block) if block.log_root == signed.root => {
+                CheckpointComparison::Same(block)
+            }
+            Boundary::At(block) => CheckpointComparison::Differs { signed, block: Some(block) },
             // An auditor's ledger has every block from the genesis on.
-            Boundary::Within | Boundary::Unknown => Compared::Differs { signed, block: None },
-            Boundary::Ahead => Compared::Ahead,
+            Boundary::Within | Boundary::Unknown => {
+                CheckpointComparison::Differs { signed, block: None }
+            }
+            Boundary::Ahead => CheckpointComparison::Ahead,
         })
     }
 
@@ -219,8 +231,8 @@ impl Audit {
         let signed = SignedCheckpoint::from_note(&note, node, key).ok()??;
         let Checkpoint { genesis, epoch, .. } = signed.checkpoint;
         let origin = self.replay.origin();
-        // A survivor's newest checkpoint may be from before the recovery; the log continues across
-        // epochs.
+        // Earlier epochs count too: a node may have signed its newest checkpoint before a recovery,
+        // and the log continues across epochs.
         let ours = genesis == origin.channel && epoch <= u64::from(origin.epoch);
         let key = PublicKey::from_bytes(key).ok()?;
         (ours && signed.verify(&key)).then_some(signed.checkpoint)

@@ -29,20 +29,20 @@ use precinto_protocol::{
 use precinto_storage::{ChannelDirectory, Ledger, LedgerView, Segment, StorageError};
 
 use crate::{
-    Whole,
+    BlockRead,
     audit::{Audit, AuditError, Refusal},
     mutated::mutated,
     open::{OpenError, Tools},
+    read_block_range,
     replay::ReplayError,
-    whole_blocks,
 };
 
-/// Number of failures after which the node suspects its own data: a replay that no source
-/// continues, or a replaced ledger.
-const DOUBT_AFTER: u32 = 3;
+/// Number of failures after which the node distrusts its own intermediate data. It then discards a
+/// replay that no source can continue, or stops using a replaced ledger.
+const DISTRUST_AFTER_FAILURES: u32 = 3;
 
 /// The reachable peers, each with its [`LedgerView::history_from`].
-pub type Holders = BTreeMap<NodeId, u64>;
+pub type PeerHistories = BTreeMap<NodeId, u64>;
 
 /// A supplier of blocks.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -68,8 +68,8 @@ pub enum Step {
     /// The ledger has the whole history, until another snapshot replaces it.
     Complete,
     /// The step made progress.
-    Worked,
-    /// Request [`whole_blocks`] from a peer, and pass the reply to [`Backfill::receive`].
+    Progressed,
+    /// Request [`read_block_range`] from a peer, and pass the reply to [`Backfill::receive`].
     Fetch {
         /// The peer.
         peer: NodeId,
@@ -78,7 +78,7 @@ pub enum Step {
     },
     /// Obtain this contract module. If that fails, call [`Backfill::receive`] without blocks.
     Module(Hash),
-    /// Pause, for this reason.
+    /// No progress is possible now, for the given reason. The caller pauses.
     Waiting(&'static str),
 }
 
@@ -109,11 +109,12 @@ pub enum BackfillError {
     Segment(#[from] OpenError),
 }
 
-/// The segment that leads to the ledger's base.
-struct Work {
+/// The state of one attempt to supply the blocks up to the ledger's base.
+struct Attempt {
     segment: Segment,
     ledger: Ledger,
-    /// The base of the ledger in use, which a snapshot changes.
+    /// The height that the segment must reach: the base of the ledger in use. A new snapshot
+    /// changes that base.
     target: u64,
     /// Opened only when the first block is executed, because it holds a second state tree in
     /// memory.
@@ -134,13 +135,14 @@ pub struct Backfill {
     directory: ChannelDirectory,
     genesis: Genesis,
     tools: Tools,
-    work: Option<Work>,
-    /// `Some(None)` if the archive is unusable.
+    attempt: Option<Attempt>,
+    /// The opened archive. `None` if no archive has been opened, and `Some(None)` if opening it
+    /// failed.
     archive: Option<Option<LedgerView>>,
     /// Sources that have failed, the most recent last. The others are preferred.
     demoted: Vec<Source>,
     /// Number of abandoned attempts since the history last grew.
-    setbacks: u32,
+    failed_attempts: u32,
 }
 
 impl Backfill {
@@ -150,36 +152,36 @@ impl Backfill {
             directory,
             genesis,
             tools,
-            work: None,
+            attempt: None,
             archive: None,
             demoted: Vec::new(),
-            setbacks: 0,
+            failed_attempts: 0,
         }
     }
 
     /// Returns the height that the present replay has reached; 0 without one.
     pub fn replayed(&self) -> u64 {
-        self.work.as_ref().map_or(0, |work| height(&work.ledger))
+        self.attempt.as_ref().map_or(0, |attempt| height(&attempt.ledger))
     }
 
     /// Opens a segment, executes one block, or copies one batch into `ledger`, the ledger in use.
-    /// Adds no data while `has_room` returns false.
+    /// Adds no data while `has_disk_space` returns false.
     ///
     /// # Errors
     /// See [`BackfillError`].
     pub fn step(
         &mut self,
         ledger: &Ledger,
-        holders: &Holders,
-        has_room: &dyn Fn() -> bool,
+        histories: &PeerHistories,
+        has_disk_space: &dyn Fn() -> bool,
     ) -> Result<Step, BackfillError> {
         use {BackfillError as Error, StorageError as Storage};
-        let error = match self.advance(ledger, holders, has_room) {
+        let error = match self.advance(ledger, histories, has_disk_space) {
             Ok(step) => return Ok(step),
             Err(Error::Segment(OpenError::Storage(error))) => Error::Storage(error),
             Err(error) => error,
         };
-        let is_spoilt = match &error {
+        let is_unusable = match &error {
             Error::Segment(OpenError::Execution(Fatal::MissingCode(hash))) => {
                 return Ok(Step::Module(*hash));
             }
@@ -190,15 +192,15 @@ impl Backfill {
             Error::Storage(error) => matches!(error, Storage::Corrupt { .. }),
             Error::Segment(error) => !matches!(error, OpenError::Execution(Fatal::Runtime(_))),
             Error::OtherHistory(suppliers) => {
-                // Demote the first supplier furthest: later ones may have continued its false
-                // history in good faith.
-                suppliers.iter().rev().for_each(|it| self.demote(*it));
+                // Give the first supplier the lowest priority, because the later suppliers may have
+                // continued its false history in good faith.
+                suppliers.iter().rev().for_each(|source| self.demote(*source));
                 true
             }
         };
-        self.setbacks = self.setbacks.saturating_add(1);
-        let segment = self.work.take().map(|work| work.segment);
-        if let Some(replay) = segment.filter(|it| is_spoilt && it.end.is_none()) {
+        self.failed_attempts = self.failed_attempts.saturating_add(1);
+        let segment = self.attempt.take().map(|attempt| attempt.segment);
+        if let Some(replay) = segment.filter(|segment| is_unusable && segment.end.is_none()) {
             self.directory.remove_segment(&replay)?;
         }
         Err(error)
@@ -207,65 +209,65 @@ impl Backfill {
     /// Receives the reply to [`Step::Fetch`]. If `blocks` is empty, the next step tries another
     /// source.
     pub fn receive(&mut self, blocks: Vec<ExecutedBlock>) {
-        let Some(work) = &mut self.work else { return };
-        work.blocks = blocks.into();
-        if work.blocks.is_empty() {
-            let source = work.source;
-            work.failed.insert(source);
+        let Some(attempt) = &mut self.attempt else { return };
+        attempt.blocks = blocks.into();
+        if attempt.blocks.is_empty() {
+            let source = attempt.source;
+            attempt.failed.insert(source);
             self.demote(source);
         }
     }
 
     fn demote(&mut self, source: Source) {
-        self.demoted.retain(|it| *it != source);
+        self.demoted.retain(|other| *other != source);
         self.demoted.push(source);
     }
 
     fn advance(
         &mut self,
         ledger: &Ledger,
-        holders: &Holders,
-        has_room: &dyn Fn() -> bool,
+        histories: &PeerHistories,
+        has_disk_space: &dyn Fn() -> bool,
     ) -> Result<Step, BackfillError> {
         let base = ledger.view().base()?;
-        self.work.take_if(|work| work.target != base || work.segment.base >= base);
-        if self.work.is_none() {
+        self.attempt.take_if(|attempt| attempt.target != base || attempt.segment.base >= base);
+        if self.attempt.is_none() {
             self.remove_covered(ledger, base)?;
         }
         if base == 0 || mutated("skip-backfill") {
             return Ok(Step::Complete);
         }
-        if !has_room() {
+        if !has_disk_space() {
             return Ok(Step::Waiting("the disk has too little free space"));
         }
-        let Some(work) = &mut self.work else {
-            self.work = Some(self.plan(ledger, base, holders, has_room)?);
-            return Ok(Step::Worked);
+        let Some(attempt) = &mut self.attempt else {
+            self.attempt = Some(self.plan(ledger, base, histories, has_disk_space)?);
+            return Ok(Step::Progressed);
         };
-        if work.segment.end.is_some() || height(&work.ledger) >= base {
-            work.audit = None;
-            if !ledger.extend_history(&work.ledger.view())? {
-                return Err(BackfillError::OtherHistory(work.suppliers.clone()));
+        if attempt.segment.end.is_some() || height(&attempt.ledger) >= base {
+            attempt.audit = None;
+            if !ledger.extend_history(&attempt.ledger.view())? {
+                return Err(BackfillError::OtherHistory(attempt.suppliers.clone()));
             }
-            work.target = ledger.view().base()?;
-            self.setbacks = 0;
-            return Ok(Step::Worked);
+            attempt.target = ledger.view().base()?;
+            self.failed_attempts = 0;
+            return Ok(Step::Progressed);
         }
-        if work.blocks.is_empty() {
-            return self.request(holders);
+        if attempt.blocks.is_empty() {
+            return self.request(histories);
         }
-        let Some(reason) = work.execute(&self.genesis, &self.tools)? else {
-            return Ok(Step::Worked);
+        let Some(reason) = attempt.execute(&self.genesis, &self.tools)? else {
+            return Ok(Step::Progressed);
         };
-        let from = work.source;
-        let height = height(&work.ledger) + 1;
+        let from = attempt.source;
+        let height = height(&attempt.ledger) + 1;
         self.receive(Vec::new());
         Err(BackfillError::Refused { from, height, reason })
     }
 
     /// Removes the segments and the archive whose blocks are all in the ledger.
     fn remove_covered(&mut self, ledger: &Ledger, base: u64) -> Result<(), BackfillError> {
-        for segment in self.directory.segments()?.iter().filter(|it| it.base >= base) {
+        for segment in self.directory.segments()?.iter().filter(|segment| segment.base >= base) {
             // This fails if a snapshot has replaced `ledger`, which is then a segment itself.
             ledger.sync()?;
             self.directory.remove_segment(segment)?;
@@ -301,34 +303,37 @@ impl Backfill {
         &self,
         ledger: &Ledger,
         base: u64,
-        holders: &Holders,
-        has_room: &dyn Fn() -> bool,
-    ) -> Result<Work, StorageError> {
+        histories: &PeerHistories,
+        has_disk_space: &dyn Fn() -> bool,
+    ) -> Result<Attempt, StorageError> {
         let directory = &self.directory;
         let identity = ledger.identity();
         let segments = directory.segments()?;
-        let has_other_source = directory.has_archive() || holders.values().any(|from| *from == 0);
-        let is_doubted = self.setbacks >= DOUBT_AFTER && has_other_source;
-        let usable = |it: &&Segment| !is_doubted && it.base < base && it.end > Some(it.base);
-        let replaced = segments.iter().filter(usable).max_by_key(|it| it.end);
+        let has_other_source = directory.has_archive() || histories.values().any(|from| *from == 0);
+        let is_distrusted = self.failed_attempts >= DISTRUST_AFTER_FAILURES && has_other_source;
+        let usable = |segment: &&Segment| {
+            !is_distrusted && segment.base < base && segment.end > Some(segment.base)
+        };
+        let replaced = segments.iter().filter(usable).max_by_key(|segment| segment.end);
         let segment = match replaced {
-            Some(it) if it.end >= Some(base) => it.clone(),
-            _ => Segment::replay(replaced.and_then(|it| it.end).unwrap_or(0)),
+            Some(segment) if segment.end >= Some(base) => segment.clone(),
+            _ => Segment::replay(replaced.and_then(|segment| segment.end).unwrap_or(0)),
         };
         if !segments.contains(&segment) {
-            let start = replaced.map(|it| directory.open_segment(it, identity)).transpose()?;
+            let start =
+                replaced.map(|segment| directory.open_segment(segment, identity)).transpose()?;
             directory.create_segment(
                 &segment,
                 identity,
-                start.map(|it| it.view()).as_ref(),
-                has_room,
+                start.map(|ledger| ledger.view()).as_ref(),
+                has_disk_space,
             )?;
         }
         let opened = directory.open_segment(&segment, identity);
         if opened.is_err() && segment.end.is_none() {
             directory.remove_segment(&segment)?;
         }
-        Ok(Work {
+        Ok(Attempt {
             segment,
             ledger: opened?,
             target: base,
@@ -342,46 +347,51 @@ impl Backfill {
     }
 
     /// Chooses the source of the next blocks.
-    fn request(&mut self, holders: &Holders) -> Result<Step, BackfillError> {
+    fn request(&mut self, histories: &PeerHistories) -> Result<Step, BackfillError> {
         let from = self.replayed() + 1;
         let archive = self.archive()?;
-        let work = self.work.as_mut().expect("blocks are requested for a replay");
-        let peers = holders.iter().filter(|it| *it.1 <= from).map(|it| Source::Peer(*it.0));
+        let attempt = self.attempt.as_mut().expect("blocks are requested for a replay");
+        let peers = histories
+            .iter()
+            .filter(|(_, start)| **start <= from)
+            .map(|(peer, _)| Source::Peer(*peer));
         let sources = archive.iter().map(|_| Source::Archive).chain(peers);
-        let rank = |source: &Source| self.demoted.iter().position(|it| it == source);
-        let Some(source) = sources.filter(|it| !work.failed.contains(it)).min_by_key(rank) else {
-            if work.contradictions >= DOUBT_AFTER {
-                return Err(BackfillError::OtherHistory(work.suppliers.clone()));
+        let rank = |source: &Source| self.demoted.iter().position(|other| other == source);
+        let Some(source) =
+            sources.filter(|source| !attempt.failed.contains(source)).min_by_key(rank)
+        else {
+            if attempt.contradictions >= DISTRUST_AFTER_FAILURES {
+                return Err(BackfillError::OtherHistory(attempt.suppliers.clone()));
             }
-            work.failed.clear();
-            if work.contradictions == 0 && self.setbacks >= DOUBT_AFTER {
+            attempt.failed.clear();
+            if attempt.contradictions == 0 && self.failed_attempts >= DISTRUST_AFTER_FAILURES {
                 // Plan again: a suspected replaced ledger may be the only source after all.
-                self.work = None;
-                self.setbacks = 0;
+                self.attempt = None;
+                self.failed_attempts = 0;
             }
             return Ok(Step::Waiting("no reachable node or archive supplies the next block"));
         };
-        work.source = source;
+        attempt.source = source;
         if let Source::Peer(peer) = source {
             return Ok(Step::Fetch { peer, from });
         }
         // Read one block at a time, so that a peer can take over when the archive reaches blocks
         // that a recovery cut off.
-        match archive.map(|it| whole_blocks(&it, from, 0)).transpose() {
-            Ok(Some(Whole::Here(range))) if !range.blocks.is_empty() => {
+        match archive.map(|view| read_block_range(&view, from, 0)).transpose() {
+            Ok(Some(BlockRead::Available(range))) if !range.blocks.is_empty() => {
                 self.receive(range.blocks);
-                Ok(Step::Worked)
+                Ok(Step::Progressed)
             }
             other => {
                 self.receive(Vec::new());
                 other.map_err(BackfillError::Archive)?;
-                self.request(holders)
+                self.request(histories)
             }
         }
     }
 }
 
-impl Work {
+impl Attempt {
     /// Executes and stores the first of `blocks`. Returns the reason if the block is refused.
     fn execute(&mut self, genesis: &Genesis, tools: &Tools) -> Result<Option<String>, OpenError> {
         let audit = match &mut self.audit {
@@ -389,9 +399,10 @@ impl Work {
             none => none.insert(Audit::open(self.ledger.clone(), genesis, tools)?),
         };
         let next = &self.blocks[0];
-        let executed = Block::decode(&next.block)
-            .map_err(|error| Refusal::Invalid(error).into())
-            .and_then(|it| audit.execute(&PreparedBlock::new(it, &tools.keys), next.state_root));
+        let executed =
+            Block::decode(&next.block).map_err(|error| Refusal::Invalid(error).into()).and_then(
+                |block| audit.execute(&PreparedBlock::new(block, &tools.keys), next.state_root),
+            );
         let reason = match executed {
             Ok(executed) if executed.effects.state_root == next.state_root => {
                 let next = self.blocks.pop_front().expect("the block was just executed");
@@ -409,7 +420,7 @@ impl Work {
             }
             Err(AuditError::Refused(refusal)) => refusal.to_string(),
             Err(AuditError::Failed(error)) => match error {
-                ReplayError::Execution(it @ Fatal::UnsupportedProtocol(_)) => it.to_string(),
+                ReplayError::Execution(error @ Fatal::UnsupportedProtocol(_)) => error.to_string(),
                 ReplayError::Execution(error) => return Err(error.into()),
                 ReplayError::View(error) => return Err(Fatal::View(error).into()),
                 ReplayError::Storage(error) => return Err(error.into()),

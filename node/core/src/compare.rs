@@ -24,13 +24,13 @@ const MAX_WAITING: usize = 4096;
 /// The strength of the evidence against a node that signed a different history. Evidence is stored
 /// only when the strength increases, so at most once per level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Case {
+pub(crate) enum EvidenceStrength {
     /// The node contradicts this node, which proves nothing to a third party.
-    Open,
+    Unproven,
     /// More than half of the members contradict the node.
     Outvoted,
     /// The node signed two conflicting checkpoints (equivocation).
-    Convicted,
+    Equivocated,
 }
 
 /// The conclusion about this node's log that follows from the members' checkpoints.
@@ -57,7 +57,7 @@ pub(crate) enum Verdict {
 
 /// The agreements and contradictions of each peer. Memory is bounded by the number of nodes,
 /// [`MAX_SIZES`] and [`MAX_WAITING`].
-pub(crate) struct Compare {
+pub(crate) struct PeerComparison {
     own: MemberId,
     members: BTreeMap<NodeId, MemberId>,
     /// Checkpoints beyond the end of this node's log, by node and size. A lagging node needs them
@@ -67,23 +67,25 @@ pub(crate) struct Compare {
     agreed: BTreeMap<NodeId, u64>,
     /// Checkpoints whose root differs from this node's, by node and size.
     contradicted: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
-    /// The size from which a node proved its own log to differ from this node's.
-    denied: BTreeMap<NodeId, u64>,
-    /// The case against each node that ever contradicted this one. Its signatures no longer count.
-    cases: BTreeMap<NodeId, Case>,
+    /// For each node that proved that its log differs from this node's, the smallest size at which
+    /// the logs are known to differ.
+    diverged_at: BTreeMap<NodeId, u64>,
+    /// The strength of the evidence against each node that ever contradicted this node. The
+    /// signatures of these nodes no longer count.
+    strengths: BTreeMap<NodeId, EvidenceStrength>,
 }
 
-impl Compare {
+impl PeerComparison {
     /// Creates an empty comparison for a node of the member `own`. `nodes` are the channel's nodes.
-    pub(crate) fn new(own: MemberId, nodes: &[Node]) -> Compare {
-        Compare {
+    pub(crate) fn new(own: MemberId, nodes: &[Node]) -> PeerComparison {
+        PeerComparison {
             own,
             members: members(nodes),
             waiting: BTreeMap::new(),
             agreed: BTreeMap::new(),
             contradicted: BTreeMap::new(),
-            denied: BTreeMap::new(),
-            cases: BTreeMap::new(),
+            diverged_at: BTreeMap::new(),
+            strengths: BTreeMap::new(),
         }
     }
 
@@ -119,13 +121,13 @@ impl Compare {
 
     /// Records that `node` signed this node's root at `size`. Returns whether that is the node's
     /// largest agreed size so far.
-    pub(crate) fn agreed(&mut self, node: NodeId, size: u64) -> bool {
-        let news = self.agreed.get(&node).is_none_or(|agreed| *agreed < size);
-        if news {
+    pub(crate) fn record_agreement(&mut self, node: NodeId, size: u64) -> bool {
+        let is_larger = self.agreed.get(&node).is_none_or(|agreed| *agreed < size);
+        if is_larger {
             self.agreed.insert(node, size);
-            self.denied.retain(|other, from| *other != node || *from > size);
+            self.diverged_at.retain(|other, from| *other != node || *from > size);
         }
-        news
+        is_larger
     }
 
     /// Returns the recorded contradicting checkpoint of `node` at `size`, if any.
@@ -134,7 +136,7 @@ impl Compare {
     }
 
     /// Records a checkpoint whose root differs from this node's.
-    pub(crate) fn contradicted(&mut self, theirs: SignedCheckpoint) {
+    pub(crate) fn record_contradiction(&mut self, theirs: SignedCheckpoint) {
         let sizes = self.contradicted.entry(theirs.node).or_default();
         sizes.insert(theirs.checkpoint.size, theirs);
         if sizes.len() > MAX_SIZES {
@@ -144,16 +146,16 @@ impl Compare {
 
     /// Records that the log of `node` differs from this node's from `size` on. Returns whether this
     /// is the first such record for the node.
-    pub(crate) fn denied(&mut self, node: NodeId, size: u64) -> bool {
-        let from = self.denied.get(&node).map_or(size, |from| size.min(*from));
-        self.denied.insert(node, from).is_none()
+    pub(crate) fn record_divergence(&mut self, node: NodeId, size: u64) -> bool {
+        let from = self.diverged_at.get(&node).map_or(size, |from| size.min(*from));
+        self.diverged_at.insert(node, from).is_none()
     }
 
     /// Returns the active nodes with another history, each with a size at which the logs differ.
     pub(crate) fn opponents(&self) -> BTreeMap<NodeId, u64> {
         let signed = self.contradicted.iter();
         let signed = signed.filter_map(|(node, sizes)| Some((node, sizes.keys().next_back()?)));
-        let all = self.denied.iter().chain(signed).map(|(node, size)| (*node, *size));
+        let all = self.diverged_at.iter().chain(signed).map(|(node, size)| (*node, *size));
         all.filter(|(node, _)| self.members.contains_key(node)).collect()
     }
 
@@ -166,40 +168,45 @@ impl Compare {
         nodes.filter_map(|node| self.members.get(node)).collect::<BTreeSet<_>>().len()
     }
 
-    /// Returns the contradicting checkpoints against which a new agreeing checkpoint, by `node` at
-    /// `size`, may strengthen the evidence. The new checkpoint covers all smaller sizes too. It can
+    /// Returns the contradicting checkpoints whose evidence may become stronger now that `node` has
+    /// agreed with this node's log at `size`. That agreement covers all smaller sizes too. It can
     /// prove that `node` signed two histories, or help to outvote another node.
-    pub(crate) fn to_be_proven(&self, node: NodeId, size: u64) -> Vec<SignedCheckpoint> {
-        let of = |(accused, sizes): (&NodeId, &BTreeMap<u64, SignedCheckpoint>)| {
-            let enough = if *accused == node { Case::Convicted } else { Case::Outvoted };
-            let open = self.case(*accused)? < enough;
+    pub(crate) fn unproven_contradictions(&self, node: NodeId, size: u64) -> Vec<SignedCheckpoint> {
+        let first_unproven = |(accused, sizes): (&NodeId, &BTreeMap<u64, SignedCheckpoint>)| {
+            let enough = if *accused == node {
+                EvidenceStrength::Equivocated
+            } else {
+                EvidenceStrength::Outvoted
+            };
+            let open = self.strength(*accused)? < enough;
             let (_, signed) = sizes.range(..=size).next().filter(|_| open)?;
             Some(*signed)
         };
-        self.contradicted.iter().filter_map(of).collect()
+        self.contradicted.iter().filter_map(first_unproven).collect()
     }
 
     /// Returns the strength of the evidence against `node`, if there is any.
-    pub(crate) fn case(&self, node: NodeId) -> Option<Case> {
-        self.cases.get(&node).copied()
+    pub(crate) fn strength(&self, node: NodeId) -> Option<EvidenceStrength> {
+        self.strengths.get(&node).copied()
     }
 
     /// Records the strength of the evidence against `node`.
-    pub(crate) fn set_case(&mut self, node: NodeId, case: Case) {
-        self.cases.insert(node, case);
+    pub(crate) fn set_strength(&mut self, node: NodeId, strength: EvidenceStrength) {
+        self.strengths.insert(node, strength);
     }
 
     /// Returns the worst verdict that holds at any log size.
     pub(crate) fn verdict(&self) -> Verdict {
         let members = self.members();
         let mut verdict = Verdict::Upheld;
-        let sizes = self.contradicted.values().flat_map(BTreeMap::keys).chain(self.denied.values());
+        let sizes =
+            self.contradicted.values().flat_map(BTreeMap::keys).chain(self.diverged_at.values());
         for size in sizes.copied().collect::<BTreeSet<_>>() {
-            let against = self.against(size);
+            let against = self.count_contradicting(size);
             if 2 * against > members {
                 return Verdict::Refuted { size, against };
             }
-            if 2 * against == members && 2 * self.backing(size) <= members {
+            if 2 * against == members && 2 * self.count_agreeing(size) <= members {
                 verdict = Verdict::Split { size };
             }
         }
@@ -216,7 +223,7 @@ impl Compare {
     /// Like `attested`, but requires the signatures of `count` members.
     pub(crate) fn signed_by(&self, count: usize, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
         let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
-        let agreed = self.agreed.iter().filter(|(node, _)| self.case(**node).is_none());
+        let agreed = self.agreed.iter().filter(|(node, _)| self.strength(**node).is_none());
         for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([own]) {
             if let Some(signer) = signers.signer(node) {
                 let signed = members.entry(&signer.member).or_default();
@@ -230,15 +237,16 @@ impl Compare {
 
     /// Counts the members with a node that contradicts this one at `size`. Their roots need not
     /// match each other.
-    fn against(&self, size: u64) -> usize {
+    fn count_contradicting(&self, size: u64) -> usize {
         let nodes = self.contradicted.iter().filter(|(_, sizes)| sizes.contains_key(&size));
-        let denied = self.denied.iter().filter(|(_, from)| **from <= size).map(|(node, _)| node);
-        self.members_of(nodes.map(|(node, _)| node).chain(denied))
+        let diverged =
+            self.diverged_at.iter().filter(|(_, from)| **from <= size).map(|(node, _)| node);
+        self.members_of(nodes.map(|(node, _)| node).chain(diverged))
     }
 
     /// Counts the members with a node that agrees with this one at `size`, including this node's
     /// member.
-    fn backing(&self, size: u64) -> usize {
+    fn count_agreeing(&self, size: u64) -> usize {
         let nodes = self.agreed.iter().filter(|(_, agreed)| **agreed >= size);
         let members = nodes.filter_map(|(node, _)| self.members.get(node));
         members.chain([&self.own]).collect::<BTreeSet<_>>().len()
@@ -277,16 +285,16 @@ mod tests {
     }
 
     /// Returns the comparison of node 1, where nodes 1, 2, ... belong to these members.
-    fn compare(members: &[&str]) -> Compare {
+    fn compare(members: &[&str]) -> PeerComparison {
         let nodes: Vec<_> = (1..).zip(members).map(|(id, member)| node(id, member)).collect();
-        Compare::new(members[0].into(), &nodes)
+        PeerComparison::new(members[0].into(), &nodes)
     }
 
     #[test]
-    fn what_a_retired_node_signed_counts_no_more() {
+    fn checkpoints_of_a_retired_node_no_longer_count() {
         let mut compare = compare(&["uy", "br", "pe"]);
-        compare.contradicted(checkpoint(2, 7));
-        compare.contradicted(checkpoint(3, 7));
+        compare.record_contradiction(checkpoint(2, 7));
+        compare.record_contradiction(checkpoint(3, 7));
         assert_eq!(compare.verdict(), Verdict::Refuted { size: 7, against: 2 });
         let retired = Node { retired_ms: Some(1), ..node(3, "pe") };
         compare.set_nodes(&[node(1, "uy"), node(2, "br"), retired, node(4, "pe")]);
@@ -310,48 +318,48 @@ mod tests {
     #[test]
     fn a_majority_of_members_at_one_size_refutes() {
         let mut compare = compare(&["uy", "br", "br", "pe", "cl", "co"]);
-        compare.contradicted(checkpoint(2, 7));
-        compare.contradicted(checkpoint(3, 7));
-        compare.contradicted(checkpoint(4, 8));
-        compare.contradicted(checkpoint(5, 9));
+        compare.record_contradiction(checkpoint(2, 7));
+        compare.record_contradiction(checkpoint(3, 7));
+        compare.record_contradiction(checkpoint(4, 8));
+        compare.record_contradiction(checkpoint(5, 9));
         assert_eq!(compare.verdict(), Verdict::Upheld, "one member each at three sizes");
-        compare.contradicted(checkpoint(4, 7));
+        compare.record_contradiction(checkpoint(4, 7));
         assert_eq!(compare.verdict(), Verdict::Upheld, "two of five");
-        compare.contradicted(checkpoint(5, 7));
+        compare.record_contradiction(checkpoint(5, 7));
         assert_eq!(compare.verdict(), Verdict::Refuted { size: 7, against: 3 });
     }
 
     #[test]
     fn half_of_the_members_split_until_a_majority_backs_this_node() {
         let mut compare = compare(&["uy", "br", "pe", "cl"]);
-        compare.agreed(4, 9);
-        compare.contradicted(checkpoint(2, 7));
+        compare.record_agreement(4, 9);
+        compare.record_contradiction(checkpoint(2, 7));
         assert_eq!(compare.verdict(), Verdict::Upheld);
-        compare.contradicted(checkpoint(3, 7));
+        compare.record_contradiction(checkpoint(3, 7));
         assert_eq!(compare.verdict(), Verdict::Split { size: 7 });
-        compare.agreed(2, 6);
+        compare.record_agreement(2, 6);
         assert_eq!(compare.verdict(), Verdict::Split { size: 7 }, "that is before it");
-        compare.agreed(2, 8);
+        compare.record_agreement(2, 8);
         assert_eq!(compare.verdict(), Verdict::Upheld, "uy, br, cl");
-        compare.contradicted(checkpoint(4, 7));
+        compare.record_contradiction(checkpoint(4, 7));
         assert_eq!(compare.verdict(), Verdict::Refuted { size: 7, against: 3 });
     }
 
     #[test]
-    fn only_larger_agreements_are_news() {
+    fn only_a_larger_agreement_is_recorded() {
         let mut compare = compare(&["uy", "br"]);
-        assert!(compare.agreed(2, 5));
-        assert!(!compare.agreed(2, 5));
-        assert!(!compare.agreed(2, 4));
-        assert!(compare.agreed(2, 6));
+        assert!(compare.record_agreement(2, 5));
+        assert!(!compare.record_agreement(2, 5));
+        assert!(!compare.record_agreement(2, 4));
+        assert!(compare.record_agreement(2, 6));
     }
 
     #[test]
-    fn a_liar_crowds_out_its_own_contradictions_only() {
+    fn a_malicious_node_evicts_only_its_own_contradictions() {
         let mut compare = compare(&["uy", "br", "pe"]);
-        compare.contradicted(checkpoint(3, 7));
+        compare.record_contradiction(checkpoint(3, 7));
         for size in 0..=2 * MAX_SIZES as u64 {
-            compare.contradicted(checkpoint(2, size));
+            compare.record_contradiction(checkpoint(2, size));
         }
         assert_eq!(compare.contradicted[&2].len(), MAX_SIZES);
         let knows = |node, size| compare.contradiction(node, size).is_some();
@@ -359,36 +367,36 @@ mod tests {
     }
 
     #[test]
-    fn a_signature_helps_to_prove_what_its_signer_or_others_denied_before() {
+    fn an_agreeing_checkpoint_strengthens_earlier_evidence() {
         let mut compare = compare(&["uy", "br", "pe"]);
         for (node, size) in [(2, 5), (2, 7), (3, 7)] {
-            compare.contradicted(checkpoint(node, size));
-            compare.set_case(node, Case::Open);
+            compare.record_contradiction(checkpoint(node, size));
+            compare.set_strength(node, EvidenceStrength::Unproven);
         }
-        let found = |compare: &Compare, node, size| -> Vec<(NodeId, u64)> {
-            let found = compare.to_be_proven(node, size).into_iter();
+        let found = |compare: &PeerComparison, node, size| -> Vec<(NodeId, u64)> {
+            let found = compare.unproven_contradictions(node, size).into_iter();
             found.map(|it| (it.node, it.checkpoint.size)).collect()
         };
         assert_eq!(found(&compare, 2, 6), [(2, 5)]);
         assert_eq!(found(&compare, 2, 7), [(2, 5), (3, 7)]);
         assert_eq!(found(&compare, 1, 8), [(2, 5), (3, 7)]);
         assert_eq!(found(&compare, 1, 4), []);
-        compare.set_case(2, Case::Outvoted);
+        compare.set_strength(2, EvidenceStrength::Outvoted);
         assert_eq!(found(&compare, 1, 7), [(3, 7)]);
         assert_eq!(found(&compare, 2, 6), [(2, 5)]);
-        compare.set_case(2, Case::Convicted);
+        compare.set_strength(2, EvidenceStrength::Equivocated);
         assert_eq!(found(&compare, 2, 6), []);
     }
 
     #[test]
-    fn who_contradicted_this_node_attests_nothing_any_more() {
+    fn a_contradicting_node_no_longer_counts_for_attestation() {
         let mut compare = compare(&["uy", "br", "pe"]);
         let nodes = [node(1, "uy"), node(2, "br"), node(3, "pe")];
         let signers = SignerSet::of(1, Some(2), &nodes);
-        compare.agreed(2, 9);
-        compare.agreed(3, 7);
+        compare.record_agreement(2, 9);
+        compare.record_agreement(3, 7);
         assert_eq!(compare.attested(&signers, (1, 9)), 9);
-        compare.set_case(2, Case::Open);
+        compare.set_strength(2, EvidenceStrength::Unproven);
         assert_eq!(compare.attested(&signers, (1, 9)), 7);
     }
 }

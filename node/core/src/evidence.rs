@@ -40,51 +40,51 @@ pub(crate) fn against(
     let (Some(accused), Some(root)) = (accused, root_at(view, signed.checkpoint.size)?) else {
         return Ok(None);
     };
-    let truth = Checkpoint { root, ..signed.checkpoint };
-    let misconduct = match two_histories(view, signed, &truth)? {
+    let local = Checkpoint { root, ..signed.checkpoint };
+    let misconduct = match two_histories(view, signed, &local)? {
         Some(misconduct) => misconduct,
-        None => outvoted(view, signed, &truth, if may_outvote { nodes } else { &[] })?,
+        None => outvoted(view, signed, &local, if may_outvote { nodes } else { &[] })?,
     };
     Ok(Some(Evidence { node: accused.id, key: accused.attestation_key, misconduct }))
 }
 
-/// Builds the proof that the signer of `signed` also signed this ledger's history. `truth` is this
+/// Builds the proof that the signer of `signed` also signed this ledger's history. `local` is this
 /// ledger's checkpoint at the size of `signed`.
 fn two_histories(
     view: &LedgerView,
     signed: &SignedCheckpoint,
-    truth: &Checkpoint,
+    local: &Checkpoint,
 ) -> Result<Option<Misconduct>, StorageError> {
     // The ledger stores only checkpoints that agree with it.
-    let Some(stored) = view.checkpoints(signed.node, truth.size, 1)?.pop() else { return Ok(None) };
+    let Some(stored) = view.checkpoints(signed.node, local.size, 1)?.pop() else { return Ok(None) };
     let Ok(second) = cbor::decode(&stored.bytes) else { return Ok(None) };
-    let path = path(view, truth, stored.size)?;
+    let path = path(view, local, stored.size)?;
     Ok(path.map(|path| Misconduct::TwoHistories { first: *signed, second, path }))
 }
 
 /// Builds the claim that other members signed this ledger's history, from the checkpoint that most
-/// of them signed. The claim has no cosignatures if no consistency path from `truth` to that
+/// of them signed. The claim has no cosignatures if no consistency path from `local` to that
 /// checkpoint is available.
 fn outvoted(
     view: &LedgerView,
     signed: &SignedCheckpoint,
-    truth: &Checkpoint,
+    local: &Checkpoint,
     nodes: &[Node],
 ) -> Result<Misconduct, StorageError> {
     let mut by_size: BTreeMap<u64, BTreeMap<&MemberId, SignedCheckpoint>> = BTreeMap::new();
     for node in nodes.iter().filter(|node| node.is_active() && node.id != signed.node) {
-        for stored in view.checkpoints(node.id, truth.size, MAX_READ_ITEMS)? {
+        for stored in view.checkpoints(node.id, local.size, MAX_READ_ITEMS)? {
             if let Ok(other) = cbor::decode::<SignedCheckpoint>(&stored.bytes) {
                 by_size.entry(stored.size).or_default().entry(&node.member).or_insert(other);
             }
         }
     }
-    let most = by_size.into_values().max_by_key(BTreeMap::len).unwrap_or_default();
-    let mut others: Vec<SignedCheckpoint> = most.into_values().collect();
+    let most_signed = by_size.into_values().max_by_key(BTreeMap::len).unwrap_or_default();
+    let mut others: Vec<SignedCheckpoint> = most_signed.into_values().collect();
     others.sort_unstable_by_key(|other| other.node);
-    let other = others.first().map_or(*truth, |other| other.checkpoint);
+    let other = others.first().map_or(*local, |other| other.checkpoint);
     let checkpoint = *signed;
-    Ok(match path(view, truth, other.size)? {
+    Ok(match path(view, local, other.size)? {
         Some(path) => {
             let cosignatures = others.iter().map(Cosignature::from).collect();
             Misconduct::Outvoted { checkpoint, other, path, cosignatures }
@@ -92,26 +92,26 @@ fn outvoted(
         None => {
             let path = Vec::new();
             let cosignatures = Vec::new();
-            Misconduct::Outvoted { checkpoint, other: *truth, path, cosignatures }
+            Misconduct::Outvoted { checkpoint, other: *local, path, cosignatures }
         }
     })
 }
 
-/// Returns the consistency path from `truth` to the log of `size` leaves. The path is empty if the
+/// Returns the consistency path from `local` to the log of `size` leaves. The path is empty if the
 /// sizes are equal, and `None` if it cannot be built.
 pub(crate) fn path(
     view: &LedgerView,
-    truth: &Checkpoint,
+    local: &Checkpoint,
     size: u64,
 ) -> Result<Option<Vec<Hash>>, StorageError> {
-    if size == truth.size {
+    if size == local.size {
         return Ok(Some(Vec::new()));
     }
     // There is no path from the empty log, which is a prefix of every log. A ledger that started
     // from a snapshot may also lack older tree nodes.
-    let proof = log_path(view, |node| consistency_proof(truth.size, size, node))?;
-    let proof = proof.filter(|_| truth.size > 0);
-    Ok(proof.map(|proof| consistency_path(truth.size, &truth.root, &proof)))
+    let proof = log_path(view, |node| consistency_proof(local.size, size, node))?;
+    let proof = proof.filter(|_| local.size > 0);
+    Ok(proof.map(|proof| consistency_path(local.size, &local.root, &proof)))
 }
 
 /// Stores evidence against the leader that signed the block with these `effects`, if the block has
@@ -119,7 +119,7 @@ pub(crate) fn path(
 ///
 /// # Errors
 /// Any storage error.
-pub fn keep_blame(
+pub fn store_bad_item(
     ledger: &Ledger,
     effects: &BlockEffects,
     nodes: &[Node],
@@ -127,7 +127,7 @@ pub fn keep_blame(
     let view = ledger.view();
     for (item, reason) in effects.blamed() {
         if let Some(evidence) = bad_item(&view, (effects.height, item), reason, nodes)? {
-            return keep_once(ledger, &evidence);
+            return store_once(ledger, &evidence);
         }
     }
     Ok(())
@@ -135,7 +135,7 @@ pub fn keep_blame(
 
 /// Returns the header of the block in which the log reached `size` leaves. A node that has a
 /// different block at the same position can then prove that the leader signed both.
-pub(crate) fn block_around(
+pub(crate) fn header_at_size(
     view: &LedgerView,
     size: u64,
 ) -> Result<Option<SignedHeader>, StorageError> {
@@ -144,7 +144,7 @@ pub(crate) fn block_around(
 }
 
 /// Compares a peer's block with this ledger's block at the same Raft index; see
-/// [`keep_two_blocks`].
+/// [`store_two_blocks`].
 pub(crate) fn compare_blocks(
     ledger: &Ledger,
     theirs: &SignedHeader,
@@ -155,13 +155,13 @@ pub(crate) fn compare_blocks(
     let Some(own) = first_block(&view, |block| block.raft_index >= index)? else { return Ok(()) };
     if own.content == theirs.header.content {
         let before = view.summary(own.height.saturating_sub(1))?;
-        if before.is_some_and(|it| it.content == theirs.header.previous) {
+        if before.is_some_and(|block| block.content == theirs.header.previous) {
             // The blocks are the same. This usual case does not need to read the block.
             return Ok(());
         }
     }
     let own = signed_header(&view, own.height)?;
-    own.map_or(Ok(()), |own| keep_two_blocks(ledger, [own, *theirs], nodes))
+    own.map_or(Ok(()), |own| store_two_blocks(ledger, [own, *theirs], nodes))
 }
 
 /// Stores evidence against a leader if it signed both headers, and they are different blocks for
@@ -169,7 +169,7 @@ pub(crate) fn compare_blocks(
 ///
 /// # Errors
 /// Any storage error.
-pub fn keep_two_blocks(
+pub fn store_two_blocks(
     ledger: &Ledger,
     [first, second]: [SignedHeader; 2],
     nodes: &[Node],
@@ -179,7 +179,7 @@ pub fn keep_two_blocks(
     let evidence = Evidence { node: leader.id, key: leader.identity_key, misconduct };
     // Most pairs are not evidence: the blocks are the same, or have different positions.
     match evidence.verify(&first.header.origin.channel, nodes) {
-        Ok(_) => keep_once(ledger, &evidence),
+        Ok(_) => store_once(ledger, &evidence),
         Err(_) => Ok(()),
     }
 }
@@ -194,11 +194,11 @@ fn leader(key: KeyId, nodes: &[Node]) -> Option<&Node> {
 }
 
 /// Stores evidence, unless evidence of the same kind against the same node is already stored.
-fn keep_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> {
-    let same = |it: &Evidence| {
-        it.node == evidence.node && it.misconduct.code() == evidence.misconduct.code()
+fn store_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> {
+    let same = |stored: &Evidence| {
+        stored.node == evidence.node && stored.misconduct.code() == evidence.misconduct.code()
     };
-    if kept(&ledger.view())?.iter().any(same) {
+    if load_all(&ledger.view())?.iter().any(same) {
         return Ok(());
     }
     ledger.save_evidence(&evidence.encode()).map(drop)
@@ -219,11 +219,12 @@ fn bad_item(
     let author = match reason {
         VoidReason::Malformed | VoidReason::WrongChannel => None,
         VoidReason::BadSignature => {
-            let item = Block::item_of(&bytes, index).and_then(|it| Transaction::decode(it).ok());
+            let item =
+                Block::item_of(&bytes, index).and_then(|encoded| Transaction::decode(encoded).ok());
             let Some(item) = item else { return Ok(None) };
             let key = RegistryKey::identity(&item.statement.key_id());
             let identity = view.state(key.as_bytes())?;
-            let identity = identity.and_then(|it| cbor::decode::<Identity>(&it).ok());
+            let identity = identity.and_then(|encoded| cbor::decode::<Identity>(&encoded).ok());
             let Some(identity) = identity else { return Ok(None) };
             Some(identity.public_key.into())
         }
@@ -240,9 +241,9 @@ fn bad_item(
 ///
 /// # Errors
 /// Any storage error.
-pub fn kept(view: &LedgerView) -> Result<Vec<Evidence>, StorageError> {
-    let kept = view.evidence(0, MAX_READ_ITEMS)?;
-    Ok(kept.iter().filter_map(|it| Evidence::decode(&it.bytes).ok()).collect())
+pub fn load_all(view: &LedgerView) -> Result<Vec<Evidence>, StorageError> {
+    let entries = view.evidence(0, MAX_READ_ITEMS)?;
+    Ok(entries.iter().filter_map(|stored| Evidence::decode(&stored.bytes).ok()).collect())
 }
 
 /// Returns the height of the block that recorded evidence of this kind of misconduct against

@@ -22,8 +22,8 @@ use precinto_storage::{LedgerView, StorageError};
 
 use crate::{
     LedgerCell, StatePort,
-    budget::{Budgets, Shares},
-    pending::{Accepted, Full, Pending},
+    pending::{AcceptedTransaction, LimitReached, Pending},
+    rate_limit::{RateLimiter, RateLimits},
 };
 
 /// Maximum bytes of transactions in one forwarded request. The request lane's limit is 1 MiB.
@@ -68,14 +68,14 @@ pub enum IntakeError {
 
 /// The leader's reply to a request with forwarded transactions.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Encode, Decode)]
-pub struct ForwardAnswer {
+pub struct ForwardReply {
     /// Number of transactions that the leader accepted. The others may be sent again.
     #[n(0)]
-    pub taken: u64,
+    pub accepted: u64,
     /// Positions in the request of the transactions that the leader deferred, because a rate limit
     /// or a limit of pending transactions was reached.
     #[n(1)]
-    pub put_off: Vec<u64>,
+    pub deferred: Vec<u64>,
 }
 
 /// Encoded transactions with their ids, in sending order.
@@ -84,9 +84,9 @@ pub type Batch = Vec<(TransactionId, Vec<u8>)>;
 /// The destination of the transactions that are due.
 pub enum Route {
     /// Send nothing: no leader is known, or no transaction is due.
-    Stay,
+    Nowhere,
     /// Submit the transactions to this node's replica. Report those that do not fit its queue with
-    /// [`Intake::unsend`].
+    /// [`Intake::mark_unsent`].
     Queue(Batch),
     /// Forward the transactions to the leader, one request at a time so that they arrive in order.
     /// Report the result of each request with [`Intake::forwarded`].
@@ -114,7 +114,7 @@ pub struct Intake {
     ledger: LedgerCell,
     keys: Arc<KeyCache>,
     pending: Arc<Pending>,
-    budgets: Budgets,
+    limiter: RateLimiter,
 }
 
 impl Intake {
@@ -126,7 +126,7 @@ impl Intake {
         keys: Arc<KeyCache>,
         pending: Arc<Pending>,
     ) -> Intake {
-        Intake { node, channel, ledger, keys, pending, budgets: Budgets::default() }
+        Intake { node, channel, ledger, keys, pending, limiter: RateLimiter::default() }
     }
 
     /// Checks encoded transactions, and records the valid ones as pending. A retry of a known
@@ -142,32 +142,33 @@ impl Intake {
         let state = StatePort(ledger.view());
         let admission = Admission::new(&state, &self.keys, self.channel, time_ms);
         let registry = Registry::new(&state);
-        let opened = admission.and_then(|admission| Ok((admission, Shares::read(&registry)?)));
-        let (admission, shares) = match opened {
+        let opened = admission.and_then(|admission| Ok((admission, RateLimits::read(&registry)?)));
+        let (admission, limits) = match opened {
             Ok(opened) => opened,
             Err(error) => {
                 return transactions.iter().map(|_| Err(error.clone().into())).collect();
             }
         };
-        let mut desk = Desk { intake: self, admission, shares, last_ms, now: now.steady };
-        let take = |bytes| match desk.accept(bytes) {
+        let mut context =
+            RequestContext { intake: self, admission, limits, last_ms, now: now.steady };
+        let accept_one = |bytes| match context.accept(bytes) {
             // This is a retry, so the client gets the status of the earlier submission.
             Err(IntakeError::Refused(AdmissionError::Duplicate(id))) => Ok(id),
-            answer => answer,
+            other => other,
         };
-        transactions.into_iter().map(take).collect()
+        transactions.into_iter().map(accept_one).collect()
     }
 
     /// Returns the `due` transactions with their destination, which depends on the leader in
     /// `status`. Marks them as sent at `now`.
     pub fn route(&self, status: &Status, due: Due, now: Now) -> Route {
-        let Some(leader) = status.leader else { return Route::Stay };
+        let Some(leader) = status.leader else { return Route::Nowhere };
         let transactions = match due {
             Due::New => self.pending.take_unsent(status.term, now.steady),
             Due::All => self.pending.take_due(status.term, now.steady),
         };
         if transactions.is_empty() {
-            Route::Stay
+            Route::Nowhere
         } else if leader == self.node {
             Route::Queue(transactions)
         } else {
@@ -181,19 +182,19 @@ impl Intake {
     }
 
     /// Marks transactions that did not reach their destination as due immediately.
-    pub fn unsend(&self, ids: impl IntoIterator<Item = TransactionId>) {
-        self.pending.unsend(ids);
+    pub fn mark_unsent(&self, ids: impl IntoIterator<Item = TransactionId>) {
+        self.pending.mark_unsent(ids);
     }
 
-    /// Handles the leader's reply to a forwarded request. `answer` is `None` if no reply arrived.
+    /// Handles the leader's reply to a forwarded request. `reply` is `None` if no reply arrived.
     /// The outcome is then unknown, never a failure, and the transactions are sent again.
-    pub fn forwarded(&self, ids: &[TransactionId], answer: Option<ForwardAnswer>, now: Now) {
-        match answer {
-            Some(answer) if answer != ForwardAnswer::default() => {
-                let at = |place: &u64| ids.get(usize::try_from(*place).ok()?).copied();
-                self.pending.put_off(answer.put_off.iter().filter_map(at), now.steady);
+    pub fn forwarded(&self, ids: &[TransactionId], reply: Option<ForwardReply>, now: Now) {
+        match reply {
+            Some(reply) if reply != ForwardReply::default() => {
+                let id_at = |position: &u64| ids.get(usize::try_from(*position).ok()?).copied();
+                self.pending.defer(reply.deferred.iter().filter_map(id_at), now.steady);
             }
-            _ => self.pending.unsend(ids.iter().copied()),
+            _ => self.pending.mark_unsent(ids.iter().copied()),
         }
     }
 
@@ -205,34 +206,38 @@ impl Intake {
         transactions: Vec<Vec<u8>>,
         status: &Status,
         now: Now,
-    ) -> ForwardAnswer {
+    ) -> ForwardReply {
         if status.leader != Some(self.node) {
-            return ForwardAnswer::default();
+            return ForwardReply::default();
         }
-        let answers = self.accept(transactions, now);
-        let put_off = |answer: &Result<_, _>| {
-            matches!(answer, Err(IntakeError::OverBudget(_) | IntakeError::Busy))
+        let results = self.accept(transactions, now);
+        let is_deferred = |result: &Result<_, _>| {
+            matches!(result, Err(IntakeError::OverBudget(_) | IntakeError::Busy))
         };
-        ForwardAnswer {
-            taken: answers.iter().filter(|answer| answer.is_ok()).count() as u64,
-            put_off: (0..).zip(&answers).filter(|(_, it)| put_off(it)).map(|(at, _)| at).collect(),
+        ForwardReply {
+            accepted: results.iter().filter(|result| result.is_ok()).count() as u64,
+            deferred: (0..)
+                .zip(&results)
+                .filter(|(_, result)| is_deferred(result))
+                .map(|(at, _)| at)
+                .collect(),
         }
     }
 }
 
 /// The context for admitting the transactions of one request.
-struct Desk<'a> {
+struct RequestContext<'a> {
     intake: &'a Intake,
     admission: Admission<'a>,
-    shares: Shares,
+    limits: RateLimits,
     /// Ledger time.
     last_ms: u64,
     now: Duration,
 }
 
-impl Desk<'_> {
+impl RequestContext<'_> {
     fn accept(&mut self, bytes: Vec<u8>) -> Result<TransactionId, IntakeError> {
-        let Intake { pending, budgets, keys, .. } = self.intake;
+        let Intake { pending, limiter, keys, .. } = self.intake;
         // Check the rate limit before the signature, which is the main cost of a flood. Admission
         // reports the error for bytes that do not decode, and for an unknown author.
         let (item, author) = match Transaction::decode(&bytes) {
@@ -241,7 +246,7 @@ impl Desk<'_> {
                 let member = self.admission.member(&transaction.statement.key_id())?;
                 if let Some(member) = &member
                     && !pending.contains(&id)
-                    && !budgets.allows(member, &self.shares, self.now)
+                    && !limiter.allows(member, &self.limits, self.now)
                 {
                     return Err(IntakeError::OverBudget(member.clone()));
                 }
@@ -250,22 +255,22 @@ impl Desk<'_> {
             Err(_) => (precheck(&bytes, keys), None),
         };
         let admitted = self.admission.admit_prechecked(item);
-        let transaction = admitted.map_err(|refused| self.unless_known(refused, &bytes))?;
+        let transaction = admitted.map_err(|refused| self.refine_error(refused, &bytes))?;
         let (id, member) = author.expect("an admitted transaction has an author");
         if pending.contains(&id) {
             return Ok(id);
         }
         // Charge only after the signature check, so that forged transactions cannot use up another
         // member's rate limit.
-        if !budgets.charge(&member, &self.shares, bytes.len(), self.now) {
+        if !limiter.charge(&member, &self.limits, bytes.len(), self.now) {
             return Err(IntakeError::OverBudget(member));
         }
         let expires_ms = transaction.statement.call().expires_ms;
-        let accepted = Accepted { id, bytes, expires_ms, member: member.clone() };
-        match pending.insert(accepted, self.shares.pending) {
+        let accepted = AcceptedTransaction { id, bytes, expires_ms, member: member.clone() };
+        match pending.insert(accepted, self.limits.pending) {
             Ok(()) => Ok(id),
-            Err(Full::Node) => Err(IntakeError::Busy),
-            Err(Full::Member) => Err(IntakeError::OverBudget(member)),
+            Err(LimitReached::Node) => Err(IntakeError::Busy),
+            Err(LimitReached::Member) => Err(IntakeError::OverBudget(member)),
         }
     }
 
@@ -274,7 +279,7 @@ impl Desk<'_> {
     /// An expired transaction that this node knows is a late retry, so the client gets its status,
     /// which may be `committed`. Only ledger time justifies the error `expired`, because a client
     /// that receives it may repeat the operation in a new transaction.
-    fn unless_known(&self, refused: AdmissionError, bytes: &[u8]) -> IntakeError {
+    fn refine_error(&self, refused: AdmissionError, bytes: &[u8]) -> IntakeError {
         let Intake { pending, ledger, .. } = self.intake;
         let (AdmissionError::Expired, Ok(transaction)) = (&refused, Transaction::decode(bytes))
         else {

@@ -11,7 +11,7 @@ use precinto_storage::{LedgerView, StorageError};
 
 use crate::{
     provable::{SignedVersion, signer_set},
-    prove::{ProveError, Question},
+    prove::{ProofQuery, ProveError},
 };
 
 /// The reason why an introduction was refused.
@@ -44,7 +44,7 @@ pub enum Refusal {
 /// # Errors
 /// See [`ProveError`].
 pub fn build(signed: &SignedVersion) -> Result<Vec<u8>, ProveError> {
-    Ok(signed.prove(&[Question::Records(RegistryKey::nodes())])?.encode())
+    Ok(signed.prove(&[ProofQuery::Records(RegistryKey::nodes())])?.encode())
 }
 
 /// Returns the nodes that an introduction proves. The chain of seals starts at the signer set of

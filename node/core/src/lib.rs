@@ -32,37 +32,37 @@
 #![deny(clippy::float_arithmetic)]
 #![forbid(unsafe_code)]
 
-mod ahead;
 pub mod apply;
 pub mod attest;
 pub mod audit;
 pub mod backfill;
+mod block_range;
 pub mod boundary;
-mod budget;
+mod buffered;
 mod compare;
 mod event;
 pub mod evidence;
-mod found;
 pub mod intake;
 pub mod introduction;
 mod ledger_cell;
 pub mod log;
 mod log_path;
+mod lookup;
 mod mutated;
 pub mod open;
 pub mod pending;
 mod ports;
 pub mod provable;
 pub mod prove;
+mod rate_limit;
 pub mod recovery;
 pub mod replay;
 pub mod retained;
 pub mod root_seal;
-mod whole;
 
+pub use block_range::{BlockRead, read_block_range};
 pub use event::EventRecord;
-pub use found::{Found, Look, find};
 pub use ledger_cell::LedgerCell;
-pub use log_path::{LookUp, log_path};
+pub use log_path::{SubtreeLookup, log_path};
+pub use lookup::{LocalStatus, StatusLookup, look_up_statuses};
 pub use ports::{LogPort, StatePort};
-pub use whole::{Whole, whole_blocks};

@@ -13,20 +13,20 @@ const MAX_TASKS: usize = 64;
 const MAX_BYTES: usize = 1024 * 1024;
 
 /// Write tasks that are made durable together.
-pub struct Gathered {
+pub struct GroupCommit {
     last: u64,
     bytes: usize,
     batches: Vec<LogBatch>,
 }
 
-impl Gathered {
+impl GroupCommit {
     /// Starts a write with the task `first`. If the task restarts the log after a snapshot
     /// ([`WriteTask::snapshot`]), the caller must already have installed that snapshot as the
     /// ledger.
-    pub fn new(first: WriteTask) -> Gathered {
-        let mut gathered = Gathered { last: 0, bytes: 0, batches: Vec::new() };
-        gathered.push(first);
-        gathered
+    pub fn new(first: WriteTask) -> GroupCommit {
+        let mut group = GroupCommit { last: 0, bytes: 0, batches: Vec::new() };
+        group.push(first);
+        group
     }
 
     /// Adds the next task to this write.
@@ -107,27 +107,27 @@ mod tests {
         let disk = MemoryDisk::new();
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         let log = RaftLog::create_in_memory(&disk, identity).unwrap();
-        let mut gathered = Gathered::new(task(1, 10));
+        let mut group = GroupCommit::new(task(1, 10));
         for number in 2..=MAX_TASKS as u64 {
-            assert!(gathered.add(task(number, 10)).is_ok(), "{number}");
+            assert!(group.add(task(number, 10)).is_ok(), "{number}");
         }
-        let refused = gathered.add(task(MAX_TASKS as u64 + 1, 10)).unwrap_err();
+        let refused = group.add(task(MAX_TASKS as u64 + 1, 10)).unwrap_err();
         assert_eq!(refused.number, MAX_TASKS as u64 + 1);
-        assert_eq!(gathered.write(&log).unwrap(), MAX_TASKS as u64);
+        assert_eq!(group.write(&log).unwrap(), MAX_TASKS as u64);
         // The entries are now durable.
         assert_eq!((log.last_index(), disk.pending_writes()), (MAX_TASKS as u64, 0));
 
-        let mut large = Gathered::new(task(65, MAX_BYTES));
+        let mut large = GroupCommit::new(task(65, MAX_BYTES));
         assert!(large.is_full() && large.add(task(66, 0)).is_err());
     }
 
     #[test]
-    fn a_task_that_starts_the_log_anew_begins_a_write() {
+    fn a_task_that_restarts_the_log_begins_a_new_write() {
         let mark = precinto_consensus::SnapshotMark { index: 9, term: 1 };
-        let anew = || WriteTask { snapshot: Some(mark), ..task(2, 0) };
-        let mut gathered = Gathered::new(task(1, 0));
-        assert!(gathered.add(anew()).is_err());
-        let mut gathered = Gathered::new(anew());
-        assert!(gathered.add(task(3, 0)).is_ok());
+        let restarting = || WriteTask { snapshot: Some(mark), ..task(2, 0) };
+        let mut group = GroupCommit::new(task(1, 0));
+        assert!(group.add(restarting()).is_err());
+        let mut group = GroupCommit::new(restarting());
+        assert!(group.add(task(3, 0)).is_ok());
     }
 }

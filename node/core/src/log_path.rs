@@ -4,9 +4,9 @@ use precinto_protocol::{hash::Hash, log::LogProofError};
 use precinto_storage::{LedgerView, StorageError};
 
 /// Looks up the hash of a complete subtree by level and index.
-pub type LookUp<'a> = &'a mut dyn FnMut(u8, u64) -> Option<Hash>;
+pub type SubtreeLookup<'a> = &'a mut dyn FnMut(u8, u64) -> Option<Hash>;
 
-/// Returns the path that `make` builds from the ledger's tree nodes. Returns `None` if a node is
+/// Returns the path that `build` builds from the ledger's tree nodes. Returns `None` if a node is
 /// missing because the ledger started from a snapshot.
 ///
 /// # Errors
@@ -16,10 +16,10 @@ pub type LookUp<'a> = &'a mut dyn FnMut(u8, u64) -> Option<Hash>;
 /// If the requested path is outside the log.
 pub fn log_path(
     view: &LedgerView,
-    make: impl FnOnce(LookUp<'_>) -> Result<Vec<Hash>, LogProofError>,
+    build: impl FnOnce(SubtreeLookup<'_>) -> Result<Vec<Hash>, LogProofError>,
 ) -> Result<Option<Vec<Hash>>, StorageError> {
     let mut failed = None;
-    let path = make(&mut |level, index| {
+    let path = build(&mut |level, index| {
         view.path_node(level, index).unwrap_or_else(|error| {
             failed = Some(error);
             None

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use precinto_consensus::Applied;
 use precinto_execution::{
-    BuildParts, Fatal, KeyCache, Ledger as Executor, Persisted, Registry, Runtime, Tip, ViewError,
+    BuildParts, Fatal, KeyCache, Ledger as Executor, PersistedLedger, Registry, Runtime, Tip,
+    ViewError,
 };
 use precinto_protocol::{block::Origin, cbor, genesis::Genesis, hash::Hash, log::Frontier};
 use precinto_storage::{
@@ -127,7 +128,7 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         Ok((state_key(&key)?, frontier(&head.commitment)?))
     });
     let membership = cbor::decode(&head.membership).map_err(OpenError::Membership)?;
-    let persisted = Persisted {
+    let persisted = PersistedLedger {
         membership,
         tip,
         state_root: head.block.state_root,

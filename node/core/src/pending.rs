@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_protocol::{identity::MemberId, transaction::TransactionId};
 
 use crate::mutated::mutated;
@@ -28,10 +28,10 @@ const RESEND_AFTER: Duration = Duration::from_secs(10);
 
 /// Time after which a transaction is resent if the leader deferred it, for example because of its
 /// member's rate limit.
-const PUT_OFF: Duration = Duration::from_secs(1);
+const RESEND_DEFERRED_AFTER: Duration = Duration::from_secs(1);
 
 /// An accepted transaction.
-pub struct Accepted {
+pub struct AcceptedTransaction {
     /// The transaction id.
     pub id: TransactionId,
     /// The encoded transaction, as it is sent to the leader.
@@ -49,8 +49,16 @@ struct Entry {
     /// Arrival order, which is also the sending order. A client may rely on the order within one
     /// request.
     sequence: u64,
-    /// The Raft term and the time at which the transaction was last sent to the leader.
-    sent: Option<(u64, Duration)>,
+    /// The last attempt to send the transaction to the leader. `None` if the transaction is due to
+    /// be sent.
+    sent: Option<SendAttempt>,
+}
+
+/// The Raft term and the time at which a transaction was sent to the leader.
+#[derive(Clone, Copy)]
+struct SendAttempt {
+    term: u64,
+    at: Duration,
 }
 
 #[derive(Default)]
@@ -73,7 +81,7 @@ pub struct Pending(Mutex<State>);
 
 /// The limit that kept a transaction out of the table. The client should retry later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Full {
+pub enum LimitReached {
     /// The table holds [`MAX_PENDING`] transactions.
     Node,
     /// The member has reached its limit of pending transactions.
@@ -81,28 +89,27 @@ pub enum Full {
 }
 
 impl Pending {
-    fn state(&self) -> MutexGuard<'_, State> {
-        // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock()
-    }
-
     /// Records an accepted transaction, which the next `take_unsent` or [`Pending::take_due`]
-    /// returns. Inserting it again changes nothing. `at_most` is the member's limit of pending
+    /// returns. Inserting it again changes nothing. `member_limit` is the member's limit of pending
     /// transactions.
-    pub fn insert(&self, accepted: Accepted, at_most: usize) -> Result<(), Full> {
-        let Accepted { id, bytes, expires_ms, member } = accepted;
-        let mut state = self.state();
+    pub fn insert(
+        &self,
+        accepted: AcceptedTransaction,
+        member_limit: usize,
+    ) -> Result<(), LimitReached> {
+        let AcceptedTransaction { id, bytes, expires_ms, member } = accepted;
+        let mut state = self.0.lock();
         if state.entries.contains_key(&id) {
             return Ok(());
         }
         if state.entries.len() >= MAX_PENDING {
-            return Err(Full::Node);
+            return Err(LimitReached::Node);
         }
-        let of_member = state.members.entry(member.clone()).or_default();
-        if *of_member >= at_most {
-            return Err(Full::Member);
+        let member_count = state.members.entry(member.clone()).or_default();
+        if *member_count >= member_limit {
+            return Err(LimitReached::Member);
         }
-        *of_member += 1;
+        *member_count += 1;
         state.by_expiry.insert((expires_ms, id));
         state.unsent.push(id);
         let sequence = state.next_sequence;
@@ -113,28 +120,28 @@ impl Pending {
 
     /// Whether the transaction is pending.
     pub fn contains(&self, id: &TransactionId) -> bool {
-        self.state().entries.contains_key(id)
+        self.0.lock().entries.contains_key(id)
     }
 
     /// Whether the transaction is known to have expired.
     pub fn is_expired(&self, id: &TransactionId) -> bool {
-        self.state().expired.contains(id)
+        self.0.lock().expired.contains(id)
     }
 
     /// Returns the number of pending transactions.
     pub fn unfinished(&self) -> usize {
-        self.state().entries.len()
+        self.0.lock().entries.len()
     }
 
     /// Returns the number of transactions that have left the table since it was created.
     pub fn finished(&self) -> u64 {
-        let state = self.state();
+        let state = self.0.lock();
         state.next_sequence - state.entries.len() as u64
     }
 
     /// Returns the ledger time between the two newest blocks.
     pub fn block_interval(&self) -> Duration {
-        let [before_ms, newest_ms] = self.state().block_times_ms;
+        let [before_ms, newest_ms] = self.0.lock().block_times_ms;
         Duration::from_millis(newest_ms.saturating_sub(before_ms))
     }
 
@@ -145,7 +152,7 @@ impl Pending {
         executed: impl Iterator<Item = TransactionId>,
         time_ms: u64,
     ) -> Vec<TransactionId> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if time_ms != state.block_times_ms[1] {
             state.block_times_ms = [state.block_times_ms[1], time_ms];
         }
@@ -175,28 +182,28 @@ impl Pending {
     ///
     /// # Errors
     /// Any error of `is_executed`, which receives the expiry and the id.
-    pub fn forget_overtaken<E>(
+    pub fn remove_covered_by_snapshot<E>(
         &self,
         time_ms: u64,
         is_executed: impl Fn(u64, &TransactionId) -> Result<bool, E>,
     ) -> Result<Vec<TransactionId>, E> {
-        let mut state = self.state();
-        let mut overtaken = Vec::new();
+        let mut state = self.0.lock();
+        let mut covered = Vec::new();
         for (expires_ms, id) in &state.by_expiry {
             if *expires_ms < time_ms || is_executed(*expires_ms, id)? {
-                overtaken.push((*expires_ms, *id));
+                covered.push((*expires_ms, *id));
             }
         }
-        for (expires_ms, id) in &overtaken {
+        for (expires_ms, id) in &covered {
             state.by_expiry.remove(&(*expires_ms, *id));
             state.remove(id);
         }
-        Ok(overtaken.into_iter().map(|(_, id)| id).collect())
+        Ok(covered.into_iter().map(|(_, id)| id).collect())
     }
 
     /// Returns the newly accepted transactions, and marks them as sent in `term` at `now`.
     pub fn take_unsent(&self, term: u64, now: Duration) -> Vec<(TransactionId, Vec<u8>)> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let unsent = std::mem::take(&mut state.unsent);
         state.send(unsent, term, now)
     }
@@ -204,12 +211,12 @@ impl Pending {
     /// Returns the transactions that were not sent in `term` or were sent too long ago, and marks
     /// them as sent in `term` at `now`.
     pub fn take_due(&self, term: u64, now: Duration) -> Vec<(TransactionId, Vec<u8>)> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.unsent.clear();
         let due = |entry: &Entry| {
             entry
                 .sent
-                .is_none_or(|(sent, at)| sent != term || now.saturating_sub(at) >= RESEND_AFTER)
+                .is_none_or(|sent| sent.term != term || now.saturating_sub(sent.at) >= RESEND_AFTER)
                 && !(mutated("forward-once") && entry.sent.is_some())
         };
         let due = state.entries.iter().filter(|(_, entry)| due(entry)).map(|(id, _)| *id).collect();
@@ -217,8 +224,8 @@ impl Pending {
     }
 
     /// Marks transactions that did not reach the leader as due immediately.
-    pub fn unsend(&self, ids: impl IntoIterator<Item = TransactionId>) {
-        let mut state = self.state();
+    pub fn mark_unsent(&self, ids: impl IntoIterator<Item = TransactionId>) {
+        let mut state = self.0.lock();
         for id in ids {
             if let Some(entry) = state.entries.get_mut(&id)
                 && !mutated("forward-once")
@@ -230,18 +237,18 @@ impl Pending {
 
     /// Delays the resend of every transaction that was sent. A new term still makes it due.
     pub fn postpone(&self, by: Duration) {
-        for (_, at) in self.state().entries.values_mut().filter_map(|entry| entry.sent.as_mut()) {
-            *at += by;
+        for sent in self.0.lock().entries.values_mut().filter_map(|entry| entry.sent.as_mut()) {
+            sent.at += by;
         }
     }
 
-    /// Marks transactions that the leader deferred as due again after [`PUT_OFF`].
-    pub fn put_off(&self, ids: impl IntoIterator<Item = TransactionId>, now: Duration) {
-        let early = now.checked_sub(RESEND_AFTER - PUT_OFF);
-        let mut state = self.state();
+    /// Marks transactions that the leader deferred as due again after [`RESEND_DEFERRED_AFTER`].
+    pub fn defer(&self, ids: impl IntoIterator<Item = TransactionId>, now: Duration) {
+        let backdated = now.checked_sub(RESEND_AFTER - RESEND_DEFERRED_AFTER);
+        let mut state = self.0.lock();
         for id in ids {
-            if let Some(Entry { sent: Some((_, at)), .. }) = state.entries.get_mut(&id) {
-                *at = early.unwrap_or(*at);
+            if let Some(Entry { sent: Some(sent), .. }) = state.entries.get_mut(&id) {
+                sent.at = backdated.unwrap_or(sent.at);
             }
         }
     }
@@ -250,8 +257,8 @@ impl Pending {
 impl State {
     fn remove(&mut self, id: &TransactionId) -> Option<Entry> {
         let entry = self.entries.remove(id)?;
-        if let Some(of_member) = self.members.get_mut(&entry.member) {
-            *of_member -= 1;
+        if let Some(member_count) = self.members.get_mut(&entry.member) {
+            *member_count -= 1;
         }
         Some(entry)
     }
@@ -265,7 +272,7 @@ impl State {
         let mut sent = Vec::with_capacity(ids.len());
         for id in ids {
             if let Some(entry) = self.entries.get_mut(&id) {
-                entry.sent = Some((term, now));
+                entry.sent = Some(SendAttempt { term, at: now });
                 sent.push((entry.sequence, id, entry.bytes.clone()));
             }
         }
@@ -296,9 +303,9 @@ mod tests {
         TransactionId(Hash([byte; 32]))
     }
 
-    fn insert(pending: &Pending, id: TransactionId, expires_ms: u64) -> Result<(), Full> {
+    fn insert(pending: &Pending, id: TransactionId, expires_ms: u64) -> Result<(), LimitReached> {
         let bytes = vec![id.0.as_bytes()[0]];
-        let accepted = Accepted { id, bytes, expires_ms, member: "uy-dna".into() };
+        let accepted = AcceptedTransaction { id, bytes, expires_ms, member: "uy-dna".into() };
         pending.insert(accepted, MAX_PENDING)
     }
 
@@ -314,9 +321,9 @@ mod tests {
     }
 
     #[test]
-    fn a_member_has_its_share_and_gets_it_back() {
+    fn the_member_limit_counts_only_pending_transactions() {
         let pending = Pending::default();
-        let accepted = |byte, member: &str| Accepted {
+        let accepted = |byte, member: &str| AcceptedTransaction {
             id: id(byte),
             bytes: vec![],
             expires_ms: 100,
@@ -324,7 +331,7 @@ mod tests {
         };
         pending.insert(accepted(1, "br-rfb"), 2).unwrap();
         pending.insert(accepted(2, "br-rfb"), 2).unwrap();
-        assert_eq!(pending.insert(accepted(3, "br-rfb"), 2), Err(Full::Member));
+        assert_eq!(pending.insert(accepted(3, "br-rfb"), 2), Err(LimitReached::Member));
         pending.insert(accepted(2, "br-rfb"), 2).unwrap();
         pending.insert(accepted(4, "uy-dna"), 2).unwrap();
         pending.finish([id(1)].into_iter(), 1);
@@ -334,18 +341,18 @@ mod tests {
     }
 
     #[test]
-    fn what_was_put_off_is_due_a_second_later() {
+    fn a_deferred_transaction_is_due_a_second_later() {
         let pending = Pending::default();
         insert(&pending, id(1), 100).unwrap();
         let now = Duration::from_secs(60);
         assert_eq!(pending.take_unsent(5, now).len(), 1);
-        pending.put_off([id(1)], now);
+        pending.defer([id(1)], now);
         assert!(pending.take_due(5, now).is_empty());
-        assert_eq!(pending.take_due(5, now + PUT_OFF).len(), 1);
+        assert_eq!(pending.take_due(5, now + RESEND_DEFERRED_AFTER).len(), 1);
     }
 
     #[test]
-    fn execution_finishes() {
+    fn an_executed_transaction_is_no_longer_pending() {
         let pending = Pending::default();
         insert(&pending, id(1), 100).unwrap();
         pending.finish([id(2)].into_iter(), 50);
@@ -365,13 +372,13 @@ mod tests {
     }
 
     #[test]
-    fn of_what_a_snapshot_overtook_nothing_is_known() {
+    fn transactions_covered_by_a_snapshot_become_unknown() {
         let pending = Pending::default();
         for (byte, expires_ms) in [(1, 90), (2, 200), (3, 200)] {
             insert(&pending, id(byte), expires_ms).unwrap();
         }
         let executed = |_, executed: &TransactionId| Ok::<_, ()>(*executed == id(2));
-        assert_eq!(pending.forget_overtaken(100, executed), Ok(vec![id(1), id(2)]));
+        assert_eq!(pending.remove_covered_by_snapshot(100, executed), Ok(vec![id(1), id(2)]));
         for gone in [id(1), id(2)] {
             assert!(!pending.contains(&gone) && !pending.is_expired(&gone));
         }
@@ -388,7 +395,7 @@ mod tests {
         assert!(pending.take_unsent(5, NOW).is_empty());
         assert!(pending.take_due(5, NOW).is_empty());
         assert_eq!(pending.take_due(6, NOW).len(), 1);
-        pending.unsend([id(1), id(2)]);
+        pending.mark_unsent([id(1), id(2)]);
         assert_eq!(pending.take_due(6, NOW).len(), 1);
         pending.finish([id(1)].into_iter(), 1);
         assert!(pending.take_due(7, NOW).is_empty());
@@ -408,14 +415,14 @@ mod tests {
     }
 
     #[test]
-    fn the_table_is_bounded_but_a_repetition_is_welcome() {
+    fn a_full_table_still_accepts_a_retry() {
         let pending = Pending::default();
         for number in 0..MAX_PENDING {
             let mut bytes = [0; 32];
             bytes[..8].copy_from_slice(&number.to_be_bytes());
             insert(&pending, TransactionId(Hash(bytes)), 1).unwrap();
         }
-        assert_eq!(insert(&pending, id(9), 1), Err(Full::Node));
+        assert_eq!(insert(&pending, id(9), 1), Err(LimitReached::Node));
         assert_eq!(insert(&pending, TransactionId(Hash([0; 32])), 1), Ok(()));
     }
 }

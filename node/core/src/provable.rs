@@ -15,7 +15,7 @@ use std::{
     sync::Arc,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_protocol::{
     cbor,
     checkpoint::SignedCheckpoint,
@@ -25,7 +25,7 @@ use precinto_protocol::{
 };
 use precinto_storage::{BlockSummary, LedgerView, StorageError};
 
-use crate::{attest::opens_slot, retained::Retained};
+use crate::{attest::opens_slot, retained::RetainedVersion};
 
 /// Maximum number of states that wait for signatures. At the limit, every second state is dropped.
 const MAX_WAITING: usize = 64;
@@ -59,18 +59,18 @@ pub struct Version {
 #[derive(Clone)]
 pub struct SignedVersion {
     /// The version of the ledger.
-    pub version: Arc<Retained>,
+    pub version: Arc<RetainedVersion>,
     /// Signed checkpoints of this version's log, one per node.
     pub cosignatures: Vec<SignedCheckpoint>,
 }
 
 /// The retained versions of the ledger. Clones share them.
 #[derive(Clone, Default)]
-pub struct Provable(Arc<Mutex<Kept>>);
+pub struct Provable(Arc<Mutex<Versions>>);
 
 #[derive(Default)]
-struct Kept {
-    newest: Option<Arc<Retained>>,
+struct Versions {
+    newest: Option<Arc<RetainedVersion>>,
     /// Number of keys that all versions so far have written.
     writes: u64,
     /// Versions that wait for signatures, oldest first.
@@ -81,17 +81,17 @@ struct Kept {
     /// Nodes that signed a different history. Their signatures are ignored.
     distrusted: BTreeSet<NodeId>,
     /// Versions to drop once the lock is released. Empty outside [`Provable::update`].
-    released: Vec<Arc<Retained>>,
+    released: Vec<Arc<RetainedVersion>>,
 }
 
 impl Provable {
     /// Restarts from `version` after the ledger was replaced. Only the set of distrusted nodes is
     /// kept.
     pub fn replaced(&self, version: Version) {
-        let old = self.update(|kept| {
-            let distrusted = mem::take(&mut kept.distrusted);
-            let old = mem::replace(kept, Kept { distrusted, ..Kept::default() });
-            kept.executed(version, 0);
+        let old = self.update(|versions| {
+            let distrusted = mem::take(&mut versions.distrusted);
+            let old = mem::replace(versions, Versions { distrusted, ..Versions::default() });
+            versions.executed(version, 0);
             old
         });
         drop(old);
@@ -102,15 +102,16 @@ impl Provable {
     /// # Errors
     /// Any storage error.
     pub fn distrust(&self, node: NodeId) -> Result<(), StorageError> {
-        let mut kept = self.kept();
-        let Kept { waiting, proven, early, distrusted, .. } = &mut *kept;
+        let mut versions = self.0.lock();
+        let Versions { waiting, proven, early, distrusted, .. } = &mut *versions;
         distrusted.insert(node);
         early.remove(&node);
         for version in waiting.iter_mut().chain(&mut *proven) {
             version.cosignatures.retain(|signed| signed.node != node);
         }
-        let doubtful = proven.as_ref().map(SignedVersion::is_proven).transpose()? == Some(false);
-        if doubtful && let Some(version) = proven.take() {
+        let lost_majority =
+            proven.as_ref().map(SignedVersion::is_proven).transpose()? == Some(false);
+        if lost_majority && let Some(version) = proven.take() {
             waiting.push_front(version);
         }
         Ok(())
@@ -118,7 +119,7 @@ impl Provable {
 
     /// Adds the version after an executed block, which wrote `writes` keys of the state.
     pub fn executed(&self, version: Version, writes: usize) {
-        self.update(|kept| kept.executed(version, writes));
+        self.update(|versions| versions.executed(version, writes));
     }
 
     /// Records a signed checkpoint. The caller must have checked that it matches this node's log.
@@ -126,57 +127,52 @@ impl Provable {
     /// # Errors
     /// Any storage error.
     pub fn cosigned(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
-        self.update(|kept| kept.cosigned(signed))
+        self.update(|versions| versions.cosigned(signed))
     }
 
     /// Returns the newest version that more than half of the members signed.
     pub fn proven(&self) -> Option<SignedVersion> {
-        self.kept().proven.clone()
+        self.0.lock().proven.clone()
     }
 
     /// Returns the proven version and those that wait for signatures, oldest first.
     pub(crate) fn candidates(&self) -> Vec<SignedVersion> {
-        let kept = self.kept();
-        kept.proven.iter().chain(&kept.waiting).cloned().collect()
+        let versions = self.0.lock();
+        versions.proven.iter().chain(&versions.waiting).cloned().collect()
     }
 
     /// Returns the version of the last executed block, signed or not.
-    pub fn newest(&self) -> Option<Arc<Retained>> {
-        self.kept().newest.clone()
+    pub fn newest(&self) -> Option<Arc<RetainedVersion>> {
+        self.0.lock().newest.clone()
     }
 
     /// Runs `change` under the lock, then drops the versions that it released. Dropping a version
     /// frees tree nodes and a database snapshot, for which other threads must not wait.
-    fn update<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> T {
-        let mut kept = self.kept();
-        let result = change(&mut kept);
-        let released = mem::take(&mut kept.released);
-        drop(kept);
+    fn update<T>(&self, change: impl FnOnce(&mut Versions) -> T) -> T {
+        let mut versions = self.0.lock();
+        let result = change(&mut versions);
+        let released = mem::take(&mut versions.released);
+        drop(versions);
         drop(released);
         result
     }
-
-    fn kept(&self) -> MutexGuard<'_, Kept> {
-        // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock()
-    }
 }
 
-impl Kept {
+impl Versions {
     fn executed(&mut self, version: Version, writes: usize) {
         self.writes += writes as u64;
-        let version = Retained::new(version, self.writes);
+        let version = RetainedVersion::new(version, self.writes);
         let before = self.newest.replace(version.clone());
         if before.as_ref().is_none_or(|before| opens_slot(&before.block, &version.block)) {
-            self.wait(&version);
+            self.add_waiting(&version);
         }
         self.released.extend(before);
         let oldest = version.block.height.saturating_sub(MAX_AGE_BLOCKS);
-        let is_expired = |it: &SignedVersion| it.version.block.height < oldest;
+        let is_expired = |candidate: &SignedVersion| candidate.version.block.height < oldest;
         let proven = self.proven.take_if(|proven| is_expired(proven));
         let waiting = self.waiting.partition_point(is_expired);
         let expired = proven.into_iter().chain(self.waiting.drain(..waiting));
-        self.released.extend(expired.map(|it| it.version));
+        self.released.extend(expired.map(|candidate| candidate.version));
     }
 
     fn cosigned(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
@@ -185,47 +181,48 @@ impl Kept {
         }
         let size = signed.checkpoint.size;
         match self.newest.clone() {
-            Some(newest) if newest.block.log_size == size => self.wait(&newest),
+            Some(newest) if newest.block.log_size == size => self.add_waiting(&newest),
             Some(newest) if newest.block.log_size < size => {
                 self.early.insert(signed.node, *signed);
                 return Ok(());
             }
             _ => {}
         }
-        let Kept { waiting, proven, .. } = self;
-        let place = waiting.iter().position(|it| it.version.block.log_size == size);
-        let known = match place {
-            Some(place) => &mut waiting[place],
+        let Versions { waiting, proven, .. } = self;
+        let position =
+            waiting.iter().position(|candidate| candidate.version.block.log_size == size);
+        let known = match position {
+            Some(position) => &mut waiting[position],
             None => match proven {
                 Some(proven) if proven.version.block.log_size == size => proven,
                 _ => return Ok(()),
             },
         };
-        if known.cosignatures.iter().all(|it| it.node != signed.node) {
+        if known.cosignatures.iter().all(|other| other.node != signed.node) {
             known.cosignatures.push(*signed);
         }
-        if let Some(place) = place
+        if let Some(position) = position
             && known.is_proven()?
         {
-            let older = self.proven.take().into_iter().chain(self.waiting.drain(..place));
-            self.released.extend(older.map(|it| it.version));
+            let older = self.proven.take().into_iter().chain(self.waiting.drain(..position));
+            self.released.extend(older.map(|candidate| candidate.version));
             self.proven = self.waiting.pop_front();
         }
         Ok(())
     }
 
-    fn wait(&mut self, version: &Arc<Retained>) {
+    fn add_waiting(&mut self, version: &Arc<RetainedVersion>) {
         let size = version.block.log_size;
-        let newer = |it: &SignedVersion| it.version.block.log_size < size;
+        let newer = |candidate: &SignedVersion| candidate.version.block.log_size < size;
         if !self.proven.iter().chain(self.waiting.back()).all(newer) {
             return;
         }
         if self.waiting.len() >= MAX_WAITING {
             let mut keep = false;
-            self.waiting.retain(|it| {
+            self.waiting.retain(|candidate| {
                 keep = !keep;
                 if !keep {
-                    self.released.push(it.version.clone());
+                    self.released.push(candidate.version.clone());
                 }
                 keep
             });
@@ -234,7 +231,7 @@ impl Kept {
         cosignatures.retain(|signed| signed.checkpoint.size == size);
         self.waiting.push_back(SignedVersion { version: version.clone(), cosignatures });
         while self.waiting.len() > 2 && self.waiting_bytes() > MAX_WAITING_BYTES {
-            self.released.extend(self.waiting.pop_front().map(|it| it.version));
+            self.released.extend(self.waiting.pop_front().map(|candidate| candidate.version));
         }
     }
 
@@ -260,7 +257,7 @@ impl SignedVersion {
     fn is_proven(&self) -> Result<bool, StorageError> {
         let signers = self.version.signers()?;
         let signer = |signed: &SignedCheckpoint| signers.signer(signed.node);
-        let members = self.cosignatures.iter().filter_map(signer).map(|it| &it.member);
+        let members = self.cosignatures.iter().filter_map(signer).map(|signer| &signer.member);
         Ok(members.collect::<BTreeSet<_>>().len() >= signers.majority())
     }
 }

@@ -30,7 +30,7 @@ const MAX_RECORDS: u64 = 10_000;
 
 /// A query whose result is to be proven.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Question {
+pub enum ProofQuery {
     /// The outcome of a transaction.
     Transaction(TransactionId),
     /// All records whose keys begin with these components.
@@ -101,24 +101,24 @@ impl Sealing {
 }
 
 impl SignedVersion {
-    /// Proves the results of `questions` as of this version.
+    /// Proves the results of `queries` as of this version.
     ///
     /// # Errors
     /// See [`ProveError`].
-    pub fn prove(&self, questions: &[Question]) -> Result<ProofBundle, ProveError> {
-        Ok(self.bundle(questions, &self.version.view)?.0)
+    pub fn prove(&self, queries: &[ProofQuery]) -> Result<ProofBundle, ProveError> {
+        Ok(self.bundle(queries, &self.version.view)?.0)
     }
 
-    /// Returns an encoded bundle whose results are those of `requested`, the newest version at the
-    /// time of the request, or of a later version. Transactions are read from `live`, which may
-    /// hold more history.
+    /// Returns an encoded bundle, provided that its results are not out of date. `requested` is the
+    /// version that was newest when the request arrived. If this version is older, it must give the
+    /// same results as `requested`. Transactions are read from `live`, which may hold more history.
     ///
     /// # Errors
     /// [`ProveError::Outdated`] and [`ProveError::NotCovered`] until members sign a later version;
     /// see [`ProveError`].
     pub fn prove_current(
         &self,
-        questions: &[Question],
+        queries: &[ProofQuery],
         requested: &Version,
         live: &LedgerView,
     ) -> Result<Vec<u8>, ProveError> {
@@ -126,15 +126,18 @@ impl SignedVersion {
         let is_older = block.height < requested.block.height && !mutated("prove-outdated");
         let changed =
             |key: &StateKey| is_older && trie.prefix_hash(key) != requested.trie.prefix_hash(key);
-        if questions.iter().any(|it| matches!(it, Question::Records(prefix) if changed(prefix))) {
+        if queries
+            .iter()
+            .any(|query| matches!(query, ProofQuery::Records(prefix) if changed(prefix)))
+        {
             return Err(ProveError::Outdated(block.height));
         }
-        let (bundle, file) = self.bundle(questions, live)?;
+        let (bundle, file) = self.bundle(queries, live)?;
         let signers = self.version.signers()?;
         // While a removed member is still a signer, the bundle's holder could omit the listing that
         // shows the removal, and a verifier would not notice.
         let is_leaving = |(member, key): (MemberId, StateKey)| {
-            changed(&key) || (trie.prefix_count(&key) > 0 && signs(signers, &member))
+            changed(&key) || (trie.prefix_count(&key) > 0 && is_signer(signers, &member))
         };
         if former_keys(&bundle).any(is_leaving)
             || (is_older && bundle.may_differ(block.time_ms, requested.block.time_ms))
@@ -147,26 +150,30 @@ impl SignedVersion {
     /// Builds the bundle and its encoding.
     fn bundle(
         &self,
-        questions: &[Question],
+        queries: &[ProofQuery],
         history: &LedgerView,
     ) -> Result<(ProofBundle, Vec<u8>), ProveError> {
-        let mut claims = Vec::with_capacity(questions.len());
-        let mut room = MAX_BUNDLE_BYTES;
-        for question in questions {
-            claims.push(match question {
-                Question::Transaction(id) => Claim::Transaction(self.transaction(history, *id)?),
-                Question::Records(prefix) => Claim::Listing(self.listing(prefix, &mut room)?),
+        let mut claims = Vec::with_capacity(queries.len());
+        let mut remaining_bytes = MAX_BUNDLE_BYTES;
+        for query in queries {
+            claims.push(match query {
+                ProofQuery::Transaction(id) => Claim::Transaction(self.transaction(history, *id)?),
+                ProofQuery::Records(prefix) => {
+                    Claim::Listing(self.listing(prefix, &mut remaining_bytes)?)
+                }
             });
         }
         let mut bundle = ProofBundle::new(self.seals()?, self.head()?, claims);
         for (member, key) in former_keys(&bundle) {
-            if !signs(self.version.signers()?, &member) || self.version.trie.prefix_count(&key) > 0
+            if !is_signer(self.version.signers()?, &member)
+                || self.version.trie.prefix_count(&key) > 0
             {
-                bundle.claims.push(Claim::Listing(self.listing(&key, &mut room)?));
+                bundle.claims.push(Claim::Listing(self.listing(&key, &mut remaining_bytes)?));
             }
         }
         let bundle = ProofBundle::new(bundle.seals, bundle.head, bundle.claims);
-        // `room` counted only the records, not their proofs, so check the encoded size too.
+        // `remaining_bytes` counted only the records, not their proofs, so check the encoded size
+        // too.
         let file = bundle.encode();
         if file.len() > MAX_BUNDLE_BYTES {
             return Err(ProveError::TooLarge);
@@ -267,8 +274,12 @@ impl SignedVersion {
         Ok(Some(BlockInclusion { index, path, leaf }))
     }
 
-    /// Lists all records under a prefix, and subtracts their size from `room`.
-    fn listing(&self, prefix: &StateKey, room: &mut usize) -> Result<Listing, ProveError> {
+    /// Lists all records under a prefix, and subtracts their size from `remaining_bytes`.
+    fn listing(
+        &self,
+        prefix: &StateKey,
+        remaining_bytes: &mut usize,
+    ) -> Result<Listing, ProveError> {
         if self.version.trie.prefix_count(prefix) > MAX_RECORDS {
             return Err(ProveError::TooLarge);
         }
@@ -276,10 +287,11 @@ impl SignedVersion {
             let value = read(&self.version.view, leaf)?;
             let size = match &value {
                 RecordValue::Plain(value) => value.len(),
-                RecordValue::Log(entries) => entries.iter().map(|it| it.payload.len()).sum(),
+                RecordValue::Log(entries) => entries.iter().map(|entry| entry.payload.len()).sum(),
             };
-            *room =
-                room.checked_sub(size + leaf.key.as_bytes().len()).ok_or(ProveError::TooLarge)?;
+            *remaining_bytes = remaining_bytes
+                .checked_sub(size + leaf.key.as_bytes().len())
+                .ok_or(ProveError::TooLarge)?;
             Ok(value)
         })
     }
@@ -287,7 +299,7 @@ impl SignedVersion {
     /// Returns all seals since the genesis.
     fn seals(&self) -> Result<Vec<Seal>, ProveError> {
         let read = || -> Result<Vec<Seal>, ProveError> {
-            Ok(dated_seals(&self.version.view)?.into_iter().map(|it| it.seal).collect())
+            Ok(dated_seals(&self.version.view)?.into_iter().map(|dated| dated.seal).collect())
         };
         cached(&self.version.seals, read).cloned()
     }
@@ -298,8 +310,9 @@ impl SignedVersion {
 /// # Errors
 /// If the ledger cannot be read.
 pub fn dated_seals(view: &LedgerView) -> Result<Vec<DatedSeal>, ProveError> {
-    let dated =
-        |it: RecordLogEntry| Ok(DatedSeal::new(cbor::decode(&it.payload)?, it.height, it.time_ms));
+    let dated = |entry: RecordLogEntry| {
+        Ok(DatedSeal::new(cbor::decode(&entry.payload)?, entry.height, entry.time_ms))
+    };
     log_entries(view, &RegistryKey::seals())?.into_iter().map(dated).collect()
 }
 
@@ -309,8 +322,8 @@ fn former_keys(bundle: &ProofBundle) -> impl Iterator<Item = (MemberId, StateKey
     named.filter_map(|id| RegistryKey::former_member(&id).ok().map(|key| (id, key)))
 }
 
-fn signs(signers: &SignerSet, member: &str) -> bool {
-    signers.signers.iter().any(|it| it.member == member)
+fn is_signer(signers: &SignerSet, member: &str) -> bool {
+    signers.signers.iter().any(|signer| signer.member == member)
 }
 
 fn not_held(view: &LedgerView) -> ProveError {
@@ -361,7 +374,7 @@ mod tests {
     use precinto_storage::{BlockBatch, BlockSummary, Ledger, StorageIdentity, memory::MemoryDisk};
 
     use super::*;
-    use crate::retained::Retained;
+    use crate::retained::RetainedVersion;
 
     fn leaf() -> BlockLeaf {
         BlockLeaf {
@@ -428,7 +441,7 @@ mod tests {
             membership: Vec::new(),
         };
         ledger.commit_block(&batch).unwrap();
-        let version = Retained::new(Version { block, trie, view: ledger.view() }, 0);
+        let version = RetainedVersion::new(Version { block, trie, view: ledger.view() }, 0);
         SignedVersion { version, cosignatures: Vec::new() }
     }
 
@@ -460,7 +473,7 @@ mod tests {
     fn an_older_state_is_proven_only_while_it_gives_the_same_results() {
         let signers = vec![Signer { node: 1, member: "uy".into(), key: [0; 32] }];
         let signers = SignerSet { version: 1, attest_members: None, signers };
-        let signs = || (RegistryKey::signer_set(), cbor::encode(&signers));
+        let signer_entry = || (RegistryKey::signer_set(), cbor::encode(&signers));
         let member =
             Member { id: "uy".into(), name: "".into(), country: "".into(), root_key: [0; 32] };
         let former = FormerMember { member, removed_ms: 0 };
@@ -471,14 +484,14 @@ mod tests {
             let mut requested = Version::clone(&holding_all(requested).version);
             requested.block.height = height;
             requested.block.time_ms = time_ms;
-            let questions = [Question::Records(arrangement(0).0)];
-            match holding_all(signed).prove_current(&questions, &requested, &requested.view) {
+            let queries = [ProofQuery::Records(arrangement(0).0)];
+            match holding_all(signed).prove_current(&queries, &requested, &requested.view) {
                 Err(ProveError::Outdated(0)) => None,
                 file => Some(ProofBundle::decode(&file.unwrap()).unwrap().claims.len()),
             }
         };
-        let usual = [arrangement(9), signs()];
-        let leaving = [arrangement(9), signs(), removed()];
+        let usual = [arrangement(9), signer_entry()];
+        let leaving = [arrangement(9), signer_entry(), removed()];
         assert_eq!(claims(&usual, &usual, 1, 8), Some(1));
         assert_eq!(claims(&usual, &usual, 1, 9), None, "a scheduled change took effect");
         assert_eq!(claims(&usual, &[arrangement(7)], 1, 1), None, "the record changed");
@@ -498,18 +511,18 @@ mod tests {
         let holding_set = || holding(&RegistryKey::signer_set(), cbor::encode(&set));
         let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size: 1, root: Hash::ZERO };
         let signed = |node| SignedCheckpoint { checkpoint, node, time_s: 1, signature: [0; 64] };
-        let questions = [Question::Records(RegistryKey::signer_set())];
+        let queries = [ProofQuery::Records(RegistryKey::signer_set())];
         let mut reused = holding_set();
         for nodes in [vec![2], vec![1, 2], vec![1]] {
             reused.cosignatures = nodes.iter().copied().map(signed).collect();
             let fresh =
                 SignedVersion { cosignatures: reused.cosignatures.clone(), ..holding_set() };
-            let bundle = fresh.prove(&questions).unwrap();
+            let bundle = fresh.prove(&queries).unwrap();
             assert_eq!(
                 bundle.head.cosignatures.iter().map(|it| it.node).collect::<Vec<_>>(),
                 nodes
             );
-            assert_eq!(reused.prove(&questions).unwrap(), bundle);
+            assert_eq!(reused.prove(&queries).unwrap(), bundle);
         }
     }
 
@@ -526,10 +539,10 @@ mod tests {
     }
 
     #[test]
-    fn no_bundle_is_given_out_that_a_verifier_refuses_as_too_large() {
+    fn a_bundle_never_exceeds_the_size_limit_of_verifiers() {
         let key = StateKey::new(7).component(b"record").unwrap();
         let all = MAX_BUNDLE_BYTES - key.as_bytes().len();
-        let proven = |size| holding(&key, vec![7; size]).prove(&[Question::Records(key.clone())]);
+        let proven = |size| holding(&key, vec![7; size]).prove(&[ProofQuery::Records(key.clone())]);
         assert!(matches!(proven(all), Err(ProveError::TooLarge)));
         let bundle = proven(all - 4096).unwrap().encode();
         assert!(ProofBundle::decode(&bundle).is_ok());

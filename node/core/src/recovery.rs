@@ -1,5 +1,8 @@
 //! Recovery from the loss of a majority of the voters, on the storage of a stopped node.
 //!
+//! The *cut* is the checkpoint at which the old epoch ends. Transactions after it are *cut off*:
+//! the new epoch does not contain them. A *survivor* is a node that continues in the new epoch.
+//!
 //! [`Survivor::draft`] computes the recovery block without storing it, so that members can sign its
 //! result. [`Survivor::apply`] stores the block and restarts the Raft log after it. Every node that
 //! joins later therefore starts from a snapshot of the new epoch.
@@ -32,12 +35,12 @@ use crate::{
     StatePort,
     boundary::{Boundary, boundary},
     open::{OpenError, Tools},
-    replay::{Executed, Replay, ReplayError},
+    replay::{Replay, ReplayError, ReplayedBlock},
 };
 
-/// Amount by which the recovery block's Raft term and index exceed those of the drafting node. The
-/// other survivors are expected to be ahead of that node by less.
-const GAP: u64 = 100_000;
+/// Amount by which the recovery block's Raft term and index exceed those of the drafting node. It
+/// is large enough that they should also exceed the term and index of every other survivor.
+const POSITION_GAP: u64 = 100_000;
 /// Bytes of Raft entries that are read at once.
 const READ_BYTES: u64 = 8 * 1024 * 1024;
 
@@ -48,8 +51,8 @@ pub struct StatementFile {
     /// The statement, with the signatures so far.
     #[n(0)]
     pub signed: SignedStatement,
-    /// The configuration at the statement's checkpoint, for signers without a node. Nodes use their
-    /// own.
+    /// The configuration at the statement's checkpoint, for signers who have no node. A node reads
+    /// the configuration from its own ledger instead.
     #[n(1)]
     pub configuration: Configuration,
     /// The transactions that a recovery cuts off, as far as the drafting node knew them.
@@ -89,7 +92,7 @@ pub enum RecoveryError {
     Unreadable(#[from] CborError),
 }
 
-pub(crate) fn unfit(message: impl Into<String>) -> Objection {
+pub(crate) fn bad_statement(message: impl Into<String>) -> Objection {
     Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() }
 }
 
@@ -116,24 +119,25 @@ impl StatementFile {
             .signers
             .signers
             .iter()
-            .find(|it| it.node >= FIRST_ROOT_SIGNER && it.key == public);
+            .find(|signer| signer.node >= FIRST_ROOT_SIGNER && signer.key == public);
         if let (Some(seal), Some(checkpoint), Some(root)) =
             (&mut self.signed.seal, checkpoint, root)
         {
             let cosigned = key.cosign(checkpoint, root.node, seal.head.block.time_ms / 1000)?;
-            seal.head.cosignatures.retain(|it| it.node != root.node);
+            seal.head.cosignatures.retain(|cosignature| cosignature.node != root.node);
             seal.head.cosignatures.push((&cosigned).into());
-            seal.head.cosignatures.sort_by_key(|it| it.node);
+            seal.head.cosignatures.sort_by_key(|cosignature| cosignature.node);
         }
         let signature = key.signature(self.signed.statement.digest().as_bytes())?;
-        self.signed.signatures.retain(|it| it.member != member);
+        self.signed.signatures.retain(|other| other.member != member);
         self.signed.signatures.push(RootSignature { member: member.clone(), signature });
         self.signed.signatures.sort_by(|a, b| a.member.cmp(&b.member));
         Ok(member)
     }
 
-    /// Returns the checkpoint that the seal's signers cosign, after checking that it is the cut
-    /// plus this statement's block. A root key must not be tricked into signing any other history.
+    /// Returns the checkpoint that the seal's signers cosign, after checking that its log is the
+    /// log at the cut followed by this statement's recovery block. The check keeps an altered file
+    /// from obtaining a root key's signature for any other history.
     fn sealed_checkpoint(&self) -> Result<Option<Checkpoint>, Objection> {
         let statement = &self.signed.statement;
         let Some(seal) = &self.signed.seal else { return Ok(None) };
@@ -145,17 +149,17 @@ impl StatementFile {
         let proven = seal.proof.verify_key(&leaf.state_root, &RegistryKey::next_signer_set());
         // The last leaf's inclusion path consists of the roots of the subtrees before it.
         let before: Vec<Hash> = seal.head.path.iter().rev().copied().collect();
-        let fits = block.is_some_and(|it| {
-            (it.header.content, it.header.origin.epoch) == (leaf.content, leaf.epoch)
+        let fits = block.is_some_and(|block| {
+            (block.header.content, block.header.origin.epoch) == (leaf.content, leaf.epoch)
         }) && leaf.channel == cut.genesis
             && cut.size.checked_add(1) == Some(seal.head.size)
             && root_of(&before) == cut.root
             && next.with_roots(after.protocol, &after.members) == seal.next
             && proven == Ok(Some(Entry::plain(&cbor::encode(&seal.next))));
         let checkpoint = seal.head.checkpoint().ok().filter(|_| fits);
-        checkpoint
-            .map(Some)
-            .ok_or_else(|| unfit("the file was altered: its seal does not belong to its statement"))
+        checkpoint.map(Some).ok_or_else(|| {
+            bad_statement("the file was altered: its seal does not belong to its statement")
+        })
     }
 }
 
@@ -187,10 +191,10 @@ impl Survivor<'_> {
         let cut_off = self.unexecuted(head.applied.index)?;
         let genesis = self.genesis.hash();
         let epoch = replay.origin().epoch.into();
-        // The ledger of an audit has an empty Raft log.
+        // Use the ledger's position too, because an auditor's ledger comes with an empty Raft log.
         let recovery = Recovery {
-            term: self.raft_log.hard_state().term.max(head.applied.term) + GAP,
-            index: self.raft_log.last_index().max(head.applied.index) + GAP,
+            term: self.raft_log.hard_state().term.max(head.applied.term) + POSITION_GAP,
+            index: self.raft_log.last_index().max(head.applied.index) + POSITION_GAP,
             survivors,
             successors,
             cut_off: cut_off.len() as u64,
@@ -220,9 +224,10 @@ impl Survivor<'_> {
         let last = self.ledger.head().ok_or(OpenError::Empty)?.block;
         check_history(&last, &cut)?;
         if Registry::new(&replay.state()).configuration()? != file.configuration {
-            return Err(
-                unfit("the file was altered: its configuration differs from the ledger's").into()
-            );
+            return Err(bad_statement(
+                "the file was altered: its configuration differs from the ledger's",
+            )
+            .into());
         }
         self.signed_block(&replay, &file.signed, last.time_ms).map(drop)
     }
@@ -238,7 +243,7 @@ impl Survivor<'_> {
         let (block, executed) = self.execute(replay, &signed.statement, cut_ms)?;
         let sealed = signed.seal.as_ref().and_then(|seal| seal.head.checkpoint().ok());
         if sealed.map(|checkpoint| checkpoint.root) != Some(executed.effects.log_root) {
-            return Err(unfit(
+            return Err(bad_statement(
                 "the result in the file differs from the one that this ledger gives",
             )
             .into());
@@ -259,7 +264,9 @@ impl Survivor<'_> {
     ) -> Result<(), E> {
         let statement = &signed.statement;
         let RootAction::Recover(recovery) = &statement.action else {
-            return Err(RecoveryError::from(unfit("the statement is not a recovery")).into());
+            return Err(
+                RecoveryError::from(bad_statement("the statement is not a recovery")).into()
+            );
         };
         let mark = SnapshotMark { index: recovery.index, term: recovery.term };
         if !self.was_interrupted(statement, mark)? {
@@ -294,14 +301,14 @@ impl Survivor<'_> {
         let node = self.ledger.identity().node;
         let epoch = u64::from(replay.origin().epoch);
         if cut.genesis != self.genesis.hash() {
-            return Err(unfit("the statement is for another channel").into());
+            return Err(bad_statement("the statement is for another channel").into());
         }
         if cut.epoch != epoch {
             let message = format!(
                 "the statement ends epoch {}, but this node is in epoch {epoch}",
                 cut.epoch
             );
-            return Err(unfit(message).into());
+            return Err(bad_statement(message).into());
         }
         if let Boundary::At(block) = boundary(&self.ledger.view(), cut.size)?
             && block.log_root == cut.root
@@ -312,7 +319,7 @@ impl Survivor<'_> {
             ));
         }
         if !recovery.survivors.contains(node) {
-            return Err(unfit(format!(
+            return Err(bad_statement(format!(
                 "the statement retires node {node}, which must join as a new node"
             ))
             .into());
@@ -328,7 +335,7 @@ impl Survivor<'_> {
             }
             let executed =
                 replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None)?;
-            last = replay.go_on(executed)?.summary.clone();
+            last = replay.advance(executed)?.summary.clone();
             applied = block.header.raft_index;
             blocks.push(block);
         }
@@ -336,7 +343,7 @@ impl Survivor<'_> {
         if recovery.term <= self.raft_log.hard_state().term
             || recovery.index <= self.raft_log.last_index()
         {
-            return Err(unfit("this node's Raft log has passed the statement's position: draft the statement again").into());
+            return Err(bad_statement("this node's Raft log has passed the statement's position: draft the statement again").into());
         }
         signed.verify(&Registry::new(&replay.state()).configuration()?, &verify_signature)?;
         blocks.push(self.signed_block(&replay, signed, last.time_ms)?);
@@ -363,9 +370,9 @@ impl Survivor<'_> {
         replay: &Replay,
         statement: &RootStatement,
         cut_ms: u64,
-    ) -> Result<(Block, Executed), RecoveryError> {
+    ) -> Result<(Block, ReplayedBlock), RecoveryError> {
         let block = statement.recovery_block(replay.content(), cut_ms);
-        let block = block.ok_or_else(|| unfit("the statement is not a recovery"))?;
+        let block = block.ok_or_else(|| bad_statement("the statement is not a recovery"))?;
         let executed =
             replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None)?;
         Ok((block, executed))
@@ -390,7 +397,10 @@ impl Survivor<'_> {
         let contents: Vec<BlockContent> =
             self.blocks_after(index)?.iter().map(Block::content).collect();
         let items = contents.iter().flat_map(|content| &content.items);
-        Ok(items.filter_map(|item| Transaction::decode(item).ok()).map(|it| it.id()).collect())
+        Ok(items
+            .filter_map(|item| Transaction::decode(item).ok())
+            .map(|transaction| transaction.id())
+            .collect())
     }
 
     /// Returns the transactions that the blocks after height `cut`, up to `last`, executed.
@@ -407,9 +417,9 @@ impl Survivor<'_> {
                 let id = transaction.id();
                 let outcome = view
                     .outcome(&id.0)?
-                    .map(|it| cbor::decode::<OutcomeRecord>(&it.bytes))
+                    .map(|stored| cbor::decode::<OutcomeRecord>(&stored.bytes))
                     .transpose()?;
-                executed.extend(outcome.filter(|it| it.height == height).map(|_| id));
+                executed.extend(outcome.filter(|record| record.height == height).map(|_| id));
             }
         }
         Ok(executed)
@@ -421,7 +431,7 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
     if (last.log_size, last.log_root) == (cut.size, cut.root) {
         return Ok(());
     }
-    Err(unfit(format!(
+    Err(bad_statement(format!(
         "this ledger does not have the history that the statement names ({} leaves, root {}); it has {} leaves, root {}",
         cut.size, cut.root, last.log_size, last.log_root
     )))
@@ -429,12 +439,12 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
 
 /// Returns the unsigned seal of the signer set that an executed recovery block makes pending. `log`
 /// is the log before the block.
-fn seal(executed: &Executed, log: &Frontier) -> Result<Seal, RecoveryError> {
+fn seal(executed: &ReplayedBlock, log: &Frontier) -> Result<Seal, RecoveryError> {
     let effects = &executed.effects;
     let key = RegistryKey::next_signer_set();
     let next = effects.writes.plain.get(&key).cloned().flatten();
     let next = next.ok_or_else(|| {
-        unfit("the statement retires and registers no node, so there is nothing to recover; `precinto root seal` completes a stuck seal")
+        bad_statement("the statement retires and registers no node, so there is nothing to recover; `precinto root seal` completes a stuck seal")
     })?;
     let leaf = effects.leaves.last().ok_or(CborError::Malformed)?;
     let mut path: Vec<Hash> = log.nodes().map(|(.., hash)| hash).collect();

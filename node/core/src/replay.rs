@@ -1,9 +1,10 @@
 //! Re-executes a ledger's blocks, from the genesis onwards, into another ledger.
 //!
-//! Membership changes are entries of the Raft log, which is compacted, so an old change survives
-//! only in the state that the next block wrote. If a block gives an unexpected state root, the
-//! replay therefore retries it with the Raft groups that the registry required at that time, one
-//! change further in each attempt. The group that gives the expected root was the one in force.
+//! A membership change is an entry of the Raft log, not a block, and compaction removes it. Its
+//! only lasting trace is the membership that the next block wrote to the state. The replay must
+//! therefore reconstruct these changes. If a block gives an unexpected state root, the replay
+//! applies the changes that the registry required at that time, one by one, and executes the block
+//! again after each. The membership that gives the expected root is the one that was in force.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -19,8 +20,8 @@ use precinto_protocol::{
 use precinto_storage::{BlockBatch, Ledger, StorageError};
 
 use crate::{
-    ahead::{Ahead, AheadState},
-    apply,
+    apply::{self, EntryId},
+    buffered::{BufferedLedger, BufferedState},
     open::{self, OpenError, Tools},
 };
 
@@ -43,20 +44,20 @@ pub enum ReplayError {
 }
 
 /// The result of re-executing a block.
-pub struct Executed {
+pub struct ReplayedBlock {
     pub(crate) executor: Executor,
     /// The block's effects.
     pub effects: BlockEffects,
-    /// Raft index and term.
-    entry: (u64, u64),
+    /// The block's Raft entry.
+    entry: EntryId,
 }
 
 /// A replay in progress.
 pub struct Replay {
     executor: Executor,
-    state: Ahead,
+    state: BufferedLedger,
     /// Raft index and term of the newest block's entry.
-    entry: (u64, u64),
+    entry: EntryId,
 }
 
 impl Replay {
@@ -66,8 +67,14 @@ impl Replay {
     /// See [`OpenError`].
     pub fn begin(ledger: Ledger, genesis: &Genesis, tools: &Tools) -> Result<Replay, OpenError> {
         let executor = open::open(&ledger, genesis, tools)?;
-        let entry = ledger.head().map(|head| (head.applied.index, head.applied.term));
-        Ok(Replay { executor, state: Ahead::new(ledger), entry: entry.unwrap_or_default() })
+        let entry = ledger
+            .head()
+            .map(|head| EntryId { index: head.applied.index, term: head.applied.term });
+        Ok(Replay {
+            executor,
+            state: BufferedLedger::new(ledger),
+            entry: entry.unwrap_or_default(),
+        })
     }
 
     /// Returns the height of the newest block.
@@ -86,17 +93,17 @@ impl Replay {
     }
 
     /// Returns the Raft index and term of the newest block's entry.
-    pub fn entry(&self) -> (u64, u64) {
+    pub fn entry(&self) -> EntryId {
         self.entry
     }
 
     /// Returns the state after the newest block.
-    pub(crate) fn state(&self) -> AheadState<'_> {
+    pub(crate) fn state(&self) -> BufferedState<'_> {
         self.state.state()
     }
 
     /// Executes the next block. `expected` is the state root that should result, if it is known.
-    /// Changes nothing until the result is passed to `commit` or `go_on`.
+    /// Changes nothing until the result is passed to `commit` or `advance`.
     ///
     /// # Errors
     /// See [`ReplayError`].
@@ -104,10 +111,11 @@ impl Replay {
         &self,
         block: &PreparedBlock,
         expected: Option<Hash>,
-    ) -> Result<Executed, ReplayError> {
+    ) -> Result<ReplayedBlock, ReplayError> {
         let header = &block.block().header;
-        let (executor, effects) = self.execute_as(block, expected)?;
-        Ok(Executed { executor, effects, entry: (header.raft_index, header.term) })
+        let (executor, effects) = self.execute_with_matching_membership(block, expected)?;
+        let entry = EntryId { index: header.raft_index, term: header.term };
+        Ok(ReplayedBlock { executor, effects, entry })
     }
 
     /// Returns the effects that the next block would have with substitute modules, given by
@@ -127,8 +135,8 @@ impl Replay {
     ///
     /// # Errors
     /// Any storage error. The replay cannot continue afterwards.
-    pub fn commit(&mut self, executed: Executed, bytes: Vec<u8>) -> Result<(), StorageError> {
-        let (entry, mut effects, membership) = self.advance(executed);
+    pub fn commit(&mut self, executed: ReplayedBlock, bytes: Vec<u8>) -> Result<(), StorageError> {
+        let (entry, mut effects, membership) = self.adopt(executed);
         self.state.ledger.commit_block(&apply::batch(entry, bytes, &mut effects, membership))
     }
 
@@ -138,8 +146,8 @@ impl Replay {
     ///
     /// # Errors
     /// As [`Replay::commit`].
-    pub fn go_on(&mut self, executed: Executed) -> Result<Arc<BlockBatch>, StorageError> {
-        let (entry, mut effects, membership) = self.advance(executed);
+    pub fn advance(&mut self, executed: ReplayedBlock) -> Result<Arc<BlockBatch>, StorageError> {
+        let (entry, mut effects, membership) = self.adopt(executed);
         let block = Arc::new(apply::state_batch(entry, &mut effects, membership));
         self.state.push(block.clone())?;
         Ok(block)
@@ -147,8 +155,8 @@ impl Replay {
 
     /// Advances past an executed block. Returns its Raft index and term, its effects and the
     /// encoded membership, for the ledger.
-    fn advance(&mut self, executed: Executed) -> ((u64, u64), BlockEffects, Vec<u8>) {
-        let Executed { executor, effects, entry } = executed;
+    fn adopt(&mut self, executed: ReplayedBlock) -> (EntryId, BlockEffects, Vec<u8>) {
+        let ReplayedBlock { executor, effects, entry } = executed;
         let membership = cbor::encode(executor.membership());
         self.executor = executor;
         self.entry = entry;
@@ -157,7 +165,7 @@ impl Replay {
 
     /// Executes the block with the Raft group that gives the expected root, or with the current
     /// group if none does.
-    fn execute_as(
+    fn execute_with_matching_membership(
         &self,
         block: &PreparedBlock,
         expected: Option<Hash>,
@@ -178,9 +186,9 @@ impl Replay {
         while let Some(change) = { usual.membership().steps_to(&wanted).next() }
             && usual.change_members(change, &view)?
         {
-            let done = run(usual.clone())?;
-            if expected == Some(done.1.state_root) {
-                return Ok(done);
+            let result = run(usual.clone())?;
+            if expected == Some(result.1.state_root) {
+                return Ok(result);
             }
         }
         let mut tried = vec![self.executor.membership().clone()];
@@ -188,16 +196,16 @@ impl Replay {
         while let Some(before) = open.pop_front() {
             for change in before.membership().steps_to(&wanted) {
                 let mut after = before.clone();
-                let known = !after.change_members(change, &view)?
+                let skip = !after.change_members(change, &view)?
                     || tried.contains(after.membership())
                     || tried.len() == MAX_GROUPS;
-                if known {
+                if skip {
                     continue;
                 }
                 tried.push(after.membership().clone());
-                let done = run(after.clone())?;
-                if expected == Some(done.1.state_root) {
-                    return Ok(done);
+                let result = run(after.clone())?;
+                if expected == Some(result.1.state_root) {
+                    return Ok(result);
                 }
                 open.push_back(after);
             }

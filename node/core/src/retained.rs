@@ -1,4 +1,4 @@
-//! A version of the ledger with the values that all of its readers need, each read at most once.
+//! A version of the ledger, with a cache of the values that every proof of that version needs.
 
 use std::{
     collections::BTreeMap,
@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// A [`Version`] that requests share. A version never changes, so its cached values never expire.
-pub struct Retained {
+pub struct RetainedVersion {
     version: Version,
     /// Number of keys that were written up to this version, since the node opened the ledger.
     pub(crate) writes: u64,
@@ -33,9 +33,9 @@ pub struct Retained {
     pub(crate) unsigned_head: OnceLock<Head>,
 }
 
-impl Retained {
-    pub(crate) fn new(version: Version, writes: u64) -> Arc<Retained> {
-        Arc::new(Retained {
+impl RetainedVersion {
+    pub(crate) fn new(version: Version, writes: u64) -> Arc<RetainedVersion> {
+        Arc::new(RetainedVersion {
             version,
             writes,
             signers: OnceLock::new(),
@@ -50,14 +50,13 @@ impl Retained {
     /// # Errors
     /// [`ViewError`] if the registry cannot be read.
     pub fn contract_id(&self, name: &str) -> Result<Option<u32>, ViewError> {
-        let contracts = || self.contracts.lock();
-        if let Some(id) = contracts().get(name) {
+        if let Some(id) = self.contracts.lock().get(name) {
             return Ok(Some(*id));
         }
         let state = StatePort(self.view.clone());
         let id = Registry::new(&state).contract(name)?.map(|contract| contract.id);
-        // Unknown names are not cached: clients choose them.
-        contracts().extend(id.map(|id| (name.to_owned(), id)));
+        // Unknown names are not cached, because clients could otherwise grow the map without limit.
+        self.contracts.lock().extend(id.map(|id| (name.to_owned(), id)));
         Ok(id)
     }
 
@@ -67,7 +66,7 @@ impl Retained {
     }
 }
 
-impl Deref for Retained {
+impl Deref for RetainedVersion {
     type Target = Version;
 
     fn deref(&self) -> &Version {

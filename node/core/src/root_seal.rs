@@ -1,4 +1,5 @@
-//! Completing a seal with root keys, when too few members still have a node among the signers.
+//! Completes a seal with root keys. This is needed when too few members still have a working node
+//! in the signer set.
 //!
 //! A root key belongs to the signer set and counts for its member, so the result is an ordinary
 //! seal.
@@ -15,7 +16,7 @@ use precinto_protocol::{
 };
 use precinto_storage::LedgerView;
 
-use crate::{StatePort, provable::Provable, prove::ProveError, recovery::unfit};
+use crate::{StatePort, provable::Provable, prove::ProveError, recovery::bad_statement};
 
 /// A seal that members pass to each other for signing. CBOR `[seal, signer set]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -57,14 +58,18 @@ impl SealFile {
         let head = &self.seal.head;
         let verified = self.seal.verify(&head.block.channel, &self.signers, 0, &verify_signature);
         let checkpoint = verified.and_then(|_| head.checkpoint().map_err(ProofError::from));
-        checkpoint.map_err(|error| unfit(format!("the file was altered: {error}")))
+        checkpoint.map_err(|error| bad_statement(format!("the file was altered: {error}")))
     }
 
     /// Returns the members that have cosigned, with a node's key or their root key.
     pub fn signed(&self) -> Vec<MemberId> {
-        let signers =
-            self.seal.head.cosignatures.iter().filter_map(|it| self.signers.signer(it.node));
-        signers.map(|it| it.member.clone()).collect()
+        let signers = self
+            .seal
+            .head
+            .cosignatures
+            .iter()
+            .filter_map(|cosignature| self.signers.signer(cosignature.node));
+        signers.map(|signer| signer.member.clone()).collect()
     }
 
     /// Adds the cosignature of the member whose root key is `key`, unless that member has signed.
@@ -75,8 +80,11 @@ impl SealFile {
     pub fn sign(&mut self, key: &impl RootKey) -> Result<MemberId, Objection> {
         let checkpoint = self.checkpoint()?;
         let public = key.public_key();
-        let root =
-            self.signers.signers.iter().find(|it| it.node >= FIRST_ROOT_SIGNER && it.key == public);
+        let root = self
+            .signers
+            .signers
+            .iter()
+            .find(|signer| signer.node >= FIRST_ROOT_SIGNER && signer.key == public);
         let root = root.ok_or_else(|| Objection {
             code: code::BAD_ROOT_SIGNATURE,
             message: "the key is no root key of the signer set in force; after a rotation that is not sealed, use the old key".into(),
@@ -85,7 +93,7 @@ impl SealFile {
             let head = &mut self.seal.head;
             let cosigned = key.cosign(checkpoint, root.node, head.block.time_ms / 1000)?;
             head.cosignatures.push((&cosigned).into());
-            head.cosignatures.sort_by_key(|it| it.node);
+            head.cosignatures.sort_by_key(|cosignature| cosignature.node);
         }
         Ok(root.member.clone())
     }

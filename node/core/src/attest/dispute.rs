@@ -25,22 +25,22 @@ use precinto_protocol::{
 };
 use precinto_storage::{LedgerView, StorageError};
 
-use super::{Attestation, Notice, case, written};
+use super::{Attestation, Notice, store::unless_writes_disabled, strength};
 use crate::{
     boundary::{first_block, root_at},
-    compare::{Case, Verdict},
+    compare::{EvidenceStrength, Verdict},
     evidence,
 };
 
 /// Number of calls of [`Attestation::review`] within which a contradicting node is expected to send
 /// its block header.
-const GRACE: u8 = 3;
+const GRACE_REVIEWS: u8 = 3;
 
 /// A message that nodes send only after their histories have diverged.
 #[derive(Debug, Clone, Encode, Decode)]
 pub enum Dispute {
-    /// The sender's log contradicts the receiver's. A receiver with the shorter log cannot
-    /// determine that from a checkpoint.
+    /// The sender's log contradicts the receiver's. This message is needed because a receiver whose
+    /// log is shorter cannot detect the contradiction from the sender's checkpoint alone.
     #[n(0)]
     Differs {
         /// The sender's newest checkpoint.
@@ -52,32 +52,33 @@ pub enum Dispute {
         /// Consistency path from that size to the checkpoint; empty at equal sizes.
         #[n(2)]
         path: Vec<Hash>,
-        /// Whether the sender's ledger lacks the block whose header the receiver sent. Affects only
-        /// the message of a halt.
+        /// Whether the sender's ledger lacks the block whose header the receiver sent. This only
+        /// affects how the receiver explains its halt to the operator.
         #[n(3)]
         lacks_block: bool,
     },
-    /// A node's last signature of the sender's history. It may be outdated, so it never counts
-    /// towards a halt.
+    /// The last checkpoint with which some node confirmed the sender's history. The checkpoint may
+    /// be outdated, so it never counts towards a halt.
     #[n(1)]
     Signed(#[n(0)] SignedCheckpoint),
-    /// Evidence that a node signed two histories. The sender may be unable to write to the ledger.
+    /// Evidence that a node signed two histories. The sender shares it because the sender itself
+    /// may be unable to record it on the ledger.
     #[n(2)]
     Proven(#[n(0)] Box<Evidence>),
 }
 
 /// The block headers that active peers sent, and the progress of the disputes with them.
 #[derive(Default)]
-pub(super) struct Inquiries {
-    peers: BTreeMap<NodeId, Inquiry>,
+pub(super) struct Disputes {
+    peers: BTreeMap<NodeId, PeerDispute>,
     /// Whether dispute messages are due.
     pub(super) due: bool,
     /// Whether [`Notice::LostBlocks`] was already reported.
-    explained: bool,
+    lost_blocks_reported: bool,
 }
 
 #[derive(Default, Clone, Copy)]
-struct Inquiry {
+struct PeerDispute {
     /// The newest header that the peer sent.
     header: Option<SignedHeader>,
     /// Whether that header arrived after the grace period, so that it cannot be older than the
@@ -91,15 +92,16 @@ struct Inquiry {
 
 /// The relation of a peer's block to this ledger.
 #[derive(PartialEq, Eq)]
-enum Shown {
-    /// The peer sent no header of a block that is in this ledger or that a voter signed.
-    Nothing,
-    /// This ledger has the block, and has this log size after it.
+enum PeerBlock {
+    /// The peer sent no header, or the header of a block that this ledger lacks and that no voter
+    /// signed.
+    Unknown,
+    /// This ledger has the block. The value is the log's size after the block.
     Same(u64),
-    /// This ledger has passed the block's position without the block.
-    Other,
-    /// The position is outside this ledger.
-    Outside,
+    /// This ledger covers the block's Raft index, but does not contain the block.
+    Conflicting,
+    /// The block's Raft index is before the start of this ledger, or after its end.
+    OutOfRange,
 }
 
 impl Attestation {
@@ -109,10 +111,10 @@ impl Attestation {
     /// # Errors
     /// Any storage error.
     pub fn signed_block(&self) -> Result<Option<SignedHeader>, StorageError> {
-        let view = self.parts.ledger.view();
-        match self.newest.map(|it| it.checkpoint) {
+        let view = self.attester.ledger.view();
+        match self.newest.map(|signed| signed.checkpoint) {
             Some(own) if root_at(&view, own.size)? == Some(own.root) => {
-                evidence::block_around(&view, own.size)
+                evidence::header_at_size(&view, own.size)
             }
             _ => Ok(None),
         }
@@ -122,15 +124,23 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error, after which the node must stop.
-    pub fn hear_block(&mut self, theirs: &SignedHeader, from: NodeId) -> Result<(), StorageError> {
-        written(evidence::compare_blocks(&self.parts.ledger.get(), theirs, &self.nodes))?;
-        if self.keys.contains_key(&from) && theirs.header.origin == self.parts.origin {
-            let inquiry = self.inquiries.peers.entry(from).or_default();
+    pub fn receive_header(
+        &mut self,
+        theirs: &SignedHeader,
+        from: NodeId,
+    ) -> Result<(), StorageError> {
+        unless_writes_disabled(evidence::compare_blocks(
+            &self.attester.ledger.get(),
+            theirs,
+            &self.nodes,
+        ))?;
+        if self.keys.contains_key(&from) && theirs.header.origin == self.attester.origin {
+            let peer_dispute = self.disputes.peers.entry(from).or_default();
             // A restored node continues at a lower index, in a later term.
-            let position = |it: &SignedHeader| (it.header.term, it.header.raft_index);
-            if inquiry.header.is_none_or(|it| position(&it) <= position(theirs)) {
-                inquiry.header = Some(*theirs);
-                inquiry.is_current = inquiry.reviews >= GRACE;
+            let position = |signed: &SignedHeader| (signed.header.term, signed.header.raft_index);
+            if peer_dispute.header.is_none_or(|known| position(&known) <= position(theirs)) {
+                peer_dispute.header = Some(*theirs);
+                peer_dispute.is_current = peer_dispute.reviews >= GRACE_REVIEWS;
             }
         }
         Ok(())
@@ -142,11 +152,11 @@ impl Attestation {
     /// # Errors
     /// Any storage error, after which the node must stop.
     pub fn review(&mut self) -> Result<(), StorageError> {
-        self.inquiries.due = true;
-        for signed in self.compare.to_be_proven(self.parts.node, u64::MAX) {
-            let inquiry = self.inquiries.peers.entry(signed.node).or_default();
-            inquiry.reviews = inquiry.reviews.saturating_add(1);
-            self.prove(&signed)?;
+        self.disputes.due = true;
+        for signed in self.comparison.unproven_contradictions(self.attester.node, u64::MAX) {
+            let peer_dispute = self.disputes.peers.entry(signed.node).or_default();
+            peer_dispute.reviews = peer_dispute.reviews.saturating_add(1);
+            self.build_evidence(&signed)?;
         }
         self.explain_halt()
     }
@@ -157,24 +167,30 @@ impl Attestation {
     /// Any storage error.
     pub fn take_disputes(&mut self) -> Result<Vec<(NodeId, Dispute)>, StorageError> {
         let mut messages = Vec::new();
-        if !mem::take(&mut self.inquiries.due) {
+        if !mem::take(&mut self.disputes.due) {
             return Ok(messages);
         }
-        let view = self.parts.ledger.view();
-        let peers = || self.keys.keys().copied().filter(|it| *it != self.parts.node);
-        for (opponent, size) in self.compare.opponents() {
+        let view = self.attester.ledger.view();
+        let peers = || self.keys.keys().copied().filter(|node| *node != self.attester.node);
+        for (opponent, size) in self.comparison.opponents() {
             for signer in peers() {
                 let last = view.last_checkpoint(signer)?;
-                let last = last.and_then(|it| cbor::decode(&it.bytes).ok());
-                messages.extend(last.map(|it| (opponent, Dispute::Signed(it))));
+                let last = last.and_then(|stored| cbor::decode(&stored.bytes).ok());
+                messages.extend(last.map(|signed| (opponent, Dispute::Signed(signed))));
             }
-            messages.extend(self.differs(&view, opponent, size)?.map(|it| (opponent, it)));
+            messages.extend(
+                self.divergence_message(&view, opponent, size)?.map(|message| (opponent, message)),
+            );
         }
-        if self.keys.keys().any(|it| self.compare.case(*it) == Some(Case::Convicted)) {
-            for kept in evidence::kept(&view)? {
-                let recorded = evidence::notarized(&view, kept.node, kept.misconduct.code());
-                if self.is_equivocation(&kept) && !matches!(recorded, Ok(Some(_))) {
-                    messages.extend(peers().map(|to| (to, Dispute::Proven(kept.clone().into()))));
+        if self
+            .keys
+            .keys()
+            .any(|node| self.comparison.strength(*node) == Some(EvidenceStrength::Equivocated))
+        {
+            for stored in evidence::load_all(&view)? {
+                let recorded = evidence::notarized(&view, stored.node, stored.misconduct.code());
+                if self.is_equivocation(&stored) && !matches!(recorded, Ok(Some(_))) {
+                    messages.extend(peers().map(|to| (to, Dispute::Proven(stored.clone().into()))));
                 }
             }
         }
@@ -185,8 +201,8 @@ impl Attestation {
     ///
     /// # Errors
     /// Any storage error, after which the node must stop.
-    pub fn hear_dispute(&mut self, message: Dispute, from: NodeId) -> Result<(), StorageError> {
-        let view = self.parts.ledger.view();
+    pub fn receive_dispute(&mut self, message: Dispute, from: NodeId) -> Result<(), StorageError> {
+        let view = self.attester.ledger.view();
         let evidence = match message {
             Dispute::Differs { signed, size, path, lacks_block } => {
                 let differs = |own: Checkpoint| {
@@ -198,9 +214,9 @@ impl Attestation {
                     && let Some(root) = root_at(&view, size)?
                     && differs(Checkpoint { size, root, ..signed.checkpoint })
                 {
-                    self.inquiries.peers.entry(from).or_default().lacks_block = lacks_block;
-                    self.inquiries.due |= self.compare.denied(from, size);
-                    self.judge();
+                    self.disputes.peers.entry(from).or_default().lacks_block = lacks_block;
+                    self.disputes.due |= self.comparison.record_divergence(from, size);
+                    self.apply_verdict();
                 }
                 return self.explain_halt();
             }
@@ -210,54 +226,66 @@ impl Attestation {
             Dispute::Signed(_) => None,
             Dispute::Proven(evidence) => Some(*evidence),
         };
-        let Some(evidence) = evidence.filter(|it| self.is_equivocation(it)) else { return Ok(()) };
-        self.parts.distrust(evidence.node)?;
-        self.keep(&evidence)
+        let Some(evidence) = evidence.filter(|evidence| self.is_equivocation(evidence)) else {
+            return Ok(());
+        };
+        self.attester.distrust(evidence.node)?;
+        self.store_evidence(&evidence)
     }
 
-    /// Whether the signer of `signed` may be outvoted. That requires ruling out that it contradicts
-    /// this ledger because it executed different blocks.
+    /// Whether a majority's checkpoints may serve as evidence against the signer of `signed`. They
+    /// may not if the signer could have executed different blocks, because an honest node would
+    /// then contradict this ledger too.
     pub(super) fn may_outvote(
         &self,
         view: &LedgerView,
         signed: &SignedCheckpoint,
     ) -> Result<bool, StorageError> {
-        let inquiry = self.inquiry(signed.node);
-        Ok(match self.shown(view, signed.node)? {
-            Shown::Other | Shown::Outside => false,
-            Shown::Same(size) if size >= signed.checkpoint.size || inquiry.is_current => true,
+        let peer_dispute = self.peer_dispute(signed.node);
+        Ok(match self.locate_peer_block(view, signed.node)? {
+            PeerBlock::Conflicting | PeerBlock::OutOfRange => false,
+            PeerBlock::Same(size) if size >= signed.checkpoint.size || peer_dispute.is_current => {
+                true
+            }
             // A silent node may have crashed, or may run an earlier release.
-            Shown::Same(_) | Shown::Nothing => {
-                inquiry.reviews >= GRACE && agreed_in_this_term(view, signed.node)?
+            PeerBlock::Same(_) | PeerBlock::Unknown => {
+                peer_dispute.reviews >= GRACE_REVIEWS && agreed_in_this_term(view, signed.node)?
             }
         })
     }
 
-    fn inquiry(&self, node: NodeId) -> Inquiry {
-        self.inquiries.peers.get(&node).copied().unwrap_or_default()
+    fn peer_dispute(&self, node: NodeId) -> PeerDispute {
+        self.disputes.peers.get(&node).copied().unwrap_or_default()
     }
 
-    fn shown(&self, view: &LedgerView, node: NodeId) -> Result<Shown, StorageError> {
-        let Some(signed) = self.inquiry(node).header else { return Ok(Shown::Nothing) };
+    fn locate_peer_block(
+        &self,
+        view: &LedgerView,
+        node: NodeId,
+    ) -> Result<PeerBlock, StorageError> {
+        let Some(signed) = self.peer_dispute(node).header else { return Ok(PeerBlock::Unknown) };
         let index = signed.header.raft_index;
         let content = signed.header.content;
-        let ordered = |it: &Node| {
-            it.role == NodeRole::Voter && signed.verify_with(&it.identity_key, &verify_signature)
+        let is_signer = |voter: &Node| {
+            voter.role == NodeRole::Voter
+                && signed.verify_with(&voter.identity_key, &verify_signature)
         };
         Ok(match first_block(view, |block| block.raft_index >= index)? {
             Some(own)
                 if (own.raft_index, own.raft_term, own.content)
                     == (index, signed.header.term, content) =>
             {
-                Shown::Same(own.log_size)
+                PeerBlock::Same(own.log_size)
             }
-            _ if !self.nodes.iter().any(ordered) => Shown::Nothing,
-            Some(own) if view.summary(own.height.saturating_sub(1))?.is_some() => Shown::Other,
-            _ => Shown::Outside,
+            _ if !self.nodes.iter().any(is_signer) => PeerBlock::Unknown,
+            Some(own) if view.summary(own.height.saturating_sub(1))?.is_some() => {
+                PeerBlock::Conflicting
+            }
+            _ => PeerBlock::OutOfRange,
         })
     }
 
-    fn differs(
+    fn divergence_message(
         &self,
         view: &LedgerView,
         opponent: NodeId,
@@ -268,7 +296,7 @@ impl Attestation {
         let size = size.min(signed.checkpoint.size);
         let Some(root) = root_at(view, size)? else { return Ok(None) };
         let path = evidence::path(view, &Checkpoint { size, root, ..own }, own.size)?;
-        let lacks_block = self.shown(view, opponent)? == Shown::Other;
+        let lacks_block = self.locate_peer_block(view, opponent)? == PeerBlock::Conflicting;
         Ok(path.map(|path| Dispute::Differs { signed, size, path, lacks_block }))
     }
 
@@ -282,23 +310,28 @@ impl Attestation {
     fn is_equivocation(&self, evidence: &Evidence) -> bool {
         matches!(evidence.misconduct, Misconduct::TwoHistories { .. })
             && self.keys.contains_key(&evidence.node)
-            && case(evidence, &self.parts.origin.channel, &self.nodes) == Case::Convicted
+            && strength(evidence, &self.attester.origin.channel, &self.nodes)
+                == EvidenceStrength::Equivocated
     }
 
     /// Reports once that the majority which halted this node has other blocks.
     fn explain_halt(&mut self) -> Result<(), StorageError> {
-        if self.inquiries.explained || !matches!(self.compare.verdict(), Verdict::Refuted { .. }) {
+        if self.disputes.lost_blocks_reported
+            || !matches!(self.comparison.verdict(), Verdict::Refuted { .. })
+        {
             return Ok(());
         }
-        let view = self.parts.ledger.view();
-        let mut lacking = Vec::new();
-        for node in self.compare.opponents().into_keys() {
-            if self.inquiry(node).lacks_block || self.shown(&view, node)? == Shown::Other {
-                lacking.push(node);
+        let view = self.attester.ledger.view();
+        let mut without_block = Vec::new();
+        for node in self.comparison.opponents().into_keys() {
+            if self.peer_dispute(node).lacks_block
+                || self.locate_peer_block(&view, node)? == PeerBlock::Conflicting
+            {
+                without_block.push(node);
             }
         }
-        if self.compare.is_majority(&lacking) {
-            self.inquiries.explained = true;
+        if self.comparison.is_majority(&without_block) {
+            self.disputes.lost_blocks_reported = true;
             self.notices.push(Notice::LostBlocks);
         }
         Ok(())
@@ -312,5 +345,7 @@ fn agreed_in_this_term(view: &LedgerView, node: NodeId) -> Result<bool, StorageE
         return Ok(false);
     };
     let block = first_block(view, |block| block.log_size >= agreed.size)?;
-    Ok(block.is_some_and(|it| it.log_root == agreed.root && it.raft_term == head.block.raft_term))
+    Ok(block.is_some_and(|block| {
+        block.log_root == agreed.root && block.raft_term == head.block.raft_term
+    }))
 }

@@ -1,10 +1,10 @@
-//! An auditor's steps: what follows is executed, what does not is refused, what was signed is
-//! compared.
+//! Tests that an audit executes valid blocks, refuses invalid blocks, and compares signed
+//! checkpoints.
 
 use std::sync::Arc;
 
 use precinto_core::{
-    audit::{Audit, AuditError, Compared, Refusal},
+    audit::{Audit, AuditError, CheckpointComparison, Refusal},
     open::Tools,
 };
 use precinto_execution::PreparedBlock;
@@ -17,7 +17,7 @@ use precinto_protocol::{
 use precinto_storage::{BlockSummary, Ledger, StorageIdentity, memory::MemoryDisk};
 use precinto_vm::Engine;
 
-use crate::world::{ATTESTER, NODE, START_MS, STRANGER, blocks, genesis, key, new_tools};
+use crate::world::{ATTESTER, NODE, START_MS, UNKNOWN_AUTHOR, blocks, genesis, key, new_tools};
 
 struct Auditor {
     disk: MemoryDisk,
@@ -39,8 +39,8 @@ impl Auditor {
         Auditor { disk, tools, audit }
     }
 
-    /// The same ledger, opened anew.
-    fn again(self) -> Auditor {
+    /// Closes the audit, and opens it again on the same ledger.
+    fn reopen(self) -> Auditor {
         let Auditor { disk, tools, audit } = self;
         drop(audit);
         let ledger = Ledger::open_in_memory(&disk, &identity()).unwrap();
@@ -48,12 +48,12 @@ impl Auditor {
         Auditor { disk, tools, audit }
     }
 
-    /// Executes a block, and gives for how many of its items the leader is to blame.
+    /// Executes a block, and returns the number of its items for which the leader is to blame.
     fn take(&mut self, block: &Block) -> Result<usize, AuditError> {
         let prepared = PreparedBlock::new(block.clone(), &self.tools.keys);
         let executed = self.audit.execute(&prepared, Hash::ZERO)?;
         let blamed = executed.effects.blamed().count();
-        let after = self.audit.go_on(executed).unwrap();
+        let after = self.audit.advance(executed).unwrap();
         self.audit.ledger().commit_state(&after).unwrap();
         Ok(blamed)
     }
@@ -69,7 +69,7 @@ impl Auditor {
         self.audit.ledger().head().unwrap().block
     }
 
-    fn compare(&self, checkpoint: Checkpoint, key: &SigningKey) -> Compared {
+    fn compare(&self, checkpoint: Checkpoint, key: &SigningKey) -> CheckpointComparison {
         let signed = SignedCheckpoint::sign(checkpoint, 1, 5, key);
         let attester = key_of_the_node();
         let signatures = vec![signed.note_signature(&attester)];
@@ -82,7 +82,7 @@ fn key_of_the_node() -> [u8; 32] {
     key(ATTESTER).public().to_bytes()
 }
 
-/// `block` with other content or in another place, signed by `by`.
+/// Returns `block` with altered content or position, signed with the key of seed `by`.
 fn altered(block: &Block, by: u8, alter: impl FnOnce(&mut BlockContent, &mut BlockPlace)) -> Block {
     let header = &block.header;
     let mut content = block.content();
@@ -97,27 +97,27 @@ fn altered(block: &Block, by: u8, alter: impl FnOnce(&mut BlockContent, &mut Blo
 }
 
 #[test]
-fn every_block_is_executed_and_its_leader_is_blamed_for_what_must_not_be_in_it() {
+fn every_block_is_executed_and_its_leader_is_blamed_for_invalid_items() {
     let mut auditor = Auditor::new();
     let blocks = blocks(genesis().hash());
     let (first, rest) = blocks.split_at(blocks.len() / 2);
     let mut blamed: usize = first.iter().map(|block| auditor.take(block).unwrap()).sum();
-    let mut auditor = auditor.again();
+    let mut auditor = auditor.reopen();
     blamed += rest.iter().map(|block| auditor.take(block).unwrap()).sum::<usize>();
     assert!(blamed > 20, "strangers' items and garbage: {blamed}");
     assert_eq!(auditor.head().height, blocks.len() as u64);
 }
 
 #[test]
-fn what_is_not_the_next_block_is_refused_and_nothing_is_changed() {
+fn an_invalid_next_block_is_refused_and_changes_nothing() {
     let mut auditor = Auditor::new();
     let blocks = blocks(genesis().hash());
     auditor.take(&blocks[0]).unwrap();
     let next = &blocks[1];
     let unchanged = |_: &mut BlockContent, _: &mut BlockPlace| {};
-    let stranger = key(STRANGER).key_id();
+    let stranger = key(UNKNOWN_AUTHOR).key_id();
     assert_eq!(
-        auditor.refuses(&altered(next, STRANGER, unchanged)),
+        auditor.refuses(&altered(next, UNKNOWN_AUTHOR, unchanged)),
         Refusal::UnknownLeader(stranger)
     );
     let mut forged = next.clone();
@@ -137,7 +137,7 @@ fn what_is_not_the_next_block_is_refused_and_nothing_is_changed() {
 }
 
 #[test]
-fn a_checkpoint_agrees_or_contradicts_or_is_none() {
+fn a_checkpoint_agrees_contradicts_or_is_invalid() {
     let mut auditor = Auditor::new();
     let blocks = blocks(genesis().hash());
     auditor.take(&blocks[0]).unwrap();
@@ -146,16 +146,16 @@ fn a_checkpoint_agrees_or_contradicts_or_is_none() {
     let at = |size, root| Checkpoint { genesis: genesis().hash(), epoch: 0, size, root };
     let good = at(first.log_size, first.log_root);
     let attester = key(ATTESTER);
-    assert_eq!(auditor.compare(good, &attester), Compared::Same(first.clone()));
+    assert_eq!(auditor.compare(good, &attester), CheckpointComparison::Same(first.clone()));
     let other = at(first.log_size, Hash::ZERO);
-    let differs = Compared::Differs { signed: other, block: Some(first.clone()) };
+    let differs = CheckpointComparison::Differs { signed: other, block: Some(first.clone()) };
     assert_eq!(auditor.compare(other, &attester), differs);
     let within = at(first.log_size + 1, first.log_root);
-    let differs = Compared::Differs { signed: within, block: None };
+    let differs = CheckpointComparison::Differs { signed: within, block: None };
     assert_eq!(auditor.compare(within, &attester), differs);
     let later = at(auditor.head().log_size + 1, first.log_root);
-    assert_eq!(auditor.compare(later, &attester), Compared::Ahead);
-    assert_eq!(auditor.compare(good, &key(STRANGER)), Compared::NotSigned);
+    assert_eq!(auditor.compare(later, &attester), CheckpointComparison::Ahead);
+    assert_eq!(auditor.compare(good, &key(UNKNOWN_AUTHOR)), CheckpointComparison::NotSigned);
     let elsewhere = Checkpoint { genesis: Hash::ZERO, ..good };
-    assert_eq!(auditor.compare(elsewhere, &attester), Compared::NotSigned);
+    assert_eq!(auditor.compare(elsewhere, &attester), CheckpointComparison::NotSigned);
 }

@@ -1,12 +1,13 @@
-//! A ledger that started from a snapshot becomes the ledger of a founding node, row by row.
+//! Tests that backfill gives a ledger that started from a snapshot exactly the rows of a founding
+//! node's ledger.
 
 use std::{fs, sync::Arc};
 
 use precinto_core::{
-    Whole,
+    BlockRead,
     backfill::{Backfill, BackfillError, Source, Step},
     open::{self, Tools},
-    whole_blocks,
+    read_block_range,
 };
 use precinto_protocol::block::{Block, BlockContent, BlockPlace};
 use precinto_storage::{
@@ -18,7 +19,7 @@ use precinto_storage::{
 use precinto_vm::Engine;
 
 use crate::{
-    whole::execute,
+    block_range::execute,
     world::{NODE, blocks, genesis, key, new_tools},
 };
 
@@ -101,16 +102,19 @@ impl Node {
         self
     }
 
-    /// Takes up to `steps` steps with peers numbered from 0, and returns whether the history is
-    /// whole.
+    /// Runs up to `steps` steps with peers numbered from 0, and returns whether the history is
+    /// complete.
     fn run(&mut self, peers: &[&Ledger], steps: usize) -> bool {
-        let holders = (0..).zip(peers.iter().map(|it| it.view().history_from().unwrap())).collect();
+        let histories =
+            (0..).zip(peers.iter().map(|it| it.view().history_from().unwrap())).collect();
         for _ in 0..steps {
-            match self.backfill.step(&self.ledger, &holders, &|| true) {
+            match self.backfill.step(&self.ledger, &histories, &|| true) {
                 Ok(Step::Complete) => return true,
                 Ok(Step::Fetch { peer, from }) => {
-                    let reply = whole_blocks(&peers[peer as usize].view(), from, 0).unwrap();
-                    let Whole::Here(range) = reply else { panic!("node {peer} lacks {from}") };
+                    let reply = read_block_range(&peers[peer as usize].view(), from, 0).unwrap();
+                    let BlockRead::Available(range) = reply else {
+                        panic!("node {peer} lacks {from}")
+                    };
                     self.fetched.push(from);
                     self.backfill.receive(range.blocks);
                 }
@@ -137,13 +141,13 @@ impl Node {
 #[test]
 fn the_ledger_is_intact_after_every_extension() {
     let (tools, blocks) = world();
-    let whole = founder(&continued(&blocks, 262), &tools);
-    let mut node = Node::new(&tools).install(&whole);
+    let complete = founder(&continued(&blocks, 262), &tools);
+    let mut node = Node::new(&tools).install(&complete);
     let mut bases = vec![262];
     let cramped = node.backfill.step(&node.ledger, &[(0, 0)].into(), &|| false).unwrap();
     assert!(matches!(cramped, Step::Waiting(_)) && node.directory.segments().unwrap().is_empty());
     for _ in 0..600 {
-        node.run(&[&whole], 1);
+        node.run(&[&complete], 1);
         let base = node.ledger.view().base().unwrap();
         if !bases.contains(&base) {
             bases.push(base);
@@ -154,22 +158,22 @@ fn the_ledger_is_intact_after_every_extension() {
         }
     }
     assert_eq!(bases, [262, 6, 0]);
-    node.becomes(&whole, &[]);
+    node.becomes(&complete, &[]);
 }
 
 #[test]
 fn false_histories_and_silent_peers_are_passed_over() {
     let (tools, blocks) = world();
-    let whole = founder(&blocks[..5], &tools);
+    let complete = founder(&blocks[..5], &tools);
     let silent = founder(&[], &tools);
-    // The lie reaches the snapshot's height, or ends earlier, so that the true blocks do not
-    // continue it.
+    // The false history either reaches the snapshot's height, or ends earlier, where the true
+    // blocks do not continue it.
     for height in [5, 3] {
-        let liar = founder(&continued(&blocks[..1], height), &tools);
-        let mut node = Node::new(&tools).install(&whole);
-        assert!(!node.run(&[&silent, &liar], 30));
+        let malicious = founder(&continued(&blocks[..1], height), &tools);
+        let mut node = Node::new(&tools).install(&complete);
+        assert!(!node.run(&[&silent, &malicious], 30));
         assert_eq!(node.ledger.view().base().unwrap(), 5);
-        node.becomes(&whole, &[&silent, &liar, &whole]);
+        node.becomes(&complete, &[&silent, &malicious, &complete]);
         let names_liar = |it: &BackfillError| matches!(it, BackfillError::OtherHistory(it) if it == &[Source::Peer(1)]);
         assert!(node.errors.iter().any(names_liar), "{:?}", node.errors);
     }
@@ -178,13 +182,13 @@ fn false_histories_and_silent_peers_are_passed_over() {
 #[test]
 fn a_snapshot_discards_neither_own_blocks_nor_progress() {
     let (tools, blocks) = world();
-    let [third, fifth, whole] = [3, 5, 7].map(|height| founder(&blocks[..height], &tools));
+    let [third, fifth, complete] = [3, 5, 7].map(|height| founder(&blocks[..height], &tools));
     let mut node = Node::new(&tools).install(&third).execute(&blocks[3..5]);
     assert!(!node.run(&[&third], 5));
-    let mut node = node.install(&whole);
+    let mut node = node.install(&complete);
     // No peer has blocks 4 and 5.
     let late = Node::new(&tools).install(&fifth).execute(&blocks[5..7]);
-    node.becomes(&whole, &[&late.ledger, &third]);
+    node.becomes(&complete, &[&late.ledger, &third]);
     assert_eq!(node.fetched, [1, 2, 6, 7, 3]);
 }
 
@@ -201,40 +205,41 @@ fn a_step_with_the_replaced_ledger_does_not_remove_that_ledger() {
 #[test]
 fn a_replaced_ledger_of_another_history_is_given_up() {
     let (tools, blocks) = world();
-    let whole = founder(&blocks[..4], &tools);
+    let complete = founder(&blocks[..4], &tools);
     let forked = Node::new(&tools).execute(&continued(&blocks[..1], 2));
-    forked.install(&whole).becomes(&whole, &[&whole]);
+    forked.install(&complete).becomes(&complete, &[&complete]);
 }
 
 #[test]
-fn a_liar_cannot_make_the_node_give_up_its_own_blocks() {
+fn a_malicious_peer_cannot_make_the_node_discard_its_own_blocks() {
     let (tools, blocks) = world();
-    let whole = founder(&blocks[..3], &tools);
-    let liar = founder(&continued(&blocks[..2], 3), &tools);
-    let mut node = Node::new(&tools).execute(&blocks[..2]).install(&whole);
-    assert!(!node.run(&[&liar], 12));
+    let complete = founder(&blocks[..3], &tools);
+    let malicious = founder(&continued(&blocks[..2], 3), &tools);
+    let mut node = Node::new(&tools).execute(&blocks[..2]).install(&complete);
+    assert!(!node.run(&[&malicious], 12));
     assert_eq!(node.errors.len(), 3);
-    // The node turns to a replay from the genesis, for which only the liar has the blocks.
-    node.run(&[&liar], 1);
+    // The node falls back to a replay from the genesis, for which only the malicious peer has
+    // blocks.
+    node.run(&[&malicious], 1);
     let late = Node::new(&tools).install(&founder(&blocks[..2], &tools)).execute(&blocks[2..3]);
-    node.becomes(&whole, &[&late.ledger]);
+    node.becomes(&complete, &[&late.ledger]);
 }
 
 #[test]
 fn a_power_failure_at_any_write_loses_no_block() {
     let (tools, blocks) = world();
     let blocks = continued(&blocks[..1], 4);
-    let whole = founder(&blocks, &tools);
+    let complete = founder(&blocks, &tools);
     let late = Node::new(&tools).install(&founder(&blocks[..2], &tools)).execute(&blocks[2..]);
     let survives = |writes: u64| {
         let volume = MemoryVolume::new();
         let open = || Node::open(ChannelDirectory::in_memory(volume.clone()), &tools);
-        let mut node = open().execute(&blocks[..2]).install(&whole);
+        let mut node = open().execute(&blocks[..2]).install(&complete);
         volume.fail_writes_after(writes);
         let is_whole = node.run(&[&late.ledger], 20);
         drop(node);
         volume.crash(|_| 0);
-        open().becomes(&whole, &[&late.ledger]);
+        open().becomes(&complete, &[&late.ledger]);
         is_whole
     };
     assert!((0..100).position(survives) > Some(10));
@@ -243,17 +248,17 @@ fn a_power_failure_at_any_write_loses_no_block() {
 #[test]
 fn an_archive_supplies_what_no_peer_has() {
     let (tools, blocks) = world();
-    let whole = founder(&blocks[..5], &tools);
+    let complete = founder(&blocks[..5], &tools);
     let late = Node::new(&tools).install(&founder(&blocks[..2], &tools)).execute(&blocks[2..5]);
     // The second archive ends with a block that a recovery cut off, and is therefore kept.
     for (archived, is_kept) in [(blocks[..3].to_vec(), false), (continued(&blocks[..2], 3), true)] {
         let root = tempfile::tempdir().unwrap();
         let open = |name| Node::open(ChannelDirectory::new(root.path().join(name)), &tools);
         drop(open("old").execute(&archived));
-        let mut node = open("data").install(&whole);
+        let mut node = open("data").install(&complete);
         assert!(!node.run(&[&late.ledger], 5));
         fs::rename(root.path().join("old"), root.path().join("data/archive")).unwrap();
-        node.becomes(&whole, &[&late.ledger]);
+        node.becomes(&complete, &[&late.ledger]);
         assert_eq!(node.directory.has_archive(), is_kept);
     }
 }

@@ -1,4 +1,5 @@
-//! What a leader must not order, or orders twice, convicts it.
+//! Tests the evidence against a leader that orders an invalid item, or signs two blocks for one
+//! position.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ use precinto_vm::Engine;
 
 use crate::{
     determinism::{execute, start},
-    world::{ATTESTER, NODE, START_MS, STEP_MS, STRANGER, UY, genesis, key, new_tools},
+    world::{ATTESTER, NODE, START_MS, STEP_MS, UNKNOWN_AUTHOR, UY, genesis, key, new_tools},
 };
 
 pub(crate) fn new_ledger(disk: &MemoryDisk, node: u64) -> Ledger {
@@ -29,7 +30,7 @@ pub(crate) fn new_ledger(disk: &MemoryDisk, node: u64) -> Ledger {
 }
 
 #[test]
-fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
+fn evidence_of_an_invalid_item_is_stored_once_per_leader() {
     let Genesis { nodes, .. } = genesis();
     let channel = genesis().hash();
     let by = |author: u8, channel| {
@@ -54,8 +55,8 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
         (vec![1, 2, 3], true),
         (by(UY, Hash([1; 32])), true),
         (forged, true),
-        // Only the registry tells that nobody has this key.
-        (by(STRANGER, channel), false),
+        // Proving that a key is not enrolled would need the registry, so no evidence is stored.
+        (by(UNKNOWN_AUTHOR, channel), false),
         (by(UY, channel), false),
     ] {
         let tools = new_tools(&engine, compiled.path());
@@ -68,9 +69,9 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
             let block = Block::sign(&content, place, &key(NODE));
             previous = block.header.content;
             let effects = execute(&mut applier, &block, (&tools, 1));
-            evidence::keep_blame(&applier.ledger(), &effects, &nodes).unwrap();
+            evidence::store_bad_item(&applier.ledger(), &effects, &nodes).unwrap();
         }
-        let kept = evidence::kept(&applier.ledger().view()).unwrap();
+        let kept = evidence::load_all(&applier.ledger().view()).unwrap();
         assert_eq!(kept.len(), usize::from(convicted), "{item:?}");
         for evidence in kept {
             assert_eq!(evidence.verify(&channel, &nodes), Ok(Some(&nodes[0])));
@@ -78,9 +79,10 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
     }
 }
 
-/// A node whose leader made the second of three blocks, and what follows it, `lie` milliseconds
-/// later than it told others; its ledger on `disk`, and the log's size after each block.
-fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
+/// Builds a node with three blocks on `disk`. The leader has shifted the second block's time by
+/// `shift_ms`, so nodes with different shifts have different histories. Returns the attestation,
+/// the ledger, and the log's size after each block.
+fn node_with_blocks(shift_ms: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
     let channel = genesis().hash();
     let nodes = Arc::new(genesis().nodes);
     let compiled = tempfile::tempdir().unwrap();
@@ -91,7 +93,7 @@ fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
     let origin = Origin { channel, epoch: 0 };
     for height in 1..=3 {
         let place = BlockPlace { origin, term: 1, raft_index: height, previous };
-        let time_ms = START_MS + height * STEP_MS + if height == 2 { lie } else { 0 };
+        let time_ms = START_MS + height * STEP_MS + if height == 2 { shift_ms } else { 0 };
         let content = BlockContent::new(time_ms, vec![vec![1]]);
         let block = Block::sign(&content, place, &key(NODE));
         previous = block.header.content;
@@ -112,26 +114,26 @@ fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
 fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_them() {
     let channel = genesis().hash();
     let nodes = genesis().nodes;
-    let (mut node, ledger, _) = led(0, &MemoryDisk::new());
-    let (peer, _, sizes) = led(1, &MemoryDisk::new());
+    let (mut node, ledger, _) = node_with_blocks(0, &MemoryDisk::new());
+    let (peer, _, sizes) = node_with_blocks(1, &MemoryDisk::new());
     for (size, convicted) in [(sizes[0], 0), (sizes[1], 1), (sizes[2], 1)] {
-        let theirs = peer.block_around(size).unwrap().unwrap();
-        node.hear_block(&theirs, 2).unwrap();
-        let kept = evidence::kept(&ledger.view()).unwrap();
+        let theirs = peer.header_at_size(size).unwrap().unwrap();
+        node.receive_header(&theirs, 2).unwrap();
+        let kept = evidence::load_all(&ledger.view()).unwrap();
         assert_eq!(kept.len(), convicted, "after the block that ends at {size}");
         assert!(kept.iter().all(|it| it.verify(&channel, &nodes) == Ok(Some(&nodes[0]))));
     }
-    assert!(peer.block_around(sizes[2] + 1).unwrap().is_none());
+    assert!(peer.header_at_size(sizes[2] + 1).unwrap().is_none());
 }
 
 #[test]
 fn two_blocks_are_no_failure_while_a_snapshot_takes_the_ledgers_place() {
     let disk = MemoryDisk::new();
-    let (mut node, ledger, _) = led(0, &disk);
-    let (peer, _, sizes) = led(1, &MemoryDisk::new());
-    // The ledger takes no more writes, as one that is being replaced.
+    let (mut node, ledger, _) = node_with_blocks(0, &disk);
+    let (peer, _, sizes) = node_with_blocks(1, &MemoryDisk::new());
+    // Make the ledger refuse writes, as it does while a snapshot replaces it.
     disk.fail_writes();
     assert!(ledger.sync().is_err());
-    node.hear_block(&peer.block_around(sizes[1]).unwrap().unwrap(), 2).unwrap();
-    assert_eq!(evidence::kept(&ledger.view()).unwrap(), []);
+    node.receive_header(&peer.header_at_size(sizes[1]).unwrap().unwrap(), 2).unwrap();
+    assert_eq!(evidence::load_all(&ledger.view()).unwrap(), []);
 }

@@ -1,6 +1,5 @@
-//! The same blocks give the same bytes on every node: whatever engine keeps the ledger, however
-//! many threads check signatures, whether contracts are compiled now or read from a file, and
-//! however often the node came up anew.
+//! Tests that the same blocks give the same bytes on every node. The result must not depend on the
+//! storage engine, the number of threads that check signatures, the module cache, or restarts.
 
 use std::{path::Path, sync::Arc, thread};
 
@@ -12,7 +11,7 @@ use precinto_core::{
     open::{Tools, open},
     provable::Provable,
 };
-use precinto_execution::{BlockEffects, KeyCache, Prechecked, precheck};
+use precinto_execution::{BlockEffects, KeyCache, PrecheckedItem, precheck};
 use precinto_protocol::{block::Block, outcome::Outcome};
 use precinto_storage::{
     ChannelDirectory, Ledger, StorageIdentity, memory::MemoryDisk, snapshot::build,
@@ -21,7 +20,7 @@ use precinto_vm::Engine;
 
 use crate::world::{blocks, genesis, new_tools};
 
-fn check(items: &[ByteVec], keys: &KeyCache, threads: usize) -> Vec<Prechecked> {
+fn check(items: &[ByteVec], keys: &KeyCache, threads: usize) -> Vec<PrecheckedItem> {
     thread::scope(|scope| {
         let parts = items.chunks(items.len().div_ceil(threads));
         let checks: Vec<_> = parts
@@ -33,25 +32,25 @@ fn check(items: &[ByteVec], keys: &KeyCache, threads: usize) -> Vec<Prechecked> 
     })
 }
 
-/// What a run leaves: the effects of each block, and the snapshot.
+/// The result of a run: the effects of each block, and the snapshot.
 #[derive(PartialEq, Debug)]
-struct Left {
+struct RunResult {
     effects: Vec<BlockEffects>,
     manifest: Vec<u8>,
     chunks: Vec<Vec<u8>>,
 }
 
-/// Where a node keeps its ledger.
+/// The storage backend of a node's ledger.
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum Backend {
     Memory,
     Disk,
-    /// On disk, closed and opened again before every block: every block is a file of its own, and
-    /// files are compacted.
+    /// On disk, and reopened before every block. Each block then gets its own table files, which
+    /// causes compactions.
     Reopened,
 }
 
-/// A node that has just come up with this ledger.
+/// Returns the applier of a node that has just started with this ledger.
 pub(crate) fn start(ledger: Ledger, tools: &Tools) -> Applier {
     let executor = open(&ledger, &genesis(), tools).unwrap();
     Applier::new(executor, LedgerCell::new(ledger), Provable::default())
@@ -70,21 +69,21 @@ pub(crate) fn execute(
 }
 
 /// Executes the blocks with a module cache in `compiled`.
-fn run(blocks: &[Block], place: Place, threads: usize, compiled: &Path) -> Left {
+fn run(blocks: &[Block], backend: Backend, threads: usize, compiled: &Path) -> RunResult {
     let genesis = genesis().hash();
     let engine = Arc::new(Engine::new().unwrap());
     let folder = tempfile::tempdir().unwrap();
     let directory = ChannelDirectory::new(folder.path());
     let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis };
-    let ledger = match place {
-        Place::Memory => Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap(),
-        Place::Disk | Place::Reopened => directory.create(identity).unwrap().1,
+    let ledger = match backend {
+        Backend::Memory => Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap(),
+        Backend::Disk | Backend::Reopened => directory.create(identity).unwrap().1,
     };
     let mut tools = new_tools(&engine, compiled);
     let mut applier = start(ledger, &tools);
     let mut effects = Vec::new();
     for block in blocks {
-        if place == Place::Reopened {
+        if backend == Backend::Reopened {
             drop(applier);
             tools = new_tools(&engine, compiled);
             applier = start(directory.open(1, &genesis).unwrap().1, &tools);
@@ -96,7 +95,7 @@ fn run(blocks: &[Block], place: Place, threads: usize, compiled: &Path) -> Left 
         chunks.push(chunk.to_vec());
         Ok(())
     });
-    Left { effects, manifest: manifest.unwrap().encode(), chunks }
+    RunResult { effects, manifest: manifest.unwrap().encode(), chunks }
 }
 
 #[test]
@@ -104,20 +103,20 @@ fn the_same_blocks_leave_the_same_bytes_on_every_node() {
     let blocks = blocks(genesis().hash());
     let cold = tempfile::tempdir().unwrap();
     let warm = tempfile::tempdir().unwrap();
-    let first = run(&blocks, Place::Memory, 1, warm.path());
+    let first = run(&blocks, Backend::Memory, 1, warm.path());
     let kinds = first.effects.iter().flat_map(|effects| &effects.outcomes);
     let committed =
         kinds.clone().filter(|(_, record)| record.outcome == Outcome::Committed).count();
     let outcomes = kinds.count();
     assert!(committed > 50 && outcomes - committed > 50, "{committed} of {outcomes}: both kinds");
-    for (place, threads, compiled) in [
-        (Place::Memory, 7, cold.path()),
-        (Place::Memory, 2, cold.path()),
-        (Place::Disk, 1, warm.path()),
-        (Place::Disk, 7, warm.path()),
-        (Place::Reopened, 2, warm.path()),
+    for (backend, threads, compiled) in [
+        (Backend::Memory, 7, cold.path()),
+        (Backend::Memory, 2, cold.path()),
+        (Backend::Disk, 1, warm.path()),
+        (Backend::Disk, 7, warm.path()),
+        (Backend::Reopened, 2, warm.path()),
     ] {
-        let again = run(&blocks, place, threads, compiled);
+        let again = run(&blocks, backend, threads, compiled);
         for (block, (expected, found)) in first.effects.iter().zip(&again.effects).enumerate() {
             assert_eq!(found, expected, "block {} with {threads} threads", block + 1);
         }

@@ -1,4 +1,4 @@
-//! Which nodes are named when histories differ.
+//! Tests which nodes are accused when histories differ.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -27,7 +27,7 @@ use crate::{
     world::{START_MS, STEP_MS, genesis, key, new_tools},
 };
 
-/// Voters of one member each. The seed of a node's keys is its id.
+/// A group of voters, each of a different member. The seed of a node's keys is its id.
 struct Group {
     origin: Origin,
     registry: Arc<Vec<Node>>,
@@ -37,7 +37,7 @@ struct Group {
 }
 
 impl Group {
-    /// All nodes have signed one block of term 1.
+    /// Creates a group in which all nodes have signed one block of term 1.
     fn new(count: u64) -> Group {
         let genesis = genesis();
         let compiled = tempfile::tempdir().unwrap();
@@ -58,7 +58,7 @@ impl Group {
         group
     }
 
-    /// Puts a node back to the first block.
+    /// Resets a node to the first block, as if it was restored from a disk copy.
     fn restore(&mut self, id: u64) {
         self.run(id, start(new_ledger(&MemoryDisk::new(), id), &self.tools));
         self.commit(&[id], (1, 1), 1);
@@ -118,17 +118,17 @@ impl Group {
             let block = sender.signed_block().unwrap();
             let disputes = sender.take_disputes().unwrap();
             for &to in ids.iter().filter(|it| **it != from) {
-                self.at(to).hear(signed, from).unwrap();
+                self.at(to).receive_checkpoint(signed, from).unwrap();
                 for (_, message) in disputes.iter().filter(|it| it.0 == to) {
-                    self.at(to).hear_dispute(message.clone(), from).unwrap();
+                    self.at(to).receive_dispute(message.clone(), from).unwrap();
                 }
-                self.at(to).hear_block(&block.unwrap(), from).unwrap();
+                self.at(to).receive_header(&block.unwrap(), from).unwrap();
             }
         }
     }
 
     fn named(&self, at: u64) -> Vec<(u64, &'static str)> {
-        let kept = evidence::kept(&self.nodes[&at].0.ledger().view()).unwrap();
+        let kept = evidence::load_all(&self.nodes[&at].0.ledger().view()).unwrap();
         let valid =
             kept.iter().filter(|it| it.verify(&self.origin.channel, &self.registry).is_ok());
         valid.map(|it| (it.node, it.misconduct.code())).collect()
@@ -143,7 +143,8 @@ impl Group {
         )
     }
 
-    /// A false root that the node signs `surplus` leaves beyond its log.
+    /// Returns the node's signature of a false root, for a log that has `surplus` more leaves than
+    /// its own.
     fn falsified(&mut self, id: u64, surplus: u64) -> SignedCheckpoint {
         let own = self.at(id).newest().unwrap().checkpoint;
         let wrong = Checkpoint { size: own.size + surplus, root: Hash([9; 32]), ..own };
@@ -186,7 +187,7 @@ fn a_node_that_stops_after_one_checkpoint_is_not_named_and_hands_over_later() {
     group.restore(2);
     group.commit(&[2, 3], (3, 2), 2);
     let signed = *group.at(1).newest().unwrap();
-    group.at(3).hear(signed, 1).unwrap();
+    group.at(3).receive_checkpoint(signed, 1).unwrap();
     for _ in 0..2 {
         group.gossip(&[2, 3]);
         assert_eq!(group.named(3), []);
@@ -206,9 +207,9 @@ fn a_wrong_root_from_the_same_blocks_is_outvoted() {
         let wrong = group.falsified(3, surplus);
         let block = group.at(3).signed_block().unwrap();
         for _ in 0..2 {
-            group.at(1).hear(wrong, 3).unwrap();
+            group.at(1).receive_checkpoint(wrong, 3).unwrap();
             if shows_block {
-                group.at(1).hear_block(&block.unwrap(), 3).unwrap();
+                group.at(1).receive_header(&block.unwrap(), 3).unwrap();
             }
             group.gossip(&[1, 2]);
         }
@@ -234,9 +235,9 @@ fn unproven_claims_name_nobody_and_halt_nobody() {
             Dispute::Signed(forged),
             Dispute::Proven(Evidence { node: from, key, misconduct }.into()),
         ] {
-            group.at(1).hear_dispute(message, from).unwrap();
+            group.at(1).receive_dispute(message, from).unwrap();
         }
     }
-    assert_eq!(evidence::kept(&group.nodes[&1].0.ledger().view()).unwrap(), []);
+    assert_eq!(evidence::load_all(&group.nodes[&1].0.ledger().view()).unwrap(), []);
     assert_eq!(group.at(1).take_notices(), []);
 }

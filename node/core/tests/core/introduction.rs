@@ -1,4 +1,4 @@
-//! What an unknown peer must prove.
+//! Tests the verification of an unknown peer's introduction.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use precinto_core::{
     introduction::{Refusal, build, verify},
     open::open,
     provable::Provable,
-    prove::Question,
+    prove::ProofQuery,
 };
 use precinto_protocol::{
     block::Origin,
@@ -22,7 +22,7 @@ use precinto_vm::Engine;
 use crate::{
     blame::new_ledger,
     determinism::execute,
-    world::{ATTESTER, STRANGER, blocks, genesis, key, new_tools},
+    world::{ATTESTER, UNKNOWN_AUTHOR, blocks, genesis, key, new_tools},
 };
 
 #[test]
@@ -50,14 +50,14 @@ fn only_a_newer_signed_list_of_nodes_is_accepted() {
         verify(&good, Origin { epoch: 1, ..origin }, &offline),
         Err(Refusal::Epoch(0))
     ));
-    let other = signed.prove(&[Question::Records(RegistryKey::signer_set())]).unwrap();
+    let other = signed.prove(&[ProofQuery::Records(RegistryKey::signer_set())]).unwrap();
     assert!(matches!(verify(&other.encode(), origin, &offline), Err(Refusal::NoNodes)));
 
     let mut altered = ProofBundle::decode(&good).unwrap();
     let Claim::Listing(listing) = &mut altered.claims[0] else { panic!("no listing") };
     let Found::All { records, .. } = &mut listing.found else { panic!("no nodes") };
     records[0].value = RecordValue::Plain(vec![0].into());
-    signed.cosignatures = vec![by(STRANGER)];
+    signed.cosignatures = vec![by(UNKNOWN_AUTHOR)];
     for bad in [Vec::new(), altered.encode(), build(&signed).unwrap()] {
         assert!(matches!(verify(&bad, origin, &offline), Err(Refusal::Proof(_))));
     }

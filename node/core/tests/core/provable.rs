@@ -1,4 +1,4 @@
-//! Which states stay provable while members sign them one after the other.
+//! Tests which states remain provable as the members' signatures arrive.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use precinto_storage::{
     BlockBatch, BlockSummary, Ledger, LedgerView, StorageIdentity, memory::MemoryDisk,
 };
 
-/// Members of the nodes 1 to 4: three members.
+/// The member of each of the nodes 1 to 4. Nodes 3 and 4 belong to the same member.
 const MEMBERS: [&str; 4] = ["br", "pe", "uy", "uy"];
 
 fn summary(height: u64) -> BlockSummary {
@@ -36,7 +36,7 @@ fn summary(height: u64) -> BlockSummary {
     }
 }
 
-/// A ledger whose state says who signs.
+/// Returns a ledger whose state has a signer set.
 fn ledger() -> LedgerView {
     let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
     let ledger = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
@@ -86,7 +86,7 @@ impl World {
         self.provable.cosigned(&signed).unwrap();
     }
 
-    /// Height and signers of what can be proven.
+    /// Returns the height and the signers of the newest provable state.
     fn proven(&self) -> Option<(u64, Vec<u64>)> {
         let proven = self.provable.proven()?;
         let nodes = proven.cosignatures.iter().map(|signed| signed.node).collect();
@@ -166,7 +166,7 @@ fn an_idle_node_retains_one_version() {
 
 #[test]
 fn waiting_versions_are_bounded_by_the_memory_that_they_hold() {
-    // A tree of 5 MB, which each block of many writes copies whole.
+    // Build a tree of 5 MB. A block with many writes copies all of it.
     let key = |n: u32| StateKey::new(7).component(&n.to_be_bytes()).unwrap();
     let mut keys: Vec<_> = (0..50_000).map(key).collect();
     keys.sort();

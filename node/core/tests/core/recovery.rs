@@ -124,8 +124,8 @@ impl<'a> Storage<'a> {
     /// Appends the ledger's next block to the Raft log only.
     fn append(&self, transaction: &Transaction) -> Block {
         let replay = self.replay();
-        let index = replay.entry().0 + 1;
-        let term = replay.entry().1.max(1);
+        let index = replay.entry().index + 1;
+        let term = replay.entry().term.max(1);
         let origin = replay.origin();
         let previous = replay.content();
         let content = BlockContent::new(self.head().time_ms + STEP_MS, vec![transaction.encode()]);
@@ -207,7 +207,7 @@ fn a_recovered_ledger_continues_once_the_signatures_are_recorded_and_passes_an_a
     for height in 1..=node.head().height {
         let block = Block::decode(&node.ledger.view().block(height).unwrap().unwrap()).unwrap();
         let executed = audit.execute(&PreparedBlock::new(block, &tools.keys), Hash::ZERO).unwrap();
-        let after = audit.go_on(executed).unwrap();
+        let after = audit.advance(executed).unwrap();
         audit.ledger().commit_state(&after).unwrap();
     }
     assert_eq!(audit.ledger().head().unwrap().block.log_root, node.head().log_root);

@@ -1,4 +1,4 @@
-//! A channel with one node, and blocks with something of everything.
+//! Test fixture: a channel with one node, and blocks with every kind of item.
 
 use std::{path::Path, sync::Arc};
 
@@ -26,12 +26,12 @@ const PROBE: u32 = 7;
 pub(crate) const BLOCKS: usize = 12;
 const ITEMS: usize = 30;
 
-/// The seeds of the keys; the last one belongs to nobody.
+/// The seeds of the keys. The last key is not enrolled.
 pub(crate) const NODE: u8 = 1;
 pub(crate) const ATTESTER: u8 = 4;
 pub(crate) const UY: u8 = 2;
 const PE: u8 = 3;
-pub(crate) const STRANGER: u8 = 9;
+pub(crate) const UNKNOWN_AUTHOR: u8 = 9;
 
 pub(crate) fn key(seed: u8) -> SigningKey {
     SigningKey::from_seed(&[seed; 32])
@@ -107,10 +107,10 @@ pub(crate) fn genesis() -> Genesis {
     }
 }
 
-/// Choices that are the same in every run.
-struct Dice(u64);
+/// A seeded random number generator, so that every run makes the same choices.
+struct SeededRng(u64);
 
-impl Dice {
+impl SeededRng {
     fn below(&mut self, end: usize) -> usize {
         self.0 =
             self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
@@ -122,16 +122,17 @@ impl Dice {
     }
 }
 
-/// Blocks with something of everything: writes to few keys, record logs, refusals, traps, endless
-/// loops, endorsements, repetitions, late ones, strangers and bytes that are nothing.
+/// Returns blocks with every kind of item: writes to a few keys, record log appends, rejections,
+/// traps, endless loops, endorsements, duplicates, expired transactions, unknown authors and
+/// malformed bytes.
 pub(crate) fn blocks(channel: Hash) -> Vec<Block> {
-    let mut dice = Dice(42);
+    let mut rng = SeededRng(42);
     let mut sent: Vec<Vec<u8>> = Vec::new();
     let mut previous = Hash::ZERO;
     (1..=BLOCKS as u64)
         .map(|height| {
             let time_ms = START_MS + height * STEP_MS;
-            let items = (0..ITEMS).map(|_| item(&mut dice, channel, time_ms, &mut sent)).collect();
+            let items = (0..ITEMS).map(|_| item(&mut rng, channel, time_ms, &mut sent)).collect();
             let origin = Origin { channel, epoch: 0 };
             let place = BlockPlace { origin, term: 1, raft_index: height, previous };
             let block = Block::sign(&BlockContent::new(time_ms, items), place, &key(NODE));
@@ -141,33 +142,33 @@ pub(crate) fn blocks(channel: Hash) -> Vec<Block> {
         .collect()
 }
 
-fn item(dice: &mut Dice, channel: Hash, time_ms: u64, sent: &mut Vec<Vec<u8>>) -> Vec<u8> {
-    let item = match dice.below(12) {
-        0 if !sent.is_empty() => return sent[dice.below(sent.len())].clone(),
-        1 => vec![dice.below(256) as u8; dice.below(40)],
+fn item(rng: &mut SeededRng, channel: Hash, time_ms: u64, sent: &mut Vec<Vec<u8>>) -> Vec<u8> {
+    let item = match rng.below(12) {
+        0 if !sent.is_empty() => return sent[rng.below(sent.len())].clone(),
+        1 => vec![rng.below(256) as u8; rng.below(40)],
         2 => {
-            let mut forged = transaction(dice, channel, time_ms).encode();
-            let at = dice.below(forged.len());
+            let mut forged = transaction(rng, channel, time_ms).encode();
+            let at = rng.below(forged.len());
             forged[at] ^= 1;
             forged
         }
-        _ => transaction(dice, channel, time_ms).encode(),
+        _ => transaction(rng, channel, time_ms).encode(),
     };
     sent.push(item.clone());
     item
 }
 
-fn transaction(dice: &mut Dice, channel: Hash, time_ms: u64) -> Transaction {
-    let name = dice.one(&[&b"a"[..], b"b", b"c", b"\0"]);
+fn transaction(rng: &mut SeededRng, channel: Hash, time_ms: u64) -> Transaction {
+    let name = rng.one(&[&b"a"[..], b"b", b"c", b"\0"]);
     let name = StateKey::new(PROBE).component(name).unwrap();
-    let method = dice.one(&["w", "w", "i", "i", "a", "d", "r", "t", "l", "m", "s", "none"]);
+    let method = rng.one(&["w", "w", "i", "i", "a", "d", "r", "t", "l", "m", "s", "none"]);
     // Record logs have keys of their own.
     let suffix =
         if method == "a" { [name.suffix(), b"l\0\x01"].concat() } else { name.suffix().into() };
-    let value = vec![dice.below(256) as u8; dice.below(60)];
+    let value = vec![rng.below(256) as u8; rng.below(60)];
     let mut nonce = [0; 16];
-    nonce[..8].copy_from_slice(&dice.0.to_be_bytes());
-    let author = key(dice.one(&[UY, UY, PE, NODE, STRANGER]));
+    nonce[..8].copy_from_slice(&rng.0.to_be_bytes());
+    let author = key(rng.one(&[UY, UY, PE, NODE, UNKNOWN_AUTHOR]));
     let call = Call {
         channel,
         contract: "probe".into(),
@@ -175,11 +176,11 @@ fn transaction(dice: &mut Dice, channel: Hash, time_ms: u64) -> Transaction {
         method: method.into(),
         args: [&[suffix.len() as u8][..], &suffix, &value].concat(),
         nonce,
-        expires_ms: time_ms + dice.one(&[0, 1, 3_000, 50_000, 500_000]),
+        expires_ms: time_ms + rng.one(&[0, 1, 3_000, 50_000, 500_000]),
         on_behalf: None,
     };
     let mut transaction = Transaction::new(Statement::sign(call, &author));
-    let endorser = key(dice.one(&[UY, PE]));
+    let endorser = key(rng.one(&[UY, PE]));
     if method == "m" && endorser.key_id() != author.key_id() {
         let digest = endorsement_digest(&transaction.id(), 1);
         let signature = endorser.sign(digest.as_bytes());
@@ -196,7 +197,7 @@ impl CodeSource for Code {
     }
 }
 
-/// Engine, contracts and keys of a node that has just come up.
+/// Returns the runtime and the empty key cache of a node that has just started.
 pub(crate) fn new_tools(engine: &Arc<Engine>, compiled: &Path) -> Tools {
     let modules = ModuleCache::open(Arc::clone(engine), compiled).unwrap();
     Tools {

@@ -6,7 +6,7 @@ use precinto_storage::{LedgerView, StorageError, StoredOutcome};
 use crate::{LedgerCell, pending::Pending};
 
 /// The status of a transaction at this node.
-pub enum Found {
+pub enum LocalStatus {
     /// This node does not know the transaction. It may be pending at another node.
     Unknown,
     /// This node accepted the transaction, and has not yet seen it executed or expired.
@@ -19,9 +19,9 @@ pub enum Found {
 }
 
 /// The statuses of several transactions at one moment.
-pub struct Look {
+pub struct StatusLookup {
     /// One status for each id, in the order of the ids.
-    pub all: Vec<Found>,
+    pub statuses: Vec<LocalStatus>,
     /// The view of the ledger from which the outcomes were read.
     pub view: LedgerView,
 }
@@ -30,24 +30,24 @@ pub struct Look {
 ///
 /// # Errors
 /// Any storage error.
-pub fn find(
+pub fn look_up_statuses(
     pending: &Pending,
     ledger: &LedgerCell,
     ids: &[TransactionId],
-) -> Result<Look, StorageError> {
+) -> Result<StatusLookup, StorageError> {
     // Read the pending table before the ledger, so that a transaction that finishes between the two
     // reads is found in the ledger.
     let unfinished = |id: &TransactionId| match pending.contains(id) {
-        true => Found::Pending,
-        false if pending.is_expired(id) => Found::Expired,
-        false => Found::Unknown,
+        true => LocalStatus::Pending,
+        false if pending.is_expired(id) => LocalStatus::Expired,
+        false => LocalStatus::Unknown,
     };
-    let unfinished: Vec<Found> = ids.iter().map(unfinished).collect();
+    let unfinished: Vec<LocalStatus> = ids.iter().map(unfinished).collect();
     let view = ledger.view();
-    let finished = |(id, unfinished): (&TransactionId, Found)| {
+    let finished = |(id, unfinished): (&TransactionId, LocalStatus)| {
         let outcome = view.outcome(&id.0)?;
-        Ok(outcome.map_or(unfinished, Found::Finished))
+        Ok(outcome.map_or(unfinished, LocalStatus::Finished))
     };
-    let all = ids.iter().zip(unfinished).map(finished).collect::<Result<_, StorageError>>()?;
-    Ok(Look { all, view })
+    let statuses = ids.iter().zip(unfinished).map(finished).collect::<Result<_, StorageError>>()?;
+    Ok(StatusLookup { statuses, view })
 }

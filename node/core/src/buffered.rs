@@ -12,16 +12,16 @@ use precinto_storage::{BlockBatch, Ledger, RecordLogAppend, StorageError};
 use crate::{StatePort, ports};
 
 /// A ledger, with the executed blocks that are not yet written to it.
-pub(crate) struct Ahead {
+pub(crate) struct BufferedLedger {
     pub(crate) ledger: Ledger,
     /// Oldest first. Some blocks may already be in the ledger, which does not affect reads.
     blocks: VecDeque<Arc<BlockBatch>>,
 }
 
-impl Ahead {
+impl BufferedLedger {
     /// Starts at the state of `ledger`, with no further blocks.
-    pub(crate) fn new(ledger: Ledger) -> Ahead {
-        Ahead { ledger, blocks: VecDeque::new() }
+    pub(crate) fn new(ledger: Ledger) -> BufferedLedger {
+        BufferedLedger { ledger, blocks: VecDeque::new() }
     }
 
     /// Adds the next block, and drops the blocks that have been written to the ledger.
@@ -35,18 +35,18 @@ impl Ahead {
     }
 
     /// Returns the state after the newest block.
-    pub(crate) fn state(&self) -> AheadState<'_> {
-        AheadState { ledger: StatePort(self.ledger.view()), blocks: &self.blocks }
+    pub(crate) fn state(&self) -> BufferedState<'_> {
+        BufferedState { ledger: StatePort(self.ledger.view()), blocks: &self.blocks }
     }
 }
 
 /// A view of the ledger's state with the changes of `blocks` applied.
-pub(crate) struct AheadState<'a> {
+pub(crate) struct BufferedState<'a> {
     ledger: StatePort,
     blocks: &'a VecDeque<Arc<BlockBatch>>,
 }
 
-impl AheadState<'_> {
+impl BufferedState<'_> {
     /// Returns the result of `find` for the newest block that has one.
     fn newest<'a, T>(&'a self, find: impl Fn(&'a BlockBatch) -> Option<T>) -> Option<T> {
         self.blocks.iter().rev().find_map(|block| find(block))
@@ -55,22 +55,22 @@ impl AheadState<'_> {
 
 /// Returns the block's write to a plain key, if any. The inner `None` means that the key is
 /// deleted.
-fn write<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a Option<Vec<u8>>> {
+fn find_write<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a Option<Vec<u8>>> {
     let writes = &block.state_writes;
     let at = writes.binary_search_by(|(written, _)| written.as_slice().cmp(key.as_bytes())).ok()?;
     Some(&writes[at].1)
 }
 
 /// Returns the entries that the block appends to a record log, if any.
-fn growth<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a RecordLogAppend> {
+fn find_append<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a RecordLogAppend> {
     let logs = &block.record_logs;
     let at = logs.binary_search_by(|log| log.key.as_slice().cmp(key.as_bytes())).ok()?;
     Some(&logs[at])
 }
 
-impl StateView for AheadState<'_> {
+impl StateView for BufferedState<'_> {
     fn get(&self, key: &StateKey) -> Result<Option<Vec<u8>>, ViewError> {
-        let written = self.newest(|block| write(block, key));
+        let written = self.newest(|block| find_write(block, key));
         written.map_or_else(|| self.ledger.get(key), |value| Ok(value.clone()))
     }
 
@@ -96,26 +96,26 @@ impl StateView for AheadState<'_> {
         }
         // Read one extra item for each changed key, so that `limit` items remain even if all
         // changes are deletions.
-        let found = self.ledger.scan(prefix, after, limit + changed.len())?;
-        let mut found: BTreeMap<StateKey, Vec<u8>> = found.into_iter().collect();
+        let entries = self.ledger.scan(prefix, after, limit + changed.len())?;
+        let mut entries: BTreeMap<StateKey, Vec<u8>> = entries.into_iter().collect();
         for (key, value) in changed {
             match value {
-                Some(value) => found.insert(key, value.clone()),
-                None => found.remove(&key),
+                Some(value) => entries.insert(key, value.clone()),
+                None => entries.remove(&key),
             };
         }
-        Ok(found.into_iter().take(limit).collect())
+        Ok(entries.into_iter().take(limit).collect())
     }
 
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError> {
-        match self.newest(|block| growth(block, key)) {
+        match self.newest(|block| find_append(block, key)) {
             Some(log) => ports::frontier(&log.commitment).map(Some),
             None => self.ledger.record_log(key),
         }
     }
 
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {
-        let log = self.newest(|block| growth(block, key).filter(|log| log.first <= index));
+        let log = self.newest(|block| find_append(block, key).filter(|log| log.first <= index));
         let Some(log) = log else { return self.ledger.record_log_entry(key, index) };
         let at = usize::try_from(index - log.first).ok();
         Ok(at.and_then(|at| log.entries.get(at)).cloned())
@@ -197,25 +197,25 @@ mod tests {
     proptest! {
         /// Reads give the same results however many of the blocks are already written.
         #[test]
-        fn the_state_is_the_same_whatever_is_written(
+        fn buffered_and_written_blocks_give_the_same_state(
             blocks in prop::collection::vec((changes(), 0..4_u64), 1..8),
             (contract, after, limit) in (1..3_u32, prop::option::of(0..12_u8), 0..5_usize),
         ) {
-            let whole = empty();
+            let reference = empty();
             let ledger = empty();
-            let mut ahead = Ahead::new(ledger.clone());
+            let mut ahead = BufferedLedger::new(ledger.clone());
             let mut logs = vec![Frontier::new(); 3];
             let mut waiting = VecDeque::new();
             for (height, (changes, behind)) in (0..).zip(&blocks) {
                 let block = Arc::new(block(height, changes, &mut logs));
-                whole.commit_state(&block).unwrap();
+                reference.commit_state(&block).unwrap();
                 ahead.push(block.clone()).unwrap();
                 waiting.push_back(block);
                 while waiting.len() as u64 > *behind {
                     ledger.commit_state(&waiting.pop_front().unwrap()).unwrap();
                 }
             }
-            let expected = StatePort(whole.view());
+            let expected = StatePort(reference.view());
             let state = ahead.state();
             for number in 0..12 {
                 prop_assert_eq!(state.get(&plain(number)), expected.get(&plain(number)));

@@ -1,12 +1,12 @@
-//! Reading whole blocks off a ledger, page by page.
+//! Tests reading complete blocks from a ledger, page by page.
 
 use std::sync::Arc;
 
 use precinto_core::{
-    Whole,
+    BlockRead,
     open::{self, Tools},
+    read_block_range,
     replay::Replay,
-    whole_blocks,
 };
 use precinto_execution::PreparedBlock;
 use precinto_protocol::block::{Block, BlockRange};
@@ -45,9 +45,9 @@ pub(crate) fn execute(ledger: &Ledger, blocks: &[Block], tools: &Tools) {
 }
 
 fn range(ledger: &Ledger, from: u64, max_bytes: usize) -> BlockRange {
-    match whole_blocks(&ledger.view(), from, max_bytes).unwrap() {
-        Whole::Here(range) => range,
-        elsewhere @ Whole::Elsewhere { .. } => panic!("{elsewhere:?}"),
+    match read_block_range(&ledger.view(), from, max_bytes).unwrap() {
+        BlockRead::Available(range) => range,
+        elsewhere @ BlockRead::BeforeSnapshot { .. } => panic!("{elsewhere:?}"),
     }
 }
 
@@ -99,8 +99,8 @@ fn a_ledger_that_came_by_a_snapshot_says_where_it_begins() {
 
     let first = older.len() as u64 + 1;
     for from in [1, first - 1] {
-        let elsewhere = whole_blocks(&ledger.view(), from, usize::MAX).unwrap();
-        assert_eq!(elsewhere, Whole::Elsewhere { first });
+        let elsewhere = read_block_range(&ledger.view(), from, usize::MAX).unwrap();
+        assert_eq!(elsewhere, BlockRead::BeforeSnapshot { first });
     }
     assert_eq!(range(&ledger, first, usize::MAX).blocks.len(), newer.len());
 }

@@ -5,11 +5,11 @@ use precinto_storage::{LedgerView, StorageError};
 
 /// The result of reading a ledger's blocks from a given height.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Whole {
+pub enum BlockRead {
     /// The blocks that were read.
-    Here(BlockRange),
+    Available(BlockRange),
     /// The ledger lacks the first requested block, because it started from a later snapshot.
-    Elsewhere {
+    BeforeSnapshot {
         /// Height of the ledger's first complete block.
         first: u64,
     },
@@ -21,28 +21,32 @@ pub enum Whole {
 ///
 /// # Errors
 /// Any storage error.
-pub fn whole_blocks(view: &LedgerView, from: u64, max_bytes: usize) -> Result<Whole, StorageError> {
+pub fn read_block_range(
+    view: &LedgerView,
+    from: u64,
+    max_bytes: usize,
+) -> Result<BlockRead, StorageError> {
     let newest = view.head()?.map_or(0, |head| head.block.height);
     // The ledger has only the summary of the block at the snapshot's height.
-    let begin = view.base()?;
-    if from <= begin {
-        return Ok(Whole::Elsewhere { first: begin + 1 });
+    let base = view.base()?;
+    if from <= base {
+        return Ok(BlockRead::BeforeSnapshot { first: base + 1 });
     }
     let mut blocks = Vec::new();
-    let mut room = max_bytes;
+    let mut remaining_bytes = max_bytes;
     for height in from..=newest {
-        let next = match executed(view, height) {
+        let next = match read_block(view, height) {
             Err(error) if blocks.is_empty() => return Err(error),
-            Ok(next) if blocks.is_empty() || next.block.len() <= room => next,
+            Ok(next) if blocks.is_empty() || next.block.len() <= remaining_bytes => next,
             _ => break,
         };
-        room = room.saturating_sub(next.block.len());
+        remaining_bytes = remaining_bytes.saturating_sub(next.block.len());
         blocks.push(next);
     }
-    Ok(Whole::Here(BlockRange { newest, blocks }))
+    Ok(BlockRead::Available(BlockRange { newest, blocks }))
 }
 
-fn executed(view: &LedgerView, height: u64) -> Result<ExecutedBlock, StorageError> {
+fn read_block(view: &LedgerView, height: u64) -> Result<ExecutedBlock, StorageError> {
     match (view.block(height)?, view.summary(height)?) {
         (Some(block), Some(summary)) => Ok(ExecutedBlock { block, state_root: summary.state_root }),
         _ => Err(StorageError::Corrupt {

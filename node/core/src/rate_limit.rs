@@ -1,4 +1,4 @@
-//! Rate limits for each member (*shares* in the code): transactions and bytes per second.
+//! Rate limits for each member: transactions and bytes per second.
 //!
 //! The limits are channel parameters, but each node counts separately, outside execution. The node
 //! that receives a client's request applies them, and the leader applies them again to forwarded
@@ -28,19 +28,19 @@ const BURST: Duration = Duration::from_secs(2);
 
 /// The limits for each member, from the channel's parameters.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Shares {
+pub(crate) struct RateLimits {
     transactions: u64,
     bytes: u64,
     /// Maximum number of one member's transactions that may be pending at this node.
     pub(crate) pending: usize,
 }
 
-impl Shares {
+impl RateLimits {
     /// Reads the limits in force.
-    pub(crate) fn read(registry: &Registry<'_>) -> Result<Shares, ViewError> {
+    pub(crate) fn read(registry: &Registry<'_>) -> Result<RateLimits, ViewError> {
         let read = |name, default| Ok(registry.parameter(name)?.unwrap_or(default));
         let pending = read(parameter::MEMBER_PENDING_MAX, DEFAULT_PENDING)?;
-        Ok(Shares {
+        Ok(RateLimits {
             transactions: read(parameter::MEMBER_TX_PER_SECOND, DEFAULT_TRANSACTIONS)?,
             bytes: read(parameter::MEMBER_BYTES_PER_SECOND, DEFAULT_BYTES)?,
             pending: usize::try_from(pending).unwrap_or(usize::MAX),
@@ -53,43 +53,44 @@ impl Shares {
 struct Balance {
     transactions: i128,
     bytes: i128,
-    at: Duration,
+    refilled_at: Duration,
 }
 
 /// Tokens for one transaction or one byte.
-const ONE: i128 = 1_000_000;
+const TOKENS_PER_UNIT: i128 = 1_000_000;
 
 impl Balance {
-    fn full(shares: &Shares, now: Duration) -> Balance {
-        let mut balance = Balance { transactions: 0, bytes: 0, at: now };
-        balance.fill(shares, BURST);
+    fn full(limits: &RateLimits, now: Duration) -> Balance {
+        let mut balance = Balance { transactions: 0, bytes: 0, refilled_at: now };
+        balance.fill(limits, BURST);
         balance
     }
 
-    fn fill(&mut self, shares: &Shares, time: Duration) {
-        let share_of = |share: u64, time: Duration| i128::from(share) * time.as_micros() as i128;
-        let filled =
-            |balance: i128, share| (balance + share_of(share, time)).min(share_of(share, BURST));
-        self.transactions = filled(self.transactions, shares.transactions);
-        self.bytes = filled(self.bytes, shares.bytes);
+    fn fill(&mut self, limits: &RateLimits, time: Duration) {
+        let tokens_for = |limit: u64, time: Duration| i128::from(limit) * time.as_micros() as i128;
+        let filled = |balance: i128, limit| {
+            (balance + tokens_for(limit, time)).min(tokens_for(limit, BURST))
+        };
+        self.transactions = filled(self.transactions, limits.transactions);
+        self.bytes = filled(self.bytes, limits.bytes);
     }
 
     /// Whether one more transaction is allowed. It may cost more bytes than are left, so that a
     /// large transaction is not refused permanently. Later refills pay off the negative balance.
     fn allows(&self) -> bool {
-        self.transactions >= ONE && self.bytes > 0
+        self.transactions >= TOKENS_PER_UNIT && self.bytes > 0
     }
 }
 
 /// The token buckets of all members. The registry's members bound the map's size.
 #[derive(Default)]
-pub(crate) struct Budgets(Mutex<BTreeMap<MemberId, Balance>>);
+pub(crate) struct RateLimiter(Mutex<BTreeMap<MemberId, Balance>>);
 
-impl Budgets {
+impl RateLimiter {
     /// Whether `member` may send now. Charges nothing, because it is called before the signature
     /// check.
-    pub(crate) fn allows(&self, member: &str, shares: &Shares, now: Duration) -> bool {
-        self.with(member, shares, now, |balance| balance.allows())
+    pub(crate) fn allows(&self, member: &str, limits: &RateLimits, now: Duration) -> bool {
+        self.with_balance(member, limits, now, |balance| balance.allows())
     }
 
     /// Charges `member` for an admitted transaction. Returns `false` if the member has exceeded its
@@ -97,34 +98,34 @@ impl Budgets {
     pub(crate) fn charge(
         &self,
         member: &str,
-        shares: &Shares,
+        limits: &RateLimits,
         bytes: usize,
         now: Duration,
     ) -> bool {
-        self.with(member, shares, now, |balance| {
+        self.with_balance(member, limits, now, |balance| {
             let allowed = balance.allows();
             if allowed {
-                balance.transactions -= ONE;
-                balance.bytes -= bytes as i128 * ONE;
+                balance.transactions -= TOKENS_PER_UNIT;
+                balance.bytes -= bytes as i128 * TOKENS_PER_UNIT;
             }
             allowed
         })
     }
 
-    fn with<T>(
+    fn with_balance<T>(
         &self,
         member: &str,
-        shares: &Shares,
+        limits: &RateLimits,
         now: Duration,
         act: impl FnOnce(&mut Balance) -> T,
     ) -> T {
         let mut balances = self.0.lock();
         if !balances.contains_key(member) {
-            balances.insert(member.to_owned(), Balance::full(shares, now));
+            balances.insert(member.to_owned(), Balance::full(limits, now));
         }
         let balance = balances.get_mut(member).expect("it was put there");
-        balance.fill(shares, now.saturating_sub(balance.at));
-        balance.at = now;
+        balance.fill(limits, now.saturating_sub(balance.refilled_at));
+        balance.refilled_at = now;
         act(balance)
     }
 }
@@ -133,29 +134,29 @@ impl Budgets {
 mod tests {
     use super::*;
 
-    const SHARES: Shares = Shares { transactions: 10, bytes: 10_000, pending: 5 };
+    const LIMITS: RateLimits = RateLimits { transactions: 10, bytes: 10_000, pending: 5 };
 
-    fn taken(budgets: &Budgets, member: &str, bytes: usize, now: Duration) -> usize {
-        (0..1_000).take_while(|_| budgets.charge(member, &SHARES, bytes, now)).count()
+    fn count_allowed(limiter: &RateLimiter, member: &str, bytes: usize, now: Duration) -> usize {
+        (0..1_000).take_while(|_| limiter.charge(member, &LIMITS, bytes, now)).count()
     }
 
     #[test]
-    fn a_burst_is_taken_then_the_share_and_another_member_is_free() {
-        let budgets = Budgets::default();
+    fn each_member_gets_a_burst_and_then_its_own_rate() {
+        let limiter = RateLimiter::default();
         let now = Duration::from_secs(7);
-        assert_eq!(taken(&budgets, "br-rfb", 1, now), 20);
-        assert!(!budgets.allows("br-rfb", &SHARES, now));
-        assert!(budgets.allows("uy-dna", &SHARES, now));
-        assert_eq!(taken(&budgets, "br-rfb", 1, now + Duration::from_secs(1)), 10);
-        assert_eq!(taken(&budgets, "br-rfb", 1, now + Duration::from_secs(3600)), 20);
+        assert_eq!(count_allowed(&limiter, "br-rfb", 1, now), 20);
+        assert!(!limiter.allows("br-rfb", &LIMITS, now));
+        assert!(limiter.allows("uy-dna", &LIMITS, now));
+        assert_eq!(count_allowed(&limiter, "br-rfb", 1, now + Duration::from_secs(1)), 10);
+        assert_eq!(count_allowed(&limiter, "br-rfb", 1, now + Duration::from_secs(3600)), 20);
     }
 
     #[test]
-    fn bytes_count_too_and_a_debt_is_paid_by_time() {
-        let budgets = Budgets::default();
+    fn a_large_transaction_delays_the_next_ones() {
+        let limiter = RateLimiter::default();
         let now = Duration::from_secs(7);
-        assert_eq!(taken(&budgets, "br-rfb", 60_000, now), 1);
-        assert_eq!(taken(&budgets, "br-rfb", 1, now + Duration::from_secs(3)), 0);
-        assert!(budgets.allows("br-rfb", &SHARES, now + Duration::from_secs(5)));
+        assert_eq!(count_allowed(&limiter, "br-rfb", 60_000, now), 1);
+        assert_eq!(count_allowed(&limiter, "br-rfb", 1, now + Duration::from_secs(3)), 0);
+        assert!(limiter.allows("br-rfb", &LIMITS, now + Duration::from_secs(5)));
     }
 }

@@ -1,0 +1,101 @@
+//! Loads, encodes and prunes the checkpoints in the ledger.
+
+use precinto_protocol::{cbor, checkpoint::SignedCheckpoint, evidence::Misconduct, registry::Node};
+use precinto_storage::{Ledger, StorageError, StoredCheckpoint};
+
+use super::{Attester, strength};
+use crate::{
+    boundary::{Boundary, boundary},
+    compare::PeerComparison,
+    evidence,
+};
+
+/// Minimum number of checkpoints per node that remain after pruning.
+const RETAINED_CHECKPOINTS: usize = 64;
+
+/// Pruning has to read every stored checkpoint of a node, so only about one new checkpoint in this
+/// many triggers it.
+const PRUNE_EVERY: u8 = 16;
+
+/// Loads the stored checkpoints and evidence. Returns the checkpoint that this node signed last.
+pub(super) fn load_stored(
+    attester: &Attester,
+    nodes: &[Node],
+    comparison: &mut PeerComparison,
+) -> Result<Option<SignedCheckpoint>, StorageError> {
+    let view = attester.ledger.view();
+    for evidence in evidence::load_all(&view)? {
+        match &evidence.misconduct {
+            // Misconduct as a leader does not discredit the checkpoints that a node signed.
+            Misconduct::TwoBlocks { .. } | Misconduct::BadItem { .. } => continue,
+            Misconduct::TwoHistories { .. } => {}
+            Misconduct::Outvoted { checkpoint, .. } => {
+                let size = checkpoint.checkpoint.size;
+                if let Boundary::At(block) = boundary(&view, size)?
+                    && block.log_root == checkpoint.checkpoint.root
+                {
+                    // This node was wrong, and its ledger has been repaired since.
+                    continue;
+                }
+                comparison.record_contradiction(*checkpoint);
+            }
+        }
+        let strength = strength(&evidence, &attester.origin.channel, nodes);
+        if comparison.strength(evidence.node) < Some(strength) {
+            comparison.set_strength(evidence.node, strength);
+        }
+        attester.distrust(evidence.node)?;
+    }
+    let mut own = None;
+    for node in nodes {
+        let Some(stored) = view.last_checkpoint(node.id)? else { continue };
+        let signed: Option<SignedCheckpoint> = cbor::decode(&stored.bytes).ok();
+        if let Some(signed) = &signed {
+            attester.provable.cosigned(signed)?;
+        }
+        match node.id == attester.node {
+            true => own = signed,
+            false => drop(comparison.record_agreement(node.id, stored.size)),
+        }
+    }
+    Ok(own)
+}
+
+/// Returns the result of a write, or `None` if the ledger no longer accepts writes. In that case
+/// either a snapshot is replacing the ledger, and the snapshot's height is reported next; or an
+/// earlier write failed, and the caller of that write stops the node.
+pub(super) fn unless_writes_disabled<T>(
+    result: Result<T, StorageError>,
+) -> Result<Option<T>, StorageError> {
+    match result {
+        Ok(written) => Ok(Some(written)),
+        Err(StorageError::WritesDisabled) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+/// Converts a signed checkpoint to its stored format.
+pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
+    StoredCheckpoint {
+        node: signed.node,
+        size: signed.checkpoint.size,
+        root: signed.checkpoint.root,
+        bytes: cbor::encode(signed),
+    }
+}
+
+/// Deletes the signer's oldest [`RETAINED_CHECKPOINTS`] checkpoints once at least twice as many are
+/// stored. Counting reads them all, so it runs only occasionally: the last byte of the newest root
+/// serves as the random choice.
+pub(super) fn prune(ledger: &Ledger, newest: &StoredCheckpoint) -> Result<(), StorageError> {
+    if !newest.root.0[31].is_multiple_of(PRUNE_EVERY) {
+        return Ok(());
+    }
+    let checkpoints = ledger.view().checkpoints(newest.node, 0, 2 * RETAINED_CHECKPOINTS)?;
+    match checkpoints.len() {
+        n if n == 2 * RETAINED_CHECKPOINTS => {
+            ledger.prune_checkpoints(newest.node, checkpoints[RETAINED_CHECKPOINTS].size)
+        }
+        _ => Ok(()),
+    }
+}
