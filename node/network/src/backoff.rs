@@ -6,14 +6,14 @@ use std::{
 };
 
 /// The first delay: long enough to avoid a busy loop, and short enough to go unnoticed.
-const FIRST: Duration = Duration::from_millis(100);
+const INITIAL_DELAY: Duration = Duration::from_millis(100);
 
 /// The longest delay. A peer that returns is reached within two seconds, even if only this node can
 /// dial.
-pub(crate) const LONGEST: Duration = Duration::from_secs(2);
+pub(crate) const MAX_DELAY: Duration = Duration::from_secs(2);
 
-/// Delays that double from [`FIRST`] to [`LONGEST`]. Each is randomly shortened by up to a quarter,
-/// so that peers do not retry at the same time.
+/// Delays that double from [`INITIAL_DELAY`] to [`MAX_DELAY`]. Each is randomly shortened by up to
+/// a quarter, so that peers do not retry at the same time.
 #[derive(Default)]
 pub(crate) struct Backoff {
     attempts: u32,
@@ -22,7 +22,7 @@ pub(crate) struct Backoff {
 impl Backoff {
     /// Returns the next delay.
     pub(crate) fn next(&mut self) -> Duration {
-        let pause = FIRST.saturating_mul(1 << self.attempts.min(16)).min(LONGEST);
+        let pause = INITIAL_DELAY.saturating_mul(1 << self.attempts.min(16)).min(MAX_DELAY);
         self.attempts = self.attempts.saturating_add(1);
         pause - pause.mul_f64(jitter() / 4.0)
     }
@@ -48,14 +48,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_to_the_longest_and_start_over() {
+    fn delays_grow_to_the_maximum_and_can_be_reset() {
         let mut backoff = Backoff::default();
         for attempt in 0..40 {
-            let full = FIRST.saturating_mul(1 << attempt.min(16)).min(LONGEST);
+            let full = INITIAL_DELAY.saturating_mul(1 << attempt.min(16)).min(MAX_DELAY);
             let pause = backoff.next();
             assert!(pause <= full && pause >= full.mul_f64(0.74), "{attempt}: {pause:?}");
         }
         backoff.reset();
-        assert!(backoff.next() <= FIRST);
+        assert!(backoff.next() <= INITIAL_DELAY);
     }
 }

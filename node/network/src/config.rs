@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn we_are_left_out_and_duplicates_and_bad_keys_are_refused() {
+    fn this_node_is_skipped_and_duplicates_and_bad_keys_are_refused() {
         let known = check_peers(1, vec![peer(1, 1), peer(2, 2), peer(3, 3)]).expect("a good list");
         assert_eq!(known.iter().map(|known| known.peer.node).collect::<Vec<_>>(), [2, 3]);
         let refused = |peers| check_peers(1, peers).map(|_| ()).expect_err("a bad list");

@@ -31,14 +31,14 @@ use crate::{
     lane::Lane,
     link::{Link, Task},
     peer::{PeerState, Shared},
-    reader::Reader,
-    strangers::Strangers,
-    streams::{Negotiated, Purpose, StreamEvent},
+    reader::LaneReader,
+    streams::{NegotiationResult, Purpose, StreamEvent},
     swarm::Behaviour,
+    unknown_peers::UnknownPeers,
 };
 
 /// Capacity of the signal queue. Senders wait while it is full.
-const SIGNALS: usize = 256;
+const SIGNAL_CAPACITY: usize = 256;
 
 /// Timeout for name resolution, after which the dial attempt fails.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -47,7 +47,7 @@ const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A newly opened stream and its connection.
-pub(crate) struct Opened {
+pub(crate) struct OpenedStream {
     pub(crate) stream: Stream,
     pub(crate) connection: ConnectionId,
 }
@@ -55,7 +55,7 @@ pub(crate) struct Opened {
 /// A message to the driver from a reader, a writer, a keep-alive listener or a name resolver.
 pub(crate) enum Signal {
     /// A writer needs a stream. No reply comes if there is no connection or it is lost.
-    Open { peer: PeerId, lane: Lane, reply: oneshot::Sender<Opened> },
+    Open { peer: PeerId, lane: Lane, reply: oneshot::Sender<OpenedStream> },
     /// The peer's hello was accepted.
     Accepted { peer: PeerId, connection: ConnectionId },
     /// The peer's hello was refused.
@@ -84,7 +84,7 @@ pub(crate) struct Driver {
     signals: mpsc::Receiver<Signal>,
     signal_sender: mpsc::Sender<Signal>,
     commands: mpsc::Receiver<Command>,
-    strangers: Strangers,
+    unknown_peers: UnknownPeers,
     guests: Guests,
 }
 
@@ -94,7 +94,7 @@ impl Driver {
         shared: Arc<Shared>,
         commands: mpsc::Receiver<Command>,
     ) -> Driver {
-        let (signal_sender, signals) = mpsc::channel(SIGNALS);
+        let (signal_sender, signals) = mpsc::channel(SIGNAL_CAPACITY);
         Driver {
             swarm,
             shared,
@@ -102,7 +102,7 @@ impl Driver {
             signals,
             signal_sender,
             commands,
-            strangers: Strangers::default(),
+            unknown_peers: UnknownPeers::default(),
             guests: Guests::default(),
         }
     }
@@ -151,12 +151,12 @@ impl Driver {
     pub(crate) async fn run(mut self) {
         loop {
             let dial_at = self.links.values().filter_map(Link::dial_at).min();
-            let (leave_at, guest) = self.guests.next_to_leave().unzip();
+            let (expires_at, guest) = self.guests.next_expiry().unzip();
             tokio::select! {
                 event = self.swarm.select_next_some() => self.on_swarm_event(event),
                 Some(signal) = self.signals.recv() => self.on_signal(signal),
-                () = at(dial_at) => self.dial_due(),
-                () = at(leave_at) => guest.into_iter().for_each(|id| self.dismiss(id)),
+                () = sleep_until_some(dial_at) => self.dial_due(),
+                () = sleep_until_some(expires_at) => guest.into_iter().for_each(|id| self.remove_guest(id)),
                 command = self.commands.recv() => match command {
                     Some(Command::SetPeers { peers, done }) => {
                         self.set_peers(peers);
@@ -202,7 +202,7 @@ impl Driver {
         }
         for (id, peer) in wanted {
             // A guest's connections have no lanes, so close them before it becomes a peer.
-            self.dismiss(id);
+            self.remove_guest(id);
             let state = Arc::new(PeerState::new(peer.node, id, peer.storage_id));
             self.shared.add(Arc::clone(&state));
             self.swarm.behaviour_mut().allowed.allow_peer(id);
@@ -211,7 +211,7 @@ impl Driver {
     }
 
     /// Frees a guest's slot and closes its connections.
-    fn dismiss(&mut self, id: PeerId) {
+    fn remove_guest(&mut self, id: PeerId) {
         if self.guests.remove(id) {
             self.swarm.behaviour_mut().allowed.disallow_peer(id);
         }
@@ -226,7 +226,7 @@ impl Driver {
         for lane in Lane::ALL {
             link.state.lane(lane).pending.connection_lost();
         }
-        disconnected(&self.shared, &link.state);
+        report_disconnected(&self.shared, &link.state);
     }
 
     fn on_swarm_event(&mut self, event: SwarmEvent<StreamEvent>) {
@@ -269,30 +269,36 @@ impl Driver {
     fn on_stream(&mut self, StreamEvent { peer, connection, negotiated }: StreamEvent) {
         let Some(link) = self.links.get_mut(&peer) else {
             return match negotiated {
-                Negotiated::Outbound(Purpose::Introduction, stream) => {
+                NegotiationResult::Outbound(Purpose::Introduction, stream) => {
                     self.guests.read(peer, stream)
                 }
-                Negotiated::Outbound(Purpose::Pulse, stream) => self.guests.hold(peer, stream),
+                NegotiationResult::Outbound(Purpose::KeepAlive, stream) => {
+                    self.guests.hold(peer, stream)
+                }
                 _ => {}
             };
         };
         match negotiated {
-            Negotiated::Inbound(Purpose::Introduction, stream) => {
+            NegotiationResult::Inbound(Purpose::Introduction, stream) => {
                 link.introducing = Some(self.guests.introduce(stream))
             }
             // The guest has become a peer since its introduction was requested.
-            Negotiated::Outbound(Purpose::Introduction, _)
-            | Negotiated::Failed(Purpose::Introduction) => {}
-            Negotiated::Outbound(Purpose::Lane(lane), stream) => {
+            NegotiationResult::Outbound(Purpose::Introduction, _)
+            | NegotiationResult::Failed(Purpose::Introduction) => {}
+            NegotiationResult::Outbound(Purpose::Lane(lane), stream) => {
                 link.opened(lane, connection, Some(stream));
             }
-            Negotiated::Failed(Purpose::Lane(lane)) => link.opened(lane, connection, None),
-            Negotiated::Outbound(Purpose::Pulse, stream) => link.beat(connection, stream),
-            Negotiated::Inbound(Purpose::Pulse, stream) => link.listen(connection, stream),
+            NegotiationResult::Failed(Purpose::Lane(lane)) => link.opened(lane, connection, None),
+            NegotiationResult::Outbound(Purpose::KeepAlive, stream) => {
+                link.send_keep_alives(connection, stream)
+            }
+            NegotiationResult::Inbound(Purpose::KeepAlive, stream) => {
+                link.receive_keep_alives(connection, stream)
+            }
             // The peer will receive no keep-alive, and will close the connection.
-            Negotiated::Failed(Purpose::Pulse) => {}
-            Negotiated::Inbound(Purpose::Lane(lane), stream) => {
-                let reader = Reader {
+            NegotiationResult::Failed(Purpose::KeepAlive) => {}
+            NegotiationResult::Inbound(Purpose::Lane(lane), stream) => {
+                let reader = LaneReader {
                     shared: Arc::clone(&self.shared),
                     peer: Arc::clone(&link.state),
                     lane,
@@ -311,7 +317,7 @@ impl Driver {
                     return;
                 };
                 if let Some(connection) = link.newest() {
-                    link.opening(lane, connection, reply);
+                    link.add_stream_request(lane, connection, reply);
                     self.swarm.behaviour_mut().streams.open(peer, connection, Purpose::Lane(lane));
                 }
             }
@@ -319,25 +325,25 @@ impl Driver {
                 let Some(link) = self.links.get_mut(&peer) else {
                     return;
                 };
-                if link.accepted(connection) && link.state.connected() {
+                if link.accepted(connection) && link.state.mark_connected() {
                     tracing::info!(node = link.state.node, "connected");
                     self.shared.event(PeerEvent::Connected(link.state.node));
                 }
             }
             Signal::Refused { peer, connection } => {
-                self.give_up(peer, connection);
+                self.abandon_connection(peer, connection);
                 if let Some(link) = self.links.get_mut(&peer) {
                     link.refused();
                 }
             }
-            Signal::Silent { peer, connection } => self.give_up(peer, connection),
+            Signal::Silent { peer, connection } => self.abandon_connection(peer, connection),
             Signal::Resolved { peer, addresses } => self.dial(peer, addresses),
         }
     }
 
     /// Treats a connection as lost immediately, because TCP can take minutes to close a connection
     /// whose other end is gone.
-    fn give_up(&mut self, peer: PeerId, connection: ConnectionId) {
+    fn abandon_connection(&mut self, peer: PeerId, connection: ConnectionId) {
         self.lost(peer, connection);
         self.swarm.close_connection(connection);
     }
@@ -347,25 +353,25 @@ impl Driver {
             return;
         };
         if link.lost(connection) {
-            disconnected(&self.shared, &link.state);
+            report_disconnected(&self.shared, &link.state);
         }
     }
 
     fn incoming_failed(&mut self, peer: Option<PeerId>, error: &ListenError, from: &Multiaddr) {
-        let stranger = match error {
+        let unknown_peer = match error {
             ListenError::Denied { cause } if cause.downcast_ref::<NotAllowed>().is_some() => peer,
             _ => None,
         };
-        let Some(id) = stranger else {
+        let Some(id) = unknown_peer else {
             self.shared.stats.failed_incoming.add(1);
             tracing::debug!(%from, "incoming connection failed: {error}");
             return;
         };
-        self.shared.stats.strangers.add(1);
+        self.shared.stats.unknown_peers.add(1);
         if !self.links.contains_key(&id) && self.guests.admit(id) {
             self.swarm.behaviour_mut().allowed.allow_peer(id);
         }
-        if self.strangers.is_news(id) {
+        if self.unknown_peers.should_log(id) {
             tracing::warn!(peer = %id, %from, "refused a connection from an unknown peer");
         }
     }
@@ -452,15 +458,15 @@ fn causes(error: &(dyn Error + 'static)) -> String {
 }
 
 /// Closes the peer's send queues, and reports the disconnection if the peer was connected.
-fn disconnected(shared: &Shared, peer: &PeerState) {
-    if peer.disconnected() {
+fn report_disconnected(shared: &Shared, peer: &PeerState) {
+    if peer.mark_disconnected() {
         tracing::info!(node = peer.node, "disconnected");
         shared.event(PeerEvent::Disconnected(peer.node));
     }
 }
 
 /// Sleeps until `instant`. Never returns if it is `None`.
-async fn at(instant: Option<Instant>) {
+async fn sleep_until_some(instant: Option<Instant>) {
     match instant {
         Some(instant) => sleep_until(instant).await,
         None => std::future::pending().await,

@@ -13,7 +13,7 @@ use crate::{
     inbox::{Inbox, inbox},
     lane::Lane,
     peer::{PeerState, Shared},
-    reader::Reader,
+    reader::LaneReader,
 };
 
 /// The id of the receiving node. The sending node is [`PEER`].
@@ -43,7 +43,7 @@ pub fn deliver(lane: Lane, stream: &[u8]) -> Vec<Bytes> {
     let (driver, mut signals) = mpsc::channel(1);
     let key = Keypair::ed25519_from_bytes([PEER as u8; 32]).expect("any seed is a key's");
     let id = key.public().to_peer_id();
-    let reader = Reader {
+    let reader = LaneReader {
         shared: Arc::new(Shared::new(hello(NODE), senders)),
         peer: Arc::new(PeerState::new(PEER, id, None)),
         lane,
@@ -54,13 +54,13 @@ pub fn deliver(lane: Lane, stream: &[u8]) -> Vec<Bytes> {
     let mut delivered = Vec::new();
     loop {
         let ended = (&mut reading).now_or_never().is_some();
-        let told = signals.try_recv().is_ok();
+        let signalled = signals.try_recv().is_ok();
         let before = delivered.len();
         drain(&mut inbox, &mut delivered);
         if ended {
             return delivered;
         }
-        assert!(told || delivered.len() > before, "the reader waits for nothing");
+        assert!(signalled || delivered.len() > before, "the reader waits for nothing");
     }
 }
 
@@ -71,8 +71,8 @@ fn drain(inbox: &mut Inbox, delivered: &mut Vec<Bytes>) {
     while let Ok(frame) = inbox.gossip.try_recv() {
         delivered.push(frame.bytes);
     }
-    for line in [&mut inbox.requests, &mut inbox.snapshots] {
-        while let Ok(request) = line.try_recv() {
+    for queue in [&mut inbox.requests, &mut inbox.snapshots] {
+        while let Ok(request) = queue.try_recv() {
             delivered.push(request.body);
         }
     }

@@ -21,9 +21,9 @@ use crate::{
 /// Maximum number of guests at a time.
 const MAX_GUESTS: usize = 4;
 
-/// How long a guest holds its slot: it dials again within two seconds, and then sends its
-/// introduction.
-const VISIT: Duration = Duration::from_secs(10);
+/// Time for which a guest holds its slot. It is enough for the guest to dial again, which takes up
+/// to two seconds, and to send its introduction.
+const SLOT_DURATION: Duration = Duration::from_secs(10);
 
 /// Largest introduction, in bytes.
 const MAX_BYTES: usize = 1024 * 1024;
@@ -43,7 +43,7 @@ struct Guest {
     reader: Option<Task>,
     /// The keep-alive stream. Nothing is written to it, but it stays open, because a guest closes a
     /// connection whose keep-alive stream breaks.
-    pulse: Option<Stream>,
+    keep_alive: Option<Stream>,
 }
 
 /// The current guests.
@@ -59,9 +59,9 @@ impl Guests {
         let admitted = self.introductions.wanted.is_some() && self.guests.len() < MAX_GUESTS;
         if admitted {
             self.guests.entry(id).or_insert(Guest {
-                until: Instant::now() + VISIT,
+                until: Instant::now() + SLOT_DURATION,
                 reader: None,
-                pulse: None,
+                keep_alive: None,
             });
         }
         admitted
@@ -72,7 +72,7 @@ impl Guests {
         self.guests.get(&id).is_some_and(|guest| guest.reader.is_none())
     }
 
-    /// Reads a guest's introduction, once per visit.
+    /// Reads a guest's introduction, at most once while the guest holds its slot.
     pub(crate) fn read(&mut self, id: PeerId, stream: Stream) {
         let (Some(guest), Some(wanted)) =
             (self.guests.get_mut(&id), self.introductions.wanted.clone())
@@ -94,7 +94,7 @@ impl Guests {
     /// Holds open the stream on which a guest expects keep-alives.
     pub(crate) fn hold(&mut self, id: PeerId, stream: Stream) {
         if let Some(guest) = self.guests.get_mut(&id) {
-            guest.pulse = Some(stream);
+            guest.keep_alive = Some(stream);
         }
     }
 
@@ -109,8 +109,8 @@ impl Guests {
         }))
     }
 
-    /// Returns the time at which the next visit ends, and its guest.
-    pub(crate) fn next_to_leave(&self) -> Option<(Instant, PeerId)> {
+    /// Returns the time at which the next slot expires, and that slot's guest.
+    pub(crate) fn next_expiry(&self) -> Option<(Instant, PeerId)> {
         self.guests.iter().map(|(id, guest)| (guest.until, *id)).min()
     }
 
@@ -130,7 +130,7 @@ mod tests {
         assert!(!guests.admit(PeerId::random()));
         guests.introductions.wanted = Some(mpsc::channel(1).0);
         assert_eq!((0..100).filter(|_| guests.admit(PeerId::random())).count(), MAX_GUESTS);
-        assert!(guests.remove(guests.next_to_leave().unwrap().1));
+        assert!(guests.remove(guests.next_expiry().unwrap().1));
         assert!(guests.admit(PeerId::random()));
     }
 }

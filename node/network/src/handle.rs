@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Capacity of the driver's command queue. Callers wait while it is full.
-const COMMANDS: usize = 16;
+const COMMAND_CAPACITY: usize = 16;
 
 /// Longest extension of a request's deadline: the largest reply takes this long at 280 kbit/s.
 const MAX_EXTENSION: Duration = Duration::from_secs(120);
@@ -48,7 +48,7 @@ impl Network {
         let peers = check_peers(config.hello.node, peers)?;
         let (senders, inbox) = inbox();
         let shared = Arc::new(Shared::new(config.hello, senders));
-        let (commands, receiver) = mpsc::channel(COMMANDS);
+        let (commands, receiver) = mpsc::channel(COMMAND_CAPACITY);
         let swarm = swarm::build(&config.identity, Arc::clone(&shared))?;
         let mut driver = Driver::new(swarm, Arc::clone(&shared), receiver);
         driver.set_peers(peers);
@@ -105,14 +105,16 @@ impl NetworkHandle {
         let mut ticket = peer.lane(lane).pending.register()?;
         let envelope = Some(Envelope { kind: Kind::Request, id: ticket.id });
         peer.send(lane, Outgoing { envelope, body: body.into() })?;
-        let give_up = Instant::now() + deadline + MAX_EXTENSION;
+        let final_deadline = Instant::now() + deadline + MAX_EXTENSION;
         let mut wait = deadline;
         loop {
-            match timeout(wait, &mut ticket.answer).await {
-                Ok(Ok(answer)) => return answer,
+            match timeout(wait, &mut ticket.reply).await {
+                Ok(Ok(reply)) => return reply,
                 // Not expected, because the table of pending requests lives as long as `peer`.
                 Ok(Err(_)) => return Err(RequestError::ConnectionLost),
-                Err(_) if peer.meter.is_busy() && Instant::now() < give_up => wait = EXTENSION_STEP,
+                Err(_) if peer.meter.is_busy() && Instant::now() < final_deadline => {
+                    wait = EXTENSION_STEP
+                }
                 Err(_) => return Err(RequestError::Timeout),
             }
         }

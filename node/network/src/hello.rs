@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn each_difference_is_refused_with_its_reason_and_the_engine_is_not() {
+    fn every_mismatch_except_the_engine_is_refused_with_its_reason() {
         let ours = Hello { node: 1, ..hello() };
         let theirs = Hello { node: 2, ..hello() };
         let check = |hello: Hello| hello.check(&ours, 2, Some([3; 16]));

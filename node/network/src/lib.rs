@@ -21,7 +21,7 @@
 //! * Every queue is bounded in frames and bytes. A full outbound queue refuses the newest frame
 //!   ([`SendError::QueueFull`]). A full inbox pauses only that lane from that peer. A request that
 //!   does not fit is refused, not delayed.
-//! * A connection that carries nothing for [`SILENCE`] is closed as lost.
+//! * A connection that carries nothing for [`SILENCE_TIMEOUT`] is closed as lost.
 //! * Timeouts are extended, within a bound, while bulk data is in transit to or from the peer.
 //!
 //! # What this crate must never depend on
@@ -38,18 +38,18 @@ mod guests;
 mod handle;
 mod hello;
 mod inbox;
+mod keep_alive;
 mod lane;
 mod link;
 mod meter;
 mod peer;
-mod pulse;
 mod queue;
 mod reader;
 mod requests;
 mod stats;
-mod strangers;
 mod streams;
 mod swarm;
+mod unknown_peers;
 mod wire;
 mod writer;
 
@@ -58,8 +58,8 @@ pub use guests::Introductions;
 pub use handle::{Network, NetworkHandle};
 pub use hello::{Hello, Refusal, StorageId};
 pub use inbox::{Frame, Inbox, PeerEvent};
+pub use keep_alive::SILENCE_TIMEOUT;
 pub use lane::{FrameLane, Lane, RequestLane};
-pub use pulse::SILENCE;
 pub use queue::SendError;
 pub use requests::{Request, RequestError, Responder};
 pub use stats::{Counter, LaneStatus, NetworkStats, PeerStatus};

@@ -12,12 +12,12 @@ use tokio::{
 use crate::{
     backoff::{self, Backoff},
     config::Peer,
-    driver::{Opened, Signal},
+    driver::{OpenedStream, Signal},
+    keep_alive,
     lane::Lane,
     peer::{PeerState, Shared},
-    pulse,
-    reader::Reader,
-    writer::Writer,
+    reader::LaneReader,
+    writer::LaneWriter,
 };
 
 /// Delay before a refused peer is dialed again. After its operator fixes the cause, the peer dials
@@ -34,17 +34,17 @@ impl Drop for Task {
 }
 
 /// A writer that waits for its stream.
-struct Opening {
+struct StreamRequest {
     connection: ConnectionId,
-    reply: oneshot::Sender<Opened>,
+    reply: oneshot::Sender<OpenedStream>,
 }
 
 /// The keep-alive tasks of one connection, for both directions.
-struct Pulse {
+struct KeepAliveTasks {
     /// Passes the peer's keep-alive stream to the listener task. `None` once it has been used.
     inbound: Option<oneshot::Sender<Stream>>,
     _listener: Task,
-    _beat: Option<Task>,
+    _sender: Option<Task>,
 }
 
 /// One peer's connections, streams and dial state. Dropping the link aborts its tasks.
@@ -53,8 +53,8 @@ pub(crate) struct Link {
     pub(crate) peer: Peer,
     /// The live connections, newest last.
     connections: watch::Sender<Vec<ConnectionId>>,
-    pulses: BTreeMap<ConnectionId, Pulse>,
-    openings: [Option<Opening>; Lane::COUNT],
+    keep_alives: BTreeMap<ConnectionId, KeepAliveTasks>,
+    stream_requests: [Option<StreamRequest>; Lane::COUNT],
     readers: [Option<Task>; Lane::COUNT],
     pub(crate) writers: Vec<Task>,
     /// Sends this node's introduction, if the peer asked for it.
@@ -75,7 +75,7 @@ impl Link {
     ) -> Link {
         let (connections, live) = watch::channel(Vec::new());
         let writers = Lane::ALL.map(|lane| {
-            let writer = Writer {
+            let writer = LaneWriter {
                 shared: Arc::clone(shared),
                 peer: Arc::clone(&state),
                 lane,
@@ -88,8 +88,8 @@ impl Link {
             state,
             peer,
             connections,
-            pulses: BTreeMap::new(),
-            openings: Default::default(),
+            keep_alives: BTreeMap::new(),
+            stream_requests: Default::default(),
             readers: Default::default(),
             writers: writers.into(),
             introducing: None,
@@ -120,26 +120,27 @@ impl Link {
         let driver = driver.clone();
         let state = Arc::clone(&self.state);
         let listener = tokio::spawn(async move {
-            pulse::listen(stream, &state.meter).await;
+            keep_alive::listen(stream, &state.meter).await;
             // If the driver has stopped, all connections are already closed.
             let _ = driver.send(Signal::Silent { peer, connection }).await;
         });
-        let pulse = Pulse { inbound: Some(inbound), _listener: Task(listener), _beat: None };
-        self.pulses.insert(connection, pulse);
+        let keep_alive =
+            KeepAliveTasks { inbound: Some(inbound), _listener: Task(listener), _sender: None };
+        self.keep_alives.insert(connection, keep_alive);
     }
 
     /// Starts to send keep-alives on `stream`.
-    pub(crate) fn beat(&mut self, connection: ConnectionId, stream: Stream) {
-        if let Some(pulse) = self.pulses.get_mut(&connection) {
-            pulse._beat = Some(Task(tokio::spawn(pulse::beat(stream))));
+    pub(crate) fn send_keep_alives(&mut self, connection: ConnectionId, stream: Stream) {
+        if let Some(keep_alive) = self.keep_alives.get_mut(&connection) {
+            keep_alive._sender = Some(Task(tokio::spawn(keep_alive::send(stream))));
         }
     }
 
     /// Starts to read the peer's keep-alives from `stream`. Only the first such stream of a
     /// connection is used.
-    pub(crate) fn listen(&mut self, connection: ConnectionId, stream: Stream) {
-        let pulse = self.pulses.get_mut(&connection);
-        if let Some(inbound) = pulse.and_then(|pulse| pulse.inbound.take()) {
+    pub(crate) fn receive_keep_alives(&mut self, connection: ConnectionId, stream: Stream) {
+        let keep_alive = self.keep_alives.get_mut(&connection);
+        if let Some(inbound) = keep_alive.and_then(|keep_alive| keep_alive.inbound.take()) {
             // If the listener has ended, it has already reported the connection as silent.
             let _ = inbound.send(stream);
         }
@@ -156,15 +157,15 @@ impl Link {
                 None => false,
             }
         });
-        self.pulses.remove(&connection);
-        for opening in &mut self.openings {
-            opening.take_if(|opening| opening.connection == connection);
+        self.keep_alives.remove(&connection);
+        for request in &mut self.stream_requests {
+            request.take_if(|request| request.connection == connection);
         }
         let last = known && self.newest().is_none();
         if last {
             // Reset the backoff only after a connection that lasted. Otherwise, a peer whose
             // connections break immediately would be dialed ten times a second.
-            if self.accepted.take().is_some_and(|since| since.elapsed() > backoff::LONGEST) {
+            if self.accepted.take().is_some_and(|since| since.elapsed() > backoff::MAX_DELAY) {
                 self.backoff.reset();
             }
             self.dial_at = Instant::now() + self.backoff.next();
@@ -188,28 +189,29 @@ impl Link {
     }
 
     /// Records that a writer waits for a stream that was requested on `connection`.
-    pub(crate) fn opening(
+    pub(crate) fn add_stream_request(
         &mut self,
         lane: Lane,
         connection: ConnectionId,
-        reply: oneshot::Sender<Opened>,
+        reply: oneshot::Sender<OpenedStream>,
     ) {
-        self.openings[lane.index()] = Some(Opening { connection, reply });
+        self.stream_requests[lane.index()] = Some(StreamRequest { connection, reply });
     }
 
     /// Passes the requested stream to the waiting writer. `stream` is `None` if it could not be
     /// opened.
     pub(crate) fn opened(&mut self, lane: Lane, connection: ConnectionId, stream: Option<Stream>) {
-        let opening = self.openings[lane.index()].take_if(|waits| waits.connection == connection);
-        if let (Some(opening), Some(stream)) = (opening, stream) {
+        let request =
+            self.stream_requests[lane.index()].take_if(|request| request.connection == connection);
+        if let (Some(request), Some(stream)) = (request, stream) {
             // If the writer no longer waits, its task was aborted.
-            let _ = opening.reply.send(Opened { stream, connection });
+            let _ = request.reply.send(OpenedStream { stream, connection });
         }
     }
 
     /// Starts a reader for a stream that the peer opened. Aborts the lane's previous reader, so
     /// that frames stay in order.
-    pub(crate) fn read(&mut self, reader: Reader, stream: Stream) {
+    pub(crate) fn read(&mut self, reader: LaneReader, stream: Stream) {
         let slot = &mut self.readers[reader.lane.index()];
         *slot = Some(Task(tokio::spawn(reader.run(stream))));
     }

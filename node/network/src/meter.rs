@@ -1,12 +1,13 @@
-//! Observes the bytes of each TCP connection as they arrive and leave, below the encryption.
+//! Counts the bytes of each TCP connection as they arrive and leave, below the encryption layer.
 //!
-//! On a slow link one frame takes seconds, and even one Noise message takes a good part of an
-//! election timeout. The bytes in between show that the peer is alive and the link is busy.
+//! On a slow link, one frame takes seconds to arrive, and even one Noise message takes a large part
+//! of an election timeout. The bytes of an incomplete message already show that the peer is alive
+//! and that the link is busy.
 
 use std::{
     io,
     pin::Pin,
-    sync::{Arc, Mutex, MutexGuard, OnceLock},
+    sync::{Arc, OnceLock},
     task::{Context, Poll, ready},
     time::{Duration, Instant},
 };
@@ -17,6 +18,7 @@ use libp2p::{
     core::upgrade::{InboundConnectionUpgrade, OutboundConnectionUpgrade, UpgradeInfo},
     noise,
 };
+use parking_lot::Mutex;
 
 use crate::peer::{PeerState, Shared};
 
@@ -27,10 +29,10 @@ const BULK_BYTES: usize = 2_560;
 const WINDOW: Duration = Duration::from_millis(100);
 
 /// Time for which TCP may deliver nothing while it recovers from a loss on a congested link.
-const STALL: Duration = Duration::from_secs(4);
+const MAX_STALL: Duration = Duration::from_secs(4);
 
 /// Time for which written data may wait in the socket buffer and in routers.
-const DRAIN: Duration = Duration::from_secs(15);
+const MAX_DRAIN_TIME: Duration = Duration::from_secs(15);
 
 /// The traffic with one peer in one direction.
 #[derive(Default)]
@@ -46,7 +48,7 @@ struct FlowState {
 
 impl Flow {
     fn add(&self, bytes: usize, now: Instant) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if state.window.is_none_or(|start| now - start >= WINDOW) {
             state.window = Some(now);
             state.bytes = 0;
@@ -60,15 +62,11 @@ impl Flow {
 
     /// Whether bulk data passed within the last `period`.
     pub(crate) fn had_bulk(&self, period: Duration) -> bool {
-        self.state().last_bulk.is_some_and(|at| at.elapsed() <= period)
+        self.0.lock().last_bulk.is_some_and(|at| at.elapsed() <= period)
     }
 
     fn had_bytes(&self, period: Duration) -> bool {
-        self.state().last.is_some_and(|at| at.elapsed() <= period)
-    }
-
-    fn state(&self) -> MutexGuard<'_, FlowState> {
-        self.0.lock().expect("no code panics while it holds this lock")
+        self.0.lock().last.is_some_and(|at| at.elapsed() <= period)
     }
 }
 
@@ -82,20 +80,20 @@ pub(crate) struct Meter {
 impl Meter {
     /// Whether the peer is alive and a request or its reply may be waiting behind bulk data.
     pub(crate) fn is_busy(&self) -> bool {
-        self.received.had_bulk(STALL)
-            || (self.sent.had_bulk(DRAIN) && self.received.had_bytes(STALL))
+        self.received.had_bulk(MAX_STALL)
+            || (self.sent.had_bulk(MAX_DRAIN_TIME) && self.received.had_bytes(MAX_STALL))
     }
 }
 
 /// A socket that reports to its peer's [`Meter`], once the handshake has identified the peer.
-pub(crate) struct Metered<T> {
+pub(crate) struct MeteredSocket<T> {
     socket: T,
     shared: Arc<Shared>,
     id: Arc<OnceLock<PeerId>>,
     peer: Option<Arc<PeerState>>,
 }
 
-impl<T> Metered<T> {
+impl<T> MeteredSocket<T> {
     fn meter(&mut self) -> Option<&Meter> {
         if self.peer.is_none() {
             let id = *self.id.get()?;
@@ -105,7 +103,7 @@ impl<T> Metered<T> {
     }
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for Metered<T> {
+impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
     fn poll_read(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -120,7 +118,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Metered<T> {
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Metered<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for MeteredSocket<T> {
     fn poll_write(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -143,24 +141,24 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Metered<T> {
     }
 }
 
-/// The Noise handshake over a [`Metered`] socket. On the wire it is plain Noise.
+/// The Noise handshake over a [`MeteredSocket`] socket. On the wire it is plain Noise.
 #[derive(Clone)]
 pub(crate) struct MeteredNoise {
     pub(crate) noise: noise::Config,
     pub(crate) shared: Arc<Shared>,
 }
 
-type Secured<T> = (PeerId, noise::Output<Metered<T>>);
-type Handshake<T> = BoxFuture<'static, Result<Secured<T>, noise::Error>>;
+type SecuredStream<T> = (PeerId, noise::Output<MeteredSocket<T>>);
+type Handshake<T> = BoxFuture<'static, Result<SecuredStream<T>, noise::Error>>;
 
 impl MeteredNoise {
     fn secure<T: Send + 'static>(
         self,
         socket: T,
-        begin: impl FnOnce(noise::Config, Metered<T>) -> Handshake<T>,
+        begin: impl FnOnce(noise::Config, MeteredSocket<T>) -> Handshake<T>,
     ) -> Handshake<T> {
         let id = Arc::new(OnceLock::new());
-        let socket = Metered { socket, shared: self.shared, id: Arc::clone(&id), peer: None };
+        let socket = MeteredSocket { socket, shared: self.shared, id: Arc::clone(&id), peer: None };
         let handshake = begin(self.noise, socket);
         async move {
             let (peer, stream) = handshake.await?;
@@ -183,7 +181,7 @@ impl UpgradeInfo for MeteredNoise {
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> InboundConnectionUpgrade<T>
     for MeteredNoise
 {
-    type Output = Secured<T>;
+    type Output = SecuredStream<T>;
     type Error = noise::Error;
     type Future = Handshake<T>;
 
@@ -195,7 +193,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> InboundConnectionUpgrad
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> OutboundConnectionUpgrade<T>
     for MeteredNoise
 {
-    type Output = Secured<T>;
+    type Output = SecuredStream<T>;
     type Error = noise::Error;
     type Future = Handshake<T>;
 

@@ -1,11 +1,9 @@
 //! The state that all tasks share: the peers and their lanes.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, RwLock},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use libp2p::PeerId;
+use parking_lot::{Mutex, RwLock};
 use precinto_protocol::identity::NodeId;
 use tokio::sync::Semaphore;
 
@@ -15,7 +13,7 @@ use crate::{
     lane::Lane,
     meter::Meter,
     queue::{Outgoing, SendError, SendQueue},
-    requests::Pending,
+    requests::PendingRequests,
     stats::{LaneStats, NetworkStats, PeerStatus},
 };
 
@@ -34,41 +32,41 @@ impl Shared {
     }
 
     pub(crate) fn peer(&self, node: NodeId) -> Option<Arc<PeerState>> {
-        self.peers.read().expect(NEVER_POISONED).get(&node).cloned()
+        self.peers.read().get(&node).cloned()
     }
 
     pub(crate) fn peers(&self) -> Vec<Arc<PeerState>> {
-        self.peers.read().expect(NEVER_POISONED).values().cloned().collect()
+        self.peers.read().values().cloned().collect()
     }
 
     pub(crate) fn add(&self, peer: Arc<PeerState>) {
-        self.peers.write().expect(NEVER_POISONED).insert(peer.node, peer);
+        self.peers.write().insert(peer.node, peer);
     }
 
     pub(crate) fn remove(&self, node: NodeId) {
-        self.peers.write().expect(NEVER_POISONED).remove(&node);
+        self.peers.write().remove(&node);
     }
 
     pub(crate) fn event(&self, event: PeerEvent) {
-        if self.inbox.events.try_send(event).is_err() && self.stats.dropped_events.first() {
+        if self.inbox.events.try_send(event).is_err()
+            && self.stats.dropped_events.increment_and_check_first()
+        {
             tracing::warn!("the peer event queue is not being read; dropping events");
         }
     }
 }
 
-const NEVER_POISONED: &str = "no code panics while it holds this lock";
-
 /// One lane of one peer.
 pub(crate) struct LaneState {
     pub(crate) queue: SendQueue,
     /// Outgoing requests that await a reply.
-    pub(crate) pending: Pending,
+    pub(crate) pending: PendingRequests,
     /// The budget for bytes that were received from the peer, but not yet consumed.
     pub(crate) budget: Arc<Semaphore>,
     pub(crate) stats: LaneStats,
 }
 
-struct Link {
+struct ConnectionState {
     connected: bool,
     connects: u64,
     refusal: Option<Refusal>,
@@ -82,25 +80,25 @@ pub(crate) struct PeerState {
     pub(crate) id: PeerId,
     pub(crate) meter: Meter,
     lanes: [LaneState; Lane::COUNT],
-    link: Mutex<Link>,
+    connection: Mutex<ConnectionState>,
 }
 
 impl PeerState {
     pub(crate) fn new(node: NodeId, id: PeerId, storage_id: Option<StorageId>) -> PeerState {
         let lanes = Lane::ALL.map(|lane| LaneState {
             queue: SendQueue::new(lane.limits()),
-            pending: Pending::default(),
+            pending: PendingRequests::default(),
             budget: Arc::new(Semaphore::new(lane.limits().inbound_bytes)),
             stats: LaneStats::default(),
         });
-        let link = Link {
+        let connection = ConnectionState {
             connected: false,
             connects: 0,
             refusal: None,
             storage_id,
             engine_differs: false,
         };
-        PeerState { node, id, meter: Meter::default(), lanes, link: Mutex::new(link) }
+        PeerState { node, id, meter: Meter::default(), lanes, connection: Mutex::new(connection) }
     }
 
     pub(crate) fn lane(&self, lane: Lane) -> &LaneState {
@@ -119,28 +117,28 @@ impl PeerState {
 
     /// Validates the peer's hello and records the result. Logs a warning only for a new refusal
     /// reason or a new engine difference.
-    pub(crate) fn judge(&self, ours: &Hello, hello: Option<Hello>) -> Result<(), Refusal> {
-        let mut link = self.link();
-        let judged = hello.ok_or(Refusal::Malformed).and_then(|hello| {
-            hello.check(ours, self.node, link.storage_id)?;
+    pub(crate) fn validate_hello(&self, ours: &Hello, hello: Option<Hello>) -> Result<(), Refusal> {
+        let mut connection = self.connection.lock();
+        let validated = hello.ok_or(Refusal::Malformed).and_then(|hello| {
+            hello.check(ours, self.node, connection.storage_id)?;
             Ok(hello)
         });
-        match judged {
+        match validated {
             Ok(hello) => {
                 let differs = hello.engine_fingerprint != ours.engine_fingerprint;
-                if differs && !link.engine_differs {
+                if differs && !connection.engine_differs {
                     tracing::warn!(node = self.node, "the peer runs a different contract engine");
                 }
-                link.engine_differs = differs;
-                link.storage_id = Some(hello.storage_id);
-                link.refusal = None;
+                connection.engine_differs = differs;
+                connection.storage_id = Some(hello.storage_id);
+                connection.refusal = None;
                 Ok(())
             }
             Err(refusal) => {
-                if link.refusal != Some(refusal) {
+                if connection.refusal != Some(refusal) {
                     tracing::warn!(node = self.node, "peer refused: {refusal}");
                 }
-                link.refusal = Some(refusal);
+                connection.refusal = Some(refusal);
                 Err(refusal)
             }
         }
@@ -148,49 +146,45 @@ impl PeerState {
 
     /// Marks the peer as connected and opens its queues. Returns whether it was disconnected
     /// before.
-    pub(crate) fn connected(&self) -> bool {
-        let mut link = self.link();
-        if link.connected {
+    pub(crate) fn mark_connected(&self) -> bool {
+        let mut connection = self.connection.lock();
+        if connection.connected {
             return false;
         }
-        link.connected = true;
-        link.connects += 1;
+        connection.connected = true;
+        connection.connects += 1;
         self.lanes.iter().for_each(|lane| lane.queue.open());
         true
     }
 
     /// Marks the peer as disconnected and closes its queues. Returns whether it was connected
     /// before.
-    pub(crate) fn disconnected(&self) -> bool {
-        let mut link = self.link();
+    pub(crate) fn mark_disconnected(&self) -> bool {
+        let mut connection = self.connection.lock();
         for lane in &self.lanes {
             lane.stats.lost.add(lane.queue.close());
         }
-        std::mem::replace(&mut link.connected, false)
+        std::mem::replace(&mut connection.connected, false)
     }
 
     pub(crate) fn is_connected(&self) -> bool {
-        self.link().connected
+        self.connection.lock().connected
     }
 
     pub(crate) fn status(&self) -> PeerStatus {
-        let link = self.link();
+        let connection = self.connection.lock();
         PeerStatus {
             node: self.node,
             peer_id: self.id.to_base58(),
-            connected: link.connected,
-            connects: link.connects,
-            refusal: link.refusal,
-            storage_id: link.storage_id,
-            engine_differs: link.engine_differs,
+            connected: connection.connected,
+            connects: connection.connects,
+            refusal: connection.refusal,
+            storage_id: connection.storage_id,
+            engine_differs: connection.engine_differs,
             lanes: Lane::ALL.map(|lane| {
                 let queues = self.lane(lane);
                 queues.stats.status(lane, queues.queue.len())
             }),
         }
-    }
-
-    fn link(&self) -> MutexGuard<'_, Link> {
-        self.link.lock().expect(NEVER_POISONED)
     }
 }

@@ -1,11 +1,9 @@
 //! Frames waiting to be sent on one lane of one peer.
 
-use std::{
-    collections::VecDeque,
-    sync::{Mutex, MutexGuard},
-};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::{
@@ -67,7 +65,7 @@ impl SendQueue {
             return Err(SendError::TooLarge);
         }
         let cost = frame.body.len() + FRAME_COST;
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.phase != Phase::Open {
             return Err(SendError::NotConnected);
         }
@@ -90,7 +88,7 @@ impl SendQueue {
             if let Some(frame) = self.try_pop() {
                 return Some(frame);
             }
-            if self.lock().phase == Phase::Finishing {
+            if self.state.lock().phase == Phase::Finishing {
                 return None;
             }
             self.changed.notified().await;
@@ -99,7 +97,7 @@ impl SendQueue {
 
     /// Removes and returns the oldest frame, if there is one.
     pub(crate) fn try_pop(&self) -> Option<Outgoing> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let frame = state.frames.pop_front()?;
         state.bytes -= frame.body.len() + FRAME_COST;
         Some(frame)
@@ -107,17 +105,17 @@ impl SendQueue {
 
     /// Returns the number of queued frames.
     pub(crate) fn len(&self) -> usize {
-        self.lock().frames.len()
+        self.state.lock().frames.len()
     }
 
     /// Starts to accept frames.
     pub(crate) fn open(&self) {
-        self.lock().phase = Phase::Open;
+        self.state.lock().phase = Phase::Open;
     }
 
     /// Stops accepting frames, drops the queued ones, and returns their number.
     pub(crate) fn close(&self) -> usize {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.phase = Phase::Closed;
         state.bytes = 0;
         std::mem::take(&mut state.frames).len()
@@ -125,19 +123,15 @@ impl SendQueue {
 
     /// Drops the queued frames after their stream broke, and returns their number.
     pub(crate) fn clear(&self) -> usize {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.bytes = 0;
         std::mem::take(&mut state.frames).len()
     }
 
     /// Stops accepting frames. The consumer can still drain the queued ones.
     pub(crate) fn finish(&self) {
-        self.lock().phase = Phase::Finishing;
+        self.state.lock().phase = Phase::Finishing;
         self.changed.notify_one();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no code panics while it holds the queue")
     }
 }
 
@@ -180,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn clearing_gives_back_all_room() {
+    fn clearing_frees_all_capacity() {
         let queue = queue();
         queue.open();
         for round in 0..3 {
@@ -194,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_finished_queue_gives_what_it_has_and_then_ends() {
+    fn a_finished_queue_can_be_drained_and_then_ends() {
         let queue = queue();
         queue.open();
         assert!(queue.pop().now_or_never().is_none(), "waits for a frame");

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Reads one lane from one peer.
-pub(crate) struct Reader {
+pub(crate) struct LaneReader {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: Arc<PeerState>,
     pub(crate) lane: Lane,
@@ -27,34 +27,37 @@ pub(crate) struct Reader {
     pub(crate) driver: mpsc::Sender<Signal>,
 }
 
-enum End {
+enum StreamEnd {
     Closed,
     Oversized(u32),
     Malformed,
     Refused,
 }
 
-impl From<ReadError> for End {
-    fn from(error: ReadError) -> End {
+impl From<ReadError> for StreamEnd {
+    fn from(error: ReadError) -> StreamEnd {
         match error {
-            ReadError::Closed => End::Closed,
-            ReadError::Oversized(length) => End::Oversized(length),
+            ReadError::Closed => StreamEnd::Closed,
+            ReadError::Oversized(length) => StreamEnd::Oversized(length),
         }
     }
 }
 
-impl Reader {
+impl LaneReader {
     /// Runs until the stream ends or the peer violates the protocol. Dropping the stream resets it.
     pub(crate) async fn run(self, stream: impl AsyncRead + Unpin) {
         let mut frames = FrameReader::new(stream);
-        let end = match self.greet(&mut frames).await {
+        let end = match self.read_hello(&mut frames).await {
             Ok(()) => self.read(&mut frames).await,
             Err(end) => end,
         };
-        self.conclude(end).await;
+        self.report_end(end).await;
     }
 
-    async fn greet(&self, frames: &mut FrameReader<impl AsyncRead + Unpin>) -> Result<(), End> {
+    async fn read_hello(
+        &self,
+        frames: &mut FrameReader<impl AsyncRead + Unpin>,
+    ) -> Result<(), StreamEnd> {
         let hello = match frames.length(MAX_HELLO_BYTES).await {
             Ok(length) => cbor::decode(&frames.body(length).await?).ok(),
             Err(ReadError::Oversized(_)) => None,
@@ -63,12 +66,13 @@ impl Reader {
         if hello.is_none() {
             self.peer.lane(self.lane).stats.malformed.add(1);
         }
-        self.peer.judge(&self.shared.hello, hello).map_err(|_| End::Refused)?;
-        self.tell(Signal::Accepted { peer: self.peer.id, connection: self.connection }).await;
+        self.peer.validate_hello(&self.shared.hello, hello).map_err(|_| StreamEnd::Refused)?;
+        self.notify_driver(Signal::Accepted { peer: self.peer.id, connection: self.connection })
+            .await;
         Ok(())
     }
 
-    async fn read(&self, frames: &mut FrameReader<impl AsyncRead + Unpin>) -> End {
+    async fn read(&self, frames: &mut FrameReader<impl AsyncRead + Unpin>) -> StreamEnd {
         loop {
             if let Err(end) = self.next(frames).await {
                 return end;
@@ -76,7 +80,10 @@ impl Reader {
         }
     }
 
-    async fn next(&self, frames: &mut FrameReader<impl AsyncRead + Unpin>) -> Result<(), End> {
+    async fn next(
+        &self,
+        frames: &mut FrameReader<impl AsyncRead + Unpin>,
+    ) -> Result<(), StreamEnd> {
         match self.lane {
             Lane::Raft => self.deliver(frames, &self.shared.inbox.raft).await,
             Lane::Gossip => self.deliver(frames, &self.shared.inbox.gossip).await,
@@ -84,7 +91,7 @@ impl Reader {
                 let length = frames.length(self.lane.limits().body + Envelope::BYTES).await?;
                 let frame = self.body(frames, length).await?;
                 requests::receive(&self.shared.inbox, &self.peer, self.lane, frame)
-                    .ok_or(End::Malformed)
+                    .ok_or(StreamEnd::Malformed)
             }
         }
     }
@@ -94,13 +101,13 @@ impl Reader {
     async fn deliver(
         &self,
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
-        line: &mpsc::Sender<Frame>,
-    ) -> Result<(), End> {
+        queue: &mpsc::Sender<Frame>,
+    ) -> Result<(), StreamEnd> {
         let length = frames.length(self.lane.limits().body).await?;
         let _budget = self.budget(length).await;
         let bytes = self.body(frames, length).await?;
         let frame = Frame { from: self.peer.node, bytes, _budget };
-        line.send(frame).await.map_err(|_| End::Closed)
+        queue.send(frame).await.map_err(|_| StreamEnd::Closed)
     }
 
     async fn budget(&self, length: usize) -> OwnedSemaphorePermit {
@@ -114,7 +121,7 @@ impl Reader {
         &self,
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
         length: usize,
-    ) -> Result<Bytes, End> {
+    ) -> Result<Bytes, StreamEnd> {
         let body = frames.body(length).await?;
         let stats = &self.peer.lane(self.lane).stats;
         stats.frames_in.add(1);
@@ -122,17 +129,17 @@ impl Reader {
         Ok(body)
     }
 
-    async fn conclude(self, end: End) {
+    async fn report_end(self, end: StreamEnd) {
         let peer = self.peer.id;
         let connection = self.connection;
         let node = self.peer.node;
         let lane = self.lane.name();
         let stats = &self.peer.lane(self.lane).stats;
         match end {
-            End::Closed => {}
-            End::Refused => self.tell(Signal::Refused { peer, connection }).await,
-            End::Oversized(length) => {
-                if stats.oversized.first() {
+            StreamEnd::Closed => {}
+            StreamEnd::Refused => self.notify_driver(Signal::Refused { peer, connection }).await,
+            StreamEnd::Oversized(length) => {
+                if stats.oversized.increment_and_check_first() {
                     tracing::warn!(
                         node,
                         lane,
@@ -141,15 +148,15 @@ impl Reader {
                     );
                 }
             }
-            End::Malformed => {
-                if stats.malformed.first() {
+            StreamEnd::Malformed => {
+                if stats.malformed.increment_and_check_first() {
                     tracing::warn!(node, lane, "malformed frame; closed the stream");
                 }
             }
         }
     }
 
-    async fn tell(&self, signal: Signal) {
+    async fn notify_driver(&self, signal: Signal) {
         // If the driver has stopped, all connections are closed and the signal is not needed.
         let _ = self.driver.send(signal).await;
     }
@@ -185,28 +192,28 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_peer_whose_frames_nobody_consumes_waits_until_somebody_does() {
-        let room = Lane::Raft.limits().inbound_bytes / (FRAME + FRAME_COST);
+    async fn the_reader_waits_until_earlier_frames_are_consumed() {
+        let capacity = Lane::Raft.limits().inbound_bytes / (FRAME + FRAME_COST);
         let (senders, mut inbox) = inbox();
         let (driver, mut signals) = mpsc::channel(1);
-        let reader = Reader {
+        let reader = LaneReader {
             shared: Arc::new(Shared::new(hello(1), senders)),
             peer: Arc::new(PeerState::new(2, PeerId::random(), None)),
             lane: Lane::Raft,
             connection: ConnectionId::new_unchecked(1),
             driver,
         };
-        let frames = vec![Bytes::from(vec![0; FRAME]); room + 2];
+        let frames = vec![Bytes::from(vec![0; FRAME]); capacity + 2];
         let hello = Bytes::from(cbor::encode(&hello(2)));
         let mut reading = Box::pin(reader.run(written([hello].into_iter().chain(frames)).await));
         assert!((&mut reading).now_or_never().is_none(), "it waits");
         assert!(matches!(signals.try_recv(), Ok(Signal::Accepted { .. })));
-        assert_eq!(inbox.raft.len(), room);
+        assert_eq!(inbox.raft.len(), capacity);
         drop(inbox.raft.recv().await);
         assert!((&mut reading).now_or_never().is_none(), "it waits again");
-        assert_eq!(inbox.raft.len(), room);
+        assert_eq!(inbox.raft.len(), capacity);
         drop(inbox.raft.recv().await);
         assert!(reading.now_or_never().is_some(), "all is delivered");
-        assert_eq!(inbox.raft.len(), room);
+        assert_eq!(inbox.raft.len(), capacity);
     }
 }

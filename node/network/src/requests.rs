@@ -1,11 +1,9 @@
 //! Requests and replies on the request lanes.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use precinto_protocol::identity::NodeId;
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
@@ -64,66 +62,62 @@ impl From<SendError> for RequestError {
     }
 }
 
-type Answer = Result<Bytes, RequestError>;
+type Reply = Result<Bytes, RequestError>;
 
 /// Outgoing requests that await a reply, by correlation id.
-pub(crate) struct Pending(Mutex<Table>);
+pub(crate) struct PendingRequests(Mutex<Table>);
 
 struct Table {
     /// The next correlation id. It starts at a random value, so that a reply to a request from
     /// before a restart does not match a new request.
     next: u64,
-    waiting: BTreeMap<u64, oneshot::Sender<Answer>>,
+    waiting: BTreeMap<u64, oneshot::Sender<Reply>>,
 }
 
-impl Default for Pending {
-    fn default() -> Pending {
-        Pending(Mutex::new(Table { next: backoff::random(), waiting: BTreeMap::new() }))
+impl Default for PendingRequests {
+    fn default() -> PendingRequests {
+        PendingRequests(Mutex::new(Table { next: backoff::random(), waiting: BTreeMap::new() }))
     }
 }
 
-/// An entry in [`Pending`], which is removed when the ticket is dropped.
+/// An entry in [`PendingRequests`], which is removed when the ticket is dropped.
 pub(crate) struct Ticket<'a> {
-    pending: &'a Pending,
+    pending: &'a PendingRequests,
     pub(crate) id: u64,
-    pub(crate) answer: oneshot::Receiver<Answer>,
+    pub(crate) reply: oneshot::Receiver<Reply>,
 }
 
-impl Pending {
+impl PendingRequests {
     pub(crate) fn register(&self) -> Result<Ticket<'_>, RequestError> {
-        let mut table = self.lock();
+        let mut table = self.0.lock();
         if table.waiting.len() >= MAX_PENDING {
             return Err(RequestError::QueueFull);
         }
         let id = table.next;
         table.next = id.wrapping_add(1);
-        let (sender, answer) = oneshot::channel();
+        let (sender, reply) = oneshot::channel();
         table.waiting.insert(id, sender);
-        Ok(Ticket { pending: self, id, answer })
+        Ok(Ticket { pending: self, id, reply })
     }
 
     /// Delivers a reply, and returns whether the requester was still waiting for it.
-    fn answer(&self, id: u64, answer: Answer) -> bool {
-        let waiting = self.lock().waiting.remove(&id);
-        waiting.is_some_and(|waiting| waiting.send(answer).is_ok())
+    fn complete(&self, id: u64, reply: Reply) -> bool {
+        let waiting = self.0.lock().waiting.remove(&id);
+        waiting.is_some_and(|waiting| waiting.send(reply).is_ok())
     }
 
     /// Fails all pending requests, because a request or its reply may have been lost.
     pub(crate) fn connection_lost(&self) {
-        for (_, waiting) in std::mem::take(&mut self.lock().waiting) {
+        for (_, waiting) in std::mem::take(&mut self.0.lock().waiting) {
             // The requester may have stopped waiting.
             let _ = waiting.send(Err(RequestError::ConnectionLost));
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().expect("no code panics while it holds the table")
     }
 }
 
 impl Drop for Ticket<'_> {
     fn drop(&mut self) {
-        self.pending.lock().waiting.remove(&self.id);
+        self.pending.0.lock().waiting.remove(&self.id);
     }
 }
 
@@ -143,7 +137,7 @@ pub struct Responder {
     peer: Arc<PeerState>,
     lane: Lane,
     id: u64,
-    answered: bool,
+    replied: bool,
     _budget: OwnedSemaphorePermit,
 }
 
@@ -154,10 +148,10 @@ impl Responder {
     /// `SendError` if the reply cannot be queued. The requester then receives a refusal, or times
     /// out.
     pub fn respond(mut self, body: impl Into<Bytes>) -> Result<(), SendError> {
-        self.answered = true;
+        self.replied = true;
         let sent = self.send(Kind::Response, body.into());
         // If the reply was not queued, `drop` sends a refusal, which is empty and may still fit.
-        self.answered = sent.is_ok();
+        self.replied = sent.is_ok();
         sent
     }
 
@@ -169,7 +163,7 @@ impl Responder {
 
 impl Drop for Responder {
     fn drop(&mut self) {
-        if !self.answered {
+        if !self.replied {
             // If the refusal cannot be sent, the requester times out.
             let _ = self.send(Kind::Refused, Bytes::new());
         }
@@ -192,45 +186,40 @@ pub(crate) fn receive(
 ) -> Option<()> {
     let (Envelope { kind, id }, body) = Envelope::split(frame)?;
     let state = peer.lane(lane);
-    let answer = match kind {
+    let reply = match kind {
         Kind::Request => {
-            take_up(inbox, peer, lane, Question { id, body });
+            accept_request(inbox, peer, lane, RequestFrame { id, body });
             return Some(());
         }
         Kind::Response => Ok(body),
         Kind::Refused => Err(RequestError::Refused),
     };
-    if !state.pending.answer(id, answer) {
+    if !state.pending.complete(id, reply) {
         state.stats.late_responses.add(1);
     }
     Some(())
 }
 
-struct Question {
+struct RequestFrame {
     id: u64,
     body: Bytes,
 }
 
-fn take_up(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, question: Question) {
+fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame: RequestFrame) {
     let state = peer.lane(lane);
-    let Some(budget) = budget_for(state, question.body.len()) else {
-        refuse(peer, lane, question.id);
+    let Some(budget) = budget_for(state, frame.body.len()) else {
+        refuse(peer, lane, frame.id);
         return;
     };
-    let respond = Responder {
-        peer: Arc::clone(peer),
-        lane,
-        id: question.id,
-        answered: false,
-        _budget: budget,
-    };
-    let request = Request { from: peer.node, body: question.body, respond };
-    let line = if lane == Lane::Snapshot { &inbox.snapshots } else { &inbox.requests };
+    let respond =
+        Responder { peer: Arc::clone(peer), lane, id: frame.id, replied: false, _budget: budget };
+    let request = Request { from: peer.node, body: frame.body, respond };
+    let queue = if lane == Lane::Snapshot { &inbox.snapshots } else { &inbox.requests };
     if let Err(mpsc::error::TrySendError::Full(_) | mpsc::error::TrySendError::Closed(_)) =
-        line.try_send(request)
+        queue.try_send(request)
     {
         // Dropping the returned request makes its responder send the refusal.
-        note_refusal(peer, lane);
+        count_refusal(peer, lane);
     }
 }
 
@@ -240,14 +229,14 @@ fn budget_for(state: &LaneState, body: usize) -> Option<OwnedSemaphorePermit> {
 }
 
 fn refuse(peer: &PeerState, lane: Lane, id: u64) {
-    note_refusal(peer, lane);
+    count_refusal(peer, lane);
     let envelope = Some(Envelope { kind: Kind::Refused, id });
     // If the refusal cannot be sent, the requester times out.
     let _ = peer.send(lane, Outgoing { envelope, body: Bytes::new() });
 }
 
-fn note_refusal(peer: &PeerState, lane: Lane) {
-    if peer.lane(lane).stats.refused_requests.first() {
+fn count_refusal(peer: &PeerState, lane: Lane) {
+    if peer.lane(lane).stats.refused_requests.increment_and_check_first() {
         let lane = lane.name();
         tracing::warn!(node = peer.node, lane, "refused a peer's request: the queue is full");
     }
@@ -258,28 +247,28 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn an_answer_reaches_its_asker_once_and_a_late_one_nobody() {
-        let pending = Pending::default();
+    async fn a_reply_is_delivered_once_and_a_late_reply_is_dropped() {
+        let pending = PendingRequests::default();
         let mut first = pending.register().expect("room");
         let second = pending.register().expect("room");
         assert_ne!(first.id, second.id);
-        assert!(pending.answer(first.id, Ok(Bytes::from_static(b"1"))));
-        assert!(!pending.answer(first.id, Ok(Bytes::new())), "answered already");
-        assert_eq!((&mut first.answer).await, Ok(Ok(Bytes::from_static(b"1"))));
+        assert!(pending.complete(first.id, Ok(Bytes::from_static(b"1"))));
+        assert!(!pending.complete(first.id, Ok(Bytes::new())), "answered already");
+        assert_eq!((&mut first.reply).await, Ok(Ok(Bytes::from_static(b"1"))));
         let id = second.id;
         drop(second);
-        assert!(!pending.answer(id, Ok(Bytes::new())), "nobody waits");
+        assert!(!pending.complete(id, Ok(Bytes::new())), "nobody waits");
     }
 
     #[tokio::test]
     async fn the_table_is_bounded_and_a_lost_connection_empties_it() {
-        let pending = Pending::default();
+        let pending = PendingRequests::default();
         let mut tickets: Vec<_> =
             (0..MAX_PENDING).map(|_| pending.register().expect("room")).collect();
         assert_eq!(pending.register().err(), Some(RequestError::QueueFull));
         pending.connection_lost();
         assert!(pending.register().is_ok());
-        let answer = (&mut tickets[0].answer).await;
-        assert_eq!(answer, Ok(Err(RequestError::ConnectionLost)));
+        let reply = (&mut tickets[0].reply).await;
+        assert_eq!(reply, Ok(Err(RequestError::ConnectionLost)));
     }
 }

@@ -26,7 +26,7 @@ impl Counter {
 
     /// Adds one, and returns whether the counter was zero. Callers use this to log a repeated
     /// problem once, but count every occurrence.
-    pub(crate) fn first(&self) -> bool {
+    pub(crate) fn increment_and_check_first(&self) -> bool {
         self.add(1) == 0
     }
 }
@@ -35,7 +35,7 @@ impl Counter {
 #[derive(Default, Debug)]
 pub struct NetworkStats {
     /// Connections dropped because the peer was authenticated, but not on the allow-list.
-    pub strangers: Counter,
+    pub unknown_peers: Counter,
     /// Incoming connections that failed before authentication, or exceeded a connection limit.
     pub failed_incoming: Counter,
     /// Failed attempts to connect to a peer.

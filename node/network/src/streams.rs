@@ -39,8 +39,8 @@ const MAX_WAITING_STREAMS: usize = 2 * (Lane::COUNT + 2);
 pub(crate) enum Purpose {
     /// Carries a lane. The first frame is a hello.
     Lane(Lane),
-    /// Carries keep-alives; see [`crate::pulse`].
-    Pulse,
+    /// Carries keep-alives; see [`crate::keep_alive`].
+    KeepAlive,
     /// Requests the introduction of an unknown peer; see [`crate::guests`]. Unlike on other
     /// streams, the side that opens it reads.
     Introduction,
@@ -54,7 +54,7 @@ impl Purpose {
             Purpose::Lane(Lane::Gossip) => "/precinto/gossip/1",
             Purpose::Lane(Lane::Request) => "/precinto/request/1",
             Purpose::Lane(Lane::Snapshot) => "/precinto/snapshot/1",
-            Purpose::Pulse => "/precinto/pulse/1",
+            Purpose::KeepAlive => "/precinto/pulse/1",
             Purpose::Introduction => "/precinto/introduction/1",
         }
     }
@@ -62,7 +62,7 @@ impl Purpose {
 
 /// The result of a stream negotiation.
 #[derive(Debug)]
-pub(crate) enum Negotiated {
+pub(crate) enum NegotiationResult {
     /// The peer opened the stream.
     Inbound(Purpose, Stream),
     /// This node opened the stream.
@@ -71,11 +71,11 @@ pub(crate) enum Negotiated {
     Failed(Purpose),
 }
 
-/// A [`Negotiated`] result, with its peer and connection.
+/// A [`NegotiationResult`] result, with its peer and connection.
 pub(crate) struct StreamEvent {
     pub(crate) peer: PeerId,
     pub(crate) connection: ConnectionId,
-    pub(crate) negotiated: Negotiated,
+    pub(crate) negotiated: NegotiationResult,
 }
 
 impl From<Infallible> for StreamEvent {
@@ -147,19 +147,19 @@ impl NetworkBehaviour for Behaviour {
 
 /// The per-connection part of the behaviour. It opens the keep-alive stream automatically.
 pub(crate) struct Handler {
-    orders: VecDeque<Purpose>,
-    negotiated: VecDeque<Negotiated>,
+    requested: VecDeque<Purpose>,
+    negotiated: VecDeque<NegotiationResult>,
 }
 
 impl Default for Handler {
     fn default() -> Handler {
-        Handler { orders: VecDeque::from([Purpose::Pulse]), negotiated: VecDeque::new() }
+        Handler { requested: VecDeque::from([Purpose::KeepAlive]), negotiated: VecDeque::new() }
     }
 }
 
 impl ConnectionHandler for Handler {
     type FromBehaviour = Purpose;
-    type ToBehaviour = Negotiated;
+    type ToBehaviour = NegotiationResult;
     type InboundProtocol = Upgrade;
     type OutboundProtocol = Upgrade;
     type InboundOpenInfo = ();
@@ -168,7 +168,7 @@ impl ConnectionHandler for Handler {
     fn listen_protocol(&self) -> SubstreamProtocol<Upgrade> {
         let lanes = Lane::ALL.into_iter().map(Purpose::Lane);
         SubstreamProtocol::new(
-            Upgrade(lanes.chain([Purpose::Pulse, Purpose::Introduction]).collect()),
+            Upgrade(lanes.chain([Purpose::KeepAlive, Purpose::Introduction]).collect()),
             (),
         )
     }
@@ -183,11 +183,11 @@ impl ConnectionHandler for Handler {
     fn poll(
         &mut self,
         _: &mut Context<'_>,
-    ) -> Poll<ConnectionHandlerEvent<Upgrade, Purpose, Negotiated>> {
+    ) -> Poll<ConnectionHandlerEvent<Upgrade, Purpose, NegotiationResult>> {
         if let Some(negotiated) = self.negotiated.pop_front() {
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(negotiated));
         }
-        if let Some(purpose) = self.orders.pop_front() {
+        if let Some(purpose) = self.requested.pop_front() {
             let protocol = SubstreamProtocol::new(Upgrade(vec![purpose]), purpose);
             return Poll::Ready(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol });
         }
@@ -195,7 +195,7 @@ impl ConnectionHandler for Handler {
     }
 
     fn on_behaviour_event(&mut self, purpose: Purpose) {
-        self.orders.push_back(purpose);
+        self.requested.push_back(purpose);
     }
 
     fn on_connection_event(&mut self, event: ConnectionEvent<'_, Upgrade, Upgrade, (), Purpose>) {
@@ -204,16 +204,16 @@ impl ConnectionHandler for Handler {
                 protocol: (purpose, stream),
                 ..
             }) if self.negotiated.len() < MAX_WAITING_STREAMS => {
-                self.negotiated.push_back(Negotiated::Inbound(purpose, stream));
+                self.negotiated.push_back(NegotiationResult::Inbound(purpose, stream));
             }
             // Drop streams beyond the limit. An honest peer opens the stream again.
             ConnectionEvent::FullyNegotiatedInbound(_) => {}
             ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound {
                 protocol: (purpose, stream),
                 ..
-            }) => self.negotiated.push_back(Negotiated::Outbound(purpose, stream)),
+            }) => self.negotiated.push_back(NegotiationResult::Outbound(purpose, stream)),
             ConnectionEvent::DialUpgradeError(DialUpgradeError { info: purpose, .. }) => {
-                self.negotiated.push_back(Negotiated::Failed(purpose));
+                self.negotiated.push_back(NegotiationResult::Failed(purpose));
             }
             _ => {}
         }

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn frames_round_trip_and_a_cut_one_is_not_delivered() {
+    async fn frames_round_trip_and_a_truncated_frame_is_not_delivered() {
         let envelope = Envelope { kind: Kind::Response, id: 0x0102_0304_0506_0708 };
         let mut bytes = written(&[
             Outgoing { envelope: None, body: Bytes::from_static(b"abc") },

@@ -12,7 +12,7 @@ use tokio::{
 
 use crate::{
     backoff::{self, Backoff},
-    driver::{Opened, Signal},
+    driver::{OpenedStream, Signal},
     inbox::PeerEvent,
     lane::Lane,
     peer::{PeerState, Shared},
@@ -24,7 +24,7 @@ use crate::{
 const WRITE_BUFFER_BYTES: usize = 16 * 1024;
 
 /// Writes one lane to one peer.
-pub(crate) struct Writer {
+pub(crate) struct LaneWriter {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: Arc<PeerState>,
     pub(crate) lane: Lane,
@@ -33,77 +33,77 @@ pub(crate) struct Writer {
     pub(crate) connections: watch::Receiver<Vec<ConnectionId>>,
 }
 
-enum End {
+enum StreamEnd {
     /// The queue was finished, and the peer has read all its frames.
     Finished,
     Broken,
 }
 
-impl Writer {
+impl LaneWriter {
     /// Runs until the queue is finished or the driver is gone.
     pub(crate) async fn run(mut self) {
         let mut backoff = Backoff::default();
         while self.connections.wait_for(|live| !live.is_empty()).await.is_ok() {
             if let Some(opened) = self.open().await {
                 let since = Instant::now();
-                if let End::Finished = self.session(opened).await {
+                if let StreamEnd::Finished = self.session(opened).await {
                     return;
                 }
-                self.broken();
-                if since.elapsed() > backoff::LONGEST {
+                self.on_broken_stream();
+                if since.elapsed() > backoff::MAX_DELAY {
                     backoff.reset();
                 }
             }
             tokio::select! {
                 () = sleep(backoff.next()) => {}
                 // Try the next connection without a delay.
-                () = none_left(&mut self.connections) => backoff.reset(),
+                () = all_connections_lost(&mut self.connections) => backoff.reset(),
             }
         }
     }
 
-    async fn open(&self) -> Option<Opened> {
+    async fn open(&self) -> Option<OpenedStream> {
         let (reply, opened) = oneshot::channel();
-        let order = Signal::Open { peer: self.peer.id, lane: self.lane, reply };
-        self.driver.send(order).await.ok()?;
+        let signal = Signal::Open { peer: self.peer.id, lane: self.lane, reply };
+        self.driver.send(signal).await.ok()?;
         opened.await.ok()
     }
 
-    async fn session(&self, Opened { stream, connection }: Opened) -> End {
+    async fn session(&self, OpenedStream { stream, connection }: OpenedStream) -> StreamEnd {
         let mut connections = self.connections.clone();
-        let (mut back, out) = Stream::split(stream);
-        let mut out = BufWriter::with_capacity(WRITE_BUFFER_BYTES, out);
+        let (mut read_half, write_half) = Stream::split(stream);
+        let mut write_half = BufWriter::with_capacity(WRITE_BUFFER_BYTES, write_half);
         tokio::select! {
-            pumped = self.pump(&mut out) => if pumped.is_err() {
-                return End::Broken;
+            written = self.write_frames(&mut write_half) => if written.is_err() {
+                return StreamEnd::Broken;
             },
-            () = self.closed_by_peer(&mut back) => return End::Broken,
-            () = lost(&mut connections, connection) => return End::Broken,
+            () = self.closed_by_peer(&mut read_half) => return StreamEnd::Broken,
+            () = lost(&mut connections, connection) => return StreamEnd::Broken,
         }
         // The peer closes its half after it has read all frames. The driver bounds the wait.
-        self.closed_by_peer(&mut back).await;
-        End::Finished
+        self.closed_by_peer(&mut read_half).await;
+        StreamEnd::Finished
     }
 
     /// Writes the hello, then frames until the queue is finished.
-    async fn pump(&self, out: &mut (impl AsyncWrite + Unpin)) -> io::Result<()> {
+    async fn write_frames(&self, write_half: &mut (impl AsyncWrite + Unpin)) -> io::Result<()> {
         let hello = cbor::encode(&self.shared.hello);
-        wire::write_frame(out, &Outgoing { envelope: None, body: hello.into() }).await?;
-        out.flush().await?;
+        wire::write_frame(write_half, &Outgoing { envelope: None, body: hello.into() }).await?;
+        write_half.flush().await?;
         let queue = &self.peer.lane(self.lane).queue;
         loop {
             let Some(mut frame) = queue.pop().await else {
-                return out.close().await;
+                return write_half.close().await;
             };
             loop {
-                wire::write_frame(out, &frame).await?;
+                wire::write_frame(write_half, &frame).await?;
                 self.count(&frame);
                 match queue.try_pop() {
                     Some(more) => frame = more,
                     None => break,
                 }
             }
-            out.flush().await?;
+            write_half.flush().await?;
         }
     }
 
@@ -114,9 +114,9 @@ impl Writer {
     }
 
     /// Returns when the peer closes or resets the stream, which it never writes to.
-    async fn closed_by_peer(&self, back: &mut (impl AsyncRead + Unpin)) {
-        if let Ok(1) = back.read(&mut [0]).await
-            && self.peer.lane(self.lane).stats.malformed.first()
+    async fn closed_by_peer(&self, read_half: &mut (impl AsyncRead + Unpin)) {
+        if let Ok(1) = read_half.read(&mut [0]).await
+            && self.peer.lane(self.lane).stats.malformed.increment_and_check_first()
         {
             let lane = self.lane.name();
             tracing::warn!(node = self.peer.node, lane, "the peer wrote to a read-only stream");
@@ -125,7 +125,7 @@ impl Writer {
 
     /// Drops the frames that were queued for the broken stream, because they are stale. Notifies
     /// pending requests and Raft, which decide whether to send again.
-    fn broken(&self) {
+    fn on_broken_stream(&self) {
         let lane = self.peer.lane(self.lane);
         lane.stats.lost.add(lane.queue.clear());
         lane.pending.connection_lost();
@@ -136,7 +136,7 @@ impl Writer {
 }
 
 /// Returns when the peer has no connection, or the driver is gone.
-async fn none_left(connections: &mut watch::Receiver<Vec<ConnectionId>>) {
+async fn all_connections_lost(connections: &mut watch::Receiver<Vec<ConnectionId>>) {
     // An error means that the driver has stopped, which closes every connection.
     let _ = connections.wait_for(Vec::is_empty).await;
 }

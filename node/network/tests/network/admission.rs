@@ -1,25 +1,25 @@
-//! Who is let in.
+//! Tests which peers a node accepts.
 
 use precinto_network::{
     FrameLane, Hello, Introductions, NetworkError, Peer, PeerEvent, Refusal, SendError,
 };
 use precinto_protocol::hash::Hash;
 
-use crate::support::{Node, connect, hello, pair, soon, until};
+use crate::support::{Node, connect, hello, pair, until, with_timeout};
 
 #[tokio::test]
-async fn a_stranger_is_turned_away_and_counted() {
+async fn an_unknown_peer_is_refused_and_counted() {
     let one = Node::start(1).await;
     let two = Node::start(2).await;
     two.set_peers(&[one.as_peer()]).await;
-    until(|| one.handle.stats().strangers.get() >= 2).await;
+    until(|| one.handle.stats().unknown_peers.get() >= 2).await;
     assert!(one.handle.peers().is_empty());
     assert!(!two.status(1).connected);
     assert_eq!(two.handle.send(1, FrameLane::Raft, "let me in"), Err(SendError::NotConnected));
 }
 
 #[tokio::test]
-async fn a_stranger_may_introduce_itself_on_request_and_gets_no_lane() {
+async fn an_unknown_peer_may_introduce_itself_on_request_and_gets_no_lane() {
     let mut one = Node::start(1).await;
     let two = Node::start(2).await;
     let (wanted, mut received) = tokio::sync::mpsc::channel(1);
@@ -31,7 +31,7 @@ async fn a_stranger_may_introduce_itself_on_request_and_gets_no_lane() {
         .await
         .unwrap();
     two.set_peers(&[one.as_peer()]).await;
-    assert!(soon(received.recv()).await.unwrap() == own);
+    assert!(with_timeout(received.recv()).await.unwrap() == own);
     assert!(one.handle.peers().is_empty() && !two.status(1).connected);
     one.set_peers(&[two.as_peer()]).await;
     until(|| two.handle.send(1, FrameLane::Raft, "known").is_ok() && !one.inbox.raft.is_empty())
@@ -42,7 +42,7 @@ async fn a_stranger_may_introduce_itself_on_request_and_gets_no_lane() {
 /// Starts node 2 with another hello and expects node 1 to refuse it for `reason`.
 async fn refused(hello: Hello, reason: Refusal) -> (Node, Node) {
     let one = Node::start(1).await;
-    // Its identity is node 2's whatever its hello says.
+    // The peer authenticates with node 2's key, regardless of the contents of its hello.
     let two = Node::start_as(2, hello, 0, Vec::new()).await;
     one.set_peers(&[two.as_peer()]).await;
     two.set_peers(&[one.as_peer()]).await;
@@ -78,7 +78,7 @@ async fn a_node_with_another_storage_than_committed_is_refused() {
     one.set_peers(&[Peer { storage_id: Some([9; 16]), ..two.as_peer() }]).await;
     until(|| one.status(2).refusal == Some(Refusal::Storage)).await;
     assert_eq!(one.status(2).connects, 0);
-    // Membership commits to the storage it has: the verdict is revised.
+    // The peer is accepted once the membership records its actual storage id.
     one.set_peers(&[Peer { storage_id: Some(hello(2).storage_id), ..two.as_peer() }]).await;
     one.event(PeerEvent::Connected(2)).await;
     two.event(PeerEvent::Connected(1)).await;
@@ -108,13 +108,13 @@ async fn another_engine_is_noted_and_let_in() {
 }
 
 #[tokio::test]
-async fn a_removed_peer_is_disconnected_and_a_stranger_from_then_on() {
+async fn a_removed_peer_is_disconnected_and_then_refused() {
     let (mut one, mut two) = pair().await;
     one.set_peers(&[]).await;
     one.event(PeerEvent::Disconnected(2)).await;
     two.event(PeerEvent::Disconnected(1)).await;
     assert_eq!(one.handle.send(2, FrameLane::Raft, "?"), Err(SendError::NotConnected));
-    until(|| one.handle.stats().strangers.get() >= 1).await;
+    until(|| one.handle.stats().unknown_peers.get() >= 1).await;
     one.set_peers(&[two.as_peer()]).await;
     one.event(PeerEvent::Connected(2)).await;
     one.handle.send(2, FrameLane::Raft, "welcome back").expect("connected");

@@ -4,7 +4,9 @@ use futures::AsyncReadExt;
 use libp2p::Stream;
 use precinto_network::{FrameLane, Lane, PeerEvent, Refusal};
 
-use crate::support::{Intruder, Node, Proxy, frame, hello, hello_frame, pair, peer, soon, until};
+use crate::support::{
+    Intruder, Node, Proxy, frame, hello, hello_frame, pair, peer, until, with_timeout,
+};
 
 /// A node that knows node 2, and a client with node 2's key connected to it.
 async fn intruder() -> (Node, Intruder) {
@@ -16,7 +18,7 @@ async fn intruder() -> (Node, Intruder) {
 
 /// Waits until the node has closed the stream.
 async fn closed(mut stream: Stream) {
-    let read = soon(stream.read(&mut [0])).await;
+    let read = with_timeout(stream.read(&mut [0])).await;
     assert!(!matches!(read, Ok(1..)), "the node writes nothing back");
 }
 
@@ -27,7 +29,7 @@ async fn an_oversized_frame_closes_the_stream_and_is_counted() {
     let bytes = [hello_frame(2), announced.to_be_bytes().to_vec()].concat();
     closed(two.open("/precinto/gossip/1", &bytes).await).await;
     assert_eq!(one.lane(2, Lane::Gossip).oversized, 1);
-    // The next stream is judged by itself.
+    // A bad stream does not affect the next stream.
     let good = [hello_frame(2), frame(b"sorry")].concat();
     let _open = two.open("/precinto/gossip/1", &good).await;
     assert_eq!(one.gossip().await.1, "sorry");
@@ -70,7 +72,7 @@ async fn a_newer_stream_replaces_the_older_one() {
     let _newer = two.open("/precinto/raft/1", &[hello_frame(2), frame(b"2")].concat()).await;
     assert_eq!(one.raft().await.1, "2");
     closed(older).await;
-    // It was not the connection that ended.
+    // Only the stream was closed, not the connection.
     assert!(one.status(2).connected);
 }
 
@@ -83,7 +85,7 @@ async fn a_peer_that_never_beats_is_disconnected() {
 }
 
 #[tokio::test]
-async fn a_link_that_carries_nothing_more_is_given_up_by_both_and_an_idle_one_is_kept() {
+async fn both_sides_close_a_dead_link_but_keep_an_idle_link() {
     let mut one = Node::start(1).await;
     let mut two = Node::start(2).await;
     let three = Node::start(3).await;
@@ -111,7 +113,7 @@ async fn a_restarted_peer_is_connected_again() {
     two.handle.shutdown().await;
     drop(two);
     one.event(PeerEvent::Disconnected(2)).await;
-    // It knows no address of ours: we have to find it again.
+    // Node 2 has no address for node 1, so node 1 must dial again.
     let mut two = Node::start_with(hello(2), port, vec![peer(1, Vec::new())]).await;
     one.event(PeerEvent::Connected(2)).await;
     two.event(PeerEvent::Connected(1)).await;
@@ -125,24 +127,24 @@ async fn a_crash_is_noticed_and_the_raft_lane_reported_unreachable() {
     let (mut one, two) = pair().await;
     let port = two.port();
     while one.handle.send(2, FrameLane::Raft, vec![0; 1024 * 1024]).is_ok() {}
-    // No shutdown: its tasks and connections just end.
+    // Simulate a crash: the node's tasks and connections end without a shutdown.
     drop(two);
     let mut unreachable = false;
     let mut disconnected = false;
     while !(unreachable && disconnected) {
-        match soon(one.inbox.events.recv()).await.expect("the network runs") {
+        match with_timeout(one.inbox.events.recv()).await.expect("the network runs") {
             PeerEvent::Unreachable(2) => unreachable = true,
             PeerEvent::Disconnected(2) => disconnected = true,
             other => panic!("unexpected {other:?}"),
         }
     }
-    // Back at once, and dialing us this time.
+    // Node 2 restarts immediately, and this time it dials node 1.
     let mut two = Node::start_with(hello(2), port, vec![one.as_peer()]).await;
     two.event(PeerEvent::Connected(1)).await;
     one.event(PeerEvent::Connected(2)).await;
     two.handle.send(1, FrameLane::Gossip, "back").expect("connected");
     assert_eq!(one.gossip().await.1, "back");
-    // What was queued for the one that crashed is stale.
+    // The frames that were queued before the crash are stale, and were dropped.
     assert!(one.lane(2, Lane::Raft).lost > 0);
     one.handle.send(2, FrameLane::Raft, "fresh").expect("connected");
     assert_eq!(two.raft().await.1, "fresh");

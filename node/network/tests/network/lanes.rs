@@ -1,11 +1,11 @@
-//! What the lanes promise between honest nodes.
+//! Tests the guarantees of the lanes between honest nodes.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
 use precinto_network::{FrameLane, Lane, PeerEvent, RequestLane, SendError};
 
-use crate::support::{Node, connect, pair, peer, soon};
+use crate::support::{Node, connect, pair, peer, with_timeout};
 
 #[tokio::test]
 async fn two_nodes_exchange_on_every_lane() {
@@ -21,7 +21,7 @@ async fn two_nodes_exchange_on_every_lane() {
                 RequestLane::Request => &mut two.inbox.requests,
                 RequestLane::Snapshot => &mut two.inbox.snapshots,
             };
-            let request = soon(line.recv()).await.expect("the network runs");
+            let request = with_timeout(line.recv()).await.expect("the network runs");
             assert_eq!((request.from, &request.body), (1, &Bytes::from("ping")));
             request.respond.respond("pong").expect("connected");
         };
@@ -110,7 +110,7 @@ async fn bulk_on_the_snapshot_lane_does_not_hold_up_raft() {
     let sent = chunk.clone();
     let serving = tokio::spawn(async move {
         for _ in 0..CHUNKS {
-            let request = soon(snapshots.recv()).await.expect("the network runs");
+            let request = with_timeout(snapshots.recv()).await.expect("the network runs");
             request.respond.respond(sent.clone()).expect("room for a chunk");
         }
     });
@@ -124,13 +124,13 @@ async fn bulk_on_the_snapshot_lane_does_not_hold_up_raft() {
     });
     let mut beats = 0;
     while !fetching.is_finished() {
-        // The way that the chunks go.
+        // Send a heartbeat in the same direction as the chunks.
         two.handle.send(1, FrameLane::Raft, "beat").expect("connected");
         assert_eq!(one.raft().await.1, "beat");
         beats += 1;
     }
-    soon(fetching).await.expect("every chunk arrived");
-    soon(serving).await.expect("every chunk was served");
+    with_timeout(fetching).await.expect("every chunk arrived");
+    with_timeout(serving).await.expect("every chunk was served");
     assert!(beats >= 3, "beats passed while chunks did: {beats}");
 }
 
@@ -161,5 +161,5 @@ async fn a_shutdown_lets_peers_read_what_was_queued() {
     };
     tokio::join!(one.handle.shutdown(), reading);
     assert_eq!(one.handle.send(2, FrameLane::Raft, "late"), Err(SendError::NotConnected));
-    soon(one.handle.shutdown()).await;
+    with_timeout(one.handle.shutdown()).await;
 }

@@ -1,5 +1,6 @@
-//! Real nodes on loopback: what the lanes promise, who is let in, and what happens when links,
-//! peers or bytes are bad. Every wait is for an event or a condition and has a bound.
+//! Tests with real nodes on loopback: the guarantees of the lanes, the admission of peers, and
+//! failures of links and peers. Tests wait only for an event or a condition, and always with a
+//! timeout.
 
 mod admission;
 mod failures;

@@ -1,4 +1,4 @@
-//! Requests: answers, deadlines, refusals.
+//! Tests of requests: replies, deadlines and refusals.
 
 use std::time::Duration;
 
@@ -6,17 +6,17 @@ use bytes::Bytes;
 use futures::future::join_all;
 use precinto_network::{FrameLane, Lane, PeerEvent, Request, RequestError, RequestLane, SendError};
 
-use crate::support::{Node, pair, soon, until};
+use crate::support::{Node, pair, until, with_timeout};
 
 const LONG: Duration = Duration::from_secs(20);
 const SHORT: Duration = Duration::from_millis(20);
 
 async fn request(node: &mut Node) -> Request {
-    soon(node.inbox.requests.recv()).await.expect("the network runs")
+    with_timeout(node.inbox.requests.recv()).await.expect("the network runs")
 }
 
 #[tokio::test]
-async fn answers_find_their_askers_in_whatever_order_they_come() {
+async fn replies_match_their_requests_in_any_order() {
     let (one, mut two) = pair().await;
     let asking = (0..50_u8).map(|number| {
         let handle = one.handle.clone();
@@ -81,9 +81,10 @@ async fn a_responder_that_is_dropped_or_answers_too_much_refuses() {
 }
 
 #[tokio::test]
-async fn requests_beyond_the_peers_room_are_refused_at_once_and_answers_still_pass() {
-    // Six requests of 2 MiB knock; four of them exceed the room of 8 MiB by their overhead.
-    const ROOM: usize = 3;
+async fn requests_beyond_the_budget_are_refused_and_replies_still_pass() {
+    // Six requests of 2 MiB arrive. Only three fit the budget of 8 MiB, because each frame has an
+    // overhead.
+    const CAPACITY: usize = 3;
     let (mut one, mut two) = pair().await;
     let large = Bytes::from(vec![0; Lane::Request.max_body()]);
     let crowd = join_all((0..6).map(|_| {
@@ -92,19 +93,19 @@ async fn requests_beyond_the_peers_room_are_refused_at_once_and_answers_still_pa
         async move { handle.request(2, RequestLane::Request, body, LONG).await }
     }));
     let meanwhile = async {
-        until(|| two.lane(1, Lane::Request).refused_requests == 6 - ROOM as u64).await;
+        until(|| two.lane(1, Lane::Request).refused_requests == 6 - CAPACITY as u64).await;
         let asking = two.handle.request(1, RequestLane::Request, "small", LONG);
         let answering = async { request(&mut one).await.respond.respond("yes") };
         let (answer, sent) = tokio::join!(asking, answering);
         assert_eq!((answer, sent), (Ok(Bytes::from("yes")), Ok(())));
-        for _ in 0..ROOM {
+        for _ in 0..CAPACITY {
             request(&mut two).await.respond.respond("you too").expect("connected");
         }
     };
     let (answers, ()) = tokio::join!(crowd, meanwhile);
     let count = |wanted| answers.iter().filter(|&answer| *answer == wanted).count();
-    assert_eq!(count(Err(RequestError::Refused)), 6 - ROOM, "{answers:?}");
-    assert_eq!(count(Ok(Bytes::from("you too"))), ROOM, "{answers:?}");
+    assert_eq!(count(Err(RequestError::Refused)), 6 - CAPACITY, "{answers:?}");
+    assert_eq!(count(Ok(Bytes::from("you too"))), CAPACITY, "{answers:?}");
 }
 
 #[tokio::test]
@@ -115,7 +116,7 @@ async fn a_lost_connection_ends_the_waiting() {
         tokio::spawn(async move { handle.request(2, RequestLane::Request, "anyone?", LONG).await });
     let held = request(&mut two).await;
     drop(two);
-    assert_eq!(soon(asking).await.expect("no panic"), Err(RequestError::ConnectionLost));
+    assert_eq!(with_timeout(asking).await.expect("no panic"), Err(RequestError::ConnectionLost));
     assert!(RequestError::ConnectionLost.outcome_unknown());
     assert_eq!(held.respond.respond("gone"), Err(SendError::NotConnected));
     one.event(PeerEvent::Disconnected(2)).await;

@@ -1,4 +1,4 @@
-//! Nodes to test with, and a libp2p client that does not keep to the rules.
+//! Test nodes, and a libp2p client that violates the protocol.
 
 use std::{future::Future, net::SocketAddr, time::Duration};
 
@@ -20,19 +20,19 @@ use tokio::{
     time::{interval, timeout},
 };
 
-/// Bound of every wait: never reached on a working machine, however busy.
-const PATIENCE: Duration = Duration::from_secs(30);
+/// Timeout of every wait. It is long enough for a heavily loaded machine.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(crate) async fn soon<T>(what: impl Future<Output = T>) -> T {
-    timeout(PATIENCE, what).await.expect("it happens within the bound")
+pub(crate) async fn with_timeout<T>(what: impl Future<Output = T>) -> T {
+    timeout(TIMEOUT, what).await.expect("it happens within the bound")
 }
 
 /// Waits for a condition that no event announces.
 pub(crate) async fn until(mut condition: impl FnMut() -> bool) {
-    let mut look = interval(Duration::from_millis(2));
-    soon(async {
+    let mut poll = interval(Duration::from_millis(2));
+    with_timeout(async {
         while !condition() {
-            look.tick().await;
+            poll.tick().await;
         }
     })
     .await;
@@ -68,7 +68,7 @@ impl Node {
         Node::start_as(hello.node, hello, port, peers).await
     }
 
-    /// A node with the key of node `id`, whatever its hello says.
+    /// Starts a node with the key of node `id`. Its hello may claim another id.
     pub(crate) async fn start_as(id: NodeId, hello: Hello, port: u16, peers: Vec<Peer>) -> Node {
         let listen = vec![SocketAddr::from(([127, 0, 0, 1], port))];
         let config = NetworkConfig { identity: key(id), listen, hello };
@@ -85,24 +85,24 @@ impl Node {
     }
 
     pub(crate) async fn set_peers(&self, peers: &[Peer]) {
-        soon(self.handle.set_peers(peers.to_vec())).await.expect("the peers are sound");
+        with_timeout(self.handle.set_peers(peers.to_vec())).await.expect("the peers are sound");
     }
 
     /// Waits for an event and skips others.
     pub(crate) async fn event(&mut self, wanted: PeerEvent) {
-        soon(async {
+        with_timeout(async {
             while self.inbox.events.recv().await.expect("the network runs") != wanted {}
         })
         .await;
     }
 
     pub(crate) async fn raft(&mut self) -> (NodeId, Bytes) {
-        let frame = soon(self.inbox.raft.recv()).await.expect("the network runs");
+        let frame = with_timeout(self.inbox.raft.recv()).await.expect("the network runs");
         (frame.from, frame.bytes.clone())
     }
 
     pub(crate) async fn gossip(&mut self) -> (NodeId, Bytes) {
-        let frame = soon(self.inbox.gossip.recv()).await.expect("the network runs");
+        let frame = with_timeout(self.inbox.gossip.recv()).await.expect("the network runs");
         (frame.from, frame.bytes.clone())
     }
 
@@ -131,7 +131,7 @@ pub(crate) async fn connect(nodes: &mut [&mut Node]) {
         let mut missing: Vec<_> =
             peers.iter().map(|peer| peer.node).filter(|&peer| peer != node.id).collect();
         while !missing.is_empty() {
-            let event = soon(node.inbox.events.recv()).await.expect("the network runs");
+            let event = with_timeout(node.inbox.events.recv()).await.expect("the network runs");
             if let PeerEvent::Connected(peer) = event {
                 missing.retain(|&other| other != peer);
             }
@@ -146,7 +146,7 @@ pub(crate) async fn pair() -> (Node, Node) {
     (one, two)
 }
 
-/// A libp2p client with the key of a node that writes to a stream whatever it is told.
+/// A libp2p client that has a node's key, and writes arbitrary bytes to its streams.
 pub(crate) struct Intruder {
     control: libp2p_stream::Control,
     target: PeerId,
@@ -162,7 +162,7 @@ impl Intruder {
             .expect("noise takes the key")
             .with_behaviour(|_| libp2p_stream::Behaviour::new())
             .expect("the behaviour is infallible")
-            .with_swarm_config(|config| config.with_idle_connection_timeout(PATIENCE))
+            .with_swarm_config(|config| config.with_idle_connection_timeout(TIMEOUT))
             .build();
         let control = swarm.behaviour().new_control();
         let mut seed = key(target.id).seed();
@@ -180,7 +180,7 @@ impl Intruder {
     /// Opens a stream and writes `bytes`.
     pub(crate) async fn open(&mut self, lane: &'static str, bytes: &[u8]) -> Stream {
         let protocol = StreamProtocol::new(lane);
-        let stream = soon(self.control.open_stream(self.target, protocol)).await;
+        let stream = with_timeout(self.control.open_stream(self.target, protocol)).await;
         let mut stream = stream.expect("the node accepts the lane");
         stream.write_all(bytes).await.expect("the stream takes them");
         stream.flush().await.expect("the stream takes them");
@@ -199,8 +199,8 @@ pub(crate) fn hello_frame(node: NodeId) -> Vec<u8> {
     frame(&cbor::encode(&hello(node)))
 }
 
-/// Forwards connections to a port until it is frozen: then it keeps them open and carries nothing,
-/// as a network does that lost its way.
+/// A proxy that forwards connections to a port. Once frozen, it keeps them open but forwards
+/// nothing, like a network that silently drops packets.
 pub(crate) struct Proxy {
     pub(crate) port: u16,
     frozen: watch::Sender<bool>,

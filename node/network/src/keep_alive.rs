@@ -1,5 +1,4 @@
-//! Keep-alive (the *pulse*): each side writes one byte every second, so a dead connection is
-//! detected.
+//! Keep-alive: each side writes one byte every second, so that a dead connection is detected.
 //!
 //! The keep-alive is per connection, not per lane: an idle lane costs nothing, and a lane that
 //! waits for its consumer is not mistaken for a dead one. The bytes also keep middleboxes from
@@ -16,36 +15,36 @@ use tokio::{
 
 use crate::meter::Meter;
 
-/// Interval between keep-alive bytes. It is much shorter than [`SILENCE`].
-const BEAT: Duration = Duration::from_secs(1);
+/// Interval between keep-alive bytes. It is much shorter than [`SILENCE_TIMEOUT`].
+const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Time without a keep-alive after which a connection counts as lost. It is longer than any pause
 /// of a healthy process. TCP alone needs about 15 minutes to detect the loss.
-pub const SILENCE: Duration = Duration::from_secs(10);
+pub const SILENCE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum number of [`SILENCE`] periods for which bulk data from the peer may delay a keep-alive.
-/// The bound is needed because that data may be arriving on another connection.
+/// Maximum number of [`SILENCE_TIMEOUT`] periods for which bulk data from the peer may delay a
+/// keep-alive. The bound is needed because that data may be arriving on another connection.
 const BUSY_PERIODS: u32 = 6;
 
 /// Sends keep-alives until the stream breaks.
-pub(crate) async fn beat(mut stream: Stream) {
+pub(crate) async fn send(mut stream: Stream) {
     while stream.write_all(&[1]).await.is_ok() && stream.flush().await.is_ok() {
-        sleep(BEAT).await;
+        sleep(INTERVAL).await;
     }
 }
 
 /// Reads the peer's keep-alives. Returns when they time out, when the stream breaks, or if the peer
 /// does not open the stream in time.
 pub(crate) async fn listen(stream: oneshot::Receiver<Stream>, meter: &Meter) {
-    let Ok(Ok(mut stream)) = timeout(SILENCE, stream).await else {
+    let Ok(Ok(mut stream)) = timeout(SILENCE_TIMEOUT, stream).await else {
         return;
     };
-    let mut beats = [0; 64];
+    let mut buffer = [0; 64];
     let mut missed = 0;
     while missed < BUSY_PERIODS {
-        match timeout(SILENCE, stream.read(&mut beats)).await {
+        match timeout(SILENCE_TIMEOUT, stream.read(&mut buffer)).await {
             Ok(Ok(1..)) => missed = 0,
-            Err(_) if meter.received.had_bulk(SILENCE / 2) => missed += 1,
+            Err(_) if meter.received.had_bulk(SILENCE_TIMEOUT / 2) => missed += 1,
             _ => return,
         }
     }
