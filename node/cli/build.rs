@@ -29,9 +29,9 @@ const SOURCES: [&str; 12] = [
     "sdk/typescript/src",
 ];
 
-/// Prefixes of the variables that configure the outer build. Members compare modules by hash, so
-/// none may reach the build of the contracts. `CARGO_MAKEFLAGS` stays: with it, both builds share
-/// one limit of parallel jobs.
+/// Prefixes of the variables that configure the outer build. They are removed for the contracts'
+/// build, which must be reproducible because members compare modules by hash. `CARGO_MAKEFLAGS` is
+/// kept, so that both builds share one limit of parallel jobs.
 const OUTER_BUILD: [&str; 11] = [
     "CARGO_BUILD_",
     "CARGO_CFG_",

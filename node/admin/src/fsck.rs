@@ -28,72 +28,75 @@ use precinto_storage::{
     verify::{Check, Examination, Finding, Severity, differences},
 };
 
-/// Name of the check beside those of storage.
+/// Name of the check that executes the blocks again.
 const REPLAY: &str = "replay";
 
 /// A stopped node.
-pub struct Stopped {
+pub struct StoppedNode {
     config: NodeConfig,
     genesis: Genesis,
     directory: ChannelDirectory,
 }
 
-/// How a check went, and how long it took.
-pub struct Timed {
-    /// Its name.
+/// The result and the duration of one check.
+pub struct CheckResult {
+    /// Name of the check.
     pub name: &'static str,
-    /// Rows, entries or items looked at.
+    /// Number of rows, entries or items that were checked.
     pub rows: u64,
     /// Time taken.
     pub took: Duration,
-    /// Findings.
+    /// Total number of findings.
     pub count: u64,
-    /// Those that are kept.
+    /// The findings that are reported in detail, which may be fewer than `count`.
     pub findings: Vec<Finding>,
-    /// Why some or all of it could not be checked.
+    /// The reason why the check was skipped or is incomplete.
     pub unchecked: Option<String>,
 }
 
-impl Timed {
-    fn new(name: &'static str) -> Timed {
+impl CheckResult {
+    fn new(name: &'static str) -> CheckResult {
         let took = Duration::ZERO;
         let findings = Vec::new();
-        Timed { name, rows: 0, took, count: 0, findings, unchecked: None }
+        CheckResult { name, rows: 0, took, count: 0, findings, unchecked: None }
     }
 }
 
-/// All checks.
+/// The results of all checks of a node.
 pub struct Report {
     /// The node.
     pub node: NodeId,
-    /// Height of the first and of the newest block, as far as they are known.
-    pub heights: (Option<u64>, Option<u64>),
-    /// Why the node halted, if it did.
+    /// Height of the first stored block, if known.
+    pub first_height: Option<u64>,
+    /// Height of the newest block, if known.
+    pub last_height: Option<u64>,
+    /// The reason why the node halted, if it did.
     pub halted: Option<String>,
     /// The checks.
-    pub checks: Vec<Timed>,
-    /// Why the vault could not be checked, such as a missing key.
+    pub checks: Vec<CheckResult>,
+    /// The reason why the vault could not be checked, such as a missing key.
     pub vault_unchecked: Option<String>,
 }
 
 impl Report {
-    /// The gravest finding that the node does not deal with by itself.
+    /// Returns the highest severity of the findings. Ignores notices, which the node resolves
+    /// automatically.
     pub fn worst(&self) -> Option<Severity> {
         let all = self.checks.iter().flat_map(|check| &check.findings);
         all.map(|finding| finding.severity).filter(|it| *it != Severity::Notice).max()
     }
 }
 
-impl Stopped {
-    /// The node whose directory this is.
+impl StoppedNode {
+    /// Reads the configuration and the genesis of the node in `dir`.
     ///
     /// # Errors
-    /// A configuration or genesis that cannot be read.
-    pub fn new(dir: &Path) -> anyhow::Result<Stopped> {
+    /// If either file cannot be read.
+    pub fn new(dir: &Path) -> anyhow::Result<StoppedNode> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         let genesis = read_genesis(&config.genesis)?;
         let directory = ChannelDirectory::new(&config.data);
-        Ok(Stopped { config, genesis, directory })
+        Ok(StoppedNode { config, genesis, directory })
     }
 
     /// Checks everything; with `replay`, executes every block again. Changes nothing.
@@ -102,17 +105,25 @@ impl Stopped {
     /// [`StorageError::Missing`] and [`StorageError::InUse`]; I/O errors.
     pub fn examine(&self, replay: bool) -> anyhow::Result<Report> {
         let mut examination = self.open()?;
-        let mut checks: Vec<Timed> =
-            Check::ALL.map(|check| timed(&mut examination, check)).into_iter().collect();
+        let mut checks: Vec<CheckResult> =
+            Check::ALL.map(|check| run_check(&mut examination, check)).into_iter().collect();
         let (vault_checks, vault_unchecked) = vault::check(&self.config, examination.ledger());
         checks.extend(vault_checks);
         if replay {
             checks.push(self.replay(&examination)?);
         }
-        let heights = (examination.begins_at(), examination.height());
+        let first_height = examination.begins_at();
+        let last_height = examination.height();
         let halted = std::fs::read(self.config.data.join(boot::HALTED_FILE)).ok();
         let halted = halted.map(|reason| String::from_utf8_lossy(&reason).trim().to_owned());
-        Ok(Report { node: self.config.node, heights, halted, checks, vault_unchecked })
+        Ok(Report {
+            node: self.config.node,
+            first_height,
+            last_height,
+            halted,
+            checks,
+            vault_unchecked,
+        })
     }
 
     fn open(&self) -> Result<Examination, StorageError> {
@@ -120,35 +131,36 @@ impl Stopped {
     }
 
     /// Executes the stored blocks into another ledger and compares the two.
-    fn replay(&self, examination: &Examination) -> anyhow::Result<Timed> {
+    fn replay(&self, examination: &Examination) -> anyhow::Result<CheckResult> {
         let started = Instant::now();
-        let mut timed = Timed::new(REPLAY);
+        let mut result = CheckResult::new(REPLAY);
         let (Some(stored), Some(height)) = (examination.ledger(), examination.height()) else {
-            timed.unchecked = Some("cannot read the ledger's head".into());
-            return Ok(timed);
+            result.unchecked = Some("cannot read the ledger's head".into());
+            return Ok(result);
         };
         if examination.begins_at() != Some(0) {
-            timed.unchecked = Some(
+            result.unchecked = Some(
                 "the ledger started from a snapshot, and earlier blocks are not fetched yet".into(),
             );
-            return Ok(timed);
+            return Ok(result);
         }
         let rebuild = self.execute(examination, height)?;
         let reached = rebuild.ledger().head().map_or(0, |head| head.block.height);
         if reached == height {
-            (timed.rows, timed.count, timed.findings) =
+            (result.rows, result.count, result.findings) =
                 differences(&stored, &rebuild.ledger().view())?;
         } else {
-            timed.unchecked = Some(format!("block {} is missing", reached + 1));
+            result.unchecked = Some(format!("block {} is missing", reached + 1));
         }
         rebuild.discard()?;
-        timed.took = started.elapsed();
-        Ok(timed)
+        result.took = started.elapsed();
+        Ok(result)
     }
 
-    /// A ledger beside the one in use, made of the blocks that are there, up to the one at `last`.
+    /// Builds a second ledger by executing the stored blocks up to height `last`.
     ///
-    /// The Raft log may have newer ones than the ledger, which the node had not applied yet.
+    /// The limit is needed because the Raft log may hold newer blocks, which the node has not
+    /// applied yet.
     fn execute(&self, examination: &Examination, last: u64) -> anyhow::Result<Rebuild> {
         let code = Box::new(CodeDirectory(self.config.code.clone()));
         let (tools, _) = boot::tools(Runtime::new, code, &self.config.data)?;
@@ -158,28 +170,29 @@ impl Stopped {
             let height = replay.height() + 1;
             let block = examination.next_block(height, replay.entry().0, &replay.content())?;
             let Some(block) = block else { break };
-            // A summary that cannot be read or is stale leads nowhere else than none.
+            // An unreadable or stale summary leads to the same result as a missing summary.
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());
-            let again = || format!("cannot re-execute block {height}");
-            let prepared = verify::prepare_again(&block, &tools.keys).with_context(again)?;
+            let failure_context = || format!("cannot re-execute block {height}");
+            let prepared =
+                verify::prepare_again(&block, &tools.keys).with_context(failure_context)?;
             let expected = summary.map(|summary| summary.state_root);
-            let executed = replay.execute(&prepared, expected).with_context(again)?;
+            let executed = replay.execute(&prepared, expected).with_context(failure_context)?;
             replay.commit(executed, block)?;
         }
         Ok(rebuild)
     }
 
-    /// Computes anew, in place, what can be computed from the rest of the ledger.
+    /// Recomputes, in place, the tables that are derived from the rest of the ledger.
     ///
     /// # Errors
-    /// Why it cannot be done.
+    /// If the ledger cannot be opened, read or written.
     pub fn reindex(&self) -> anyhow::Result<()> {
         let identity = self.open()?.identity();
         Ok(self.directory.reindex(&identity)?)
     }
 
-    /// Lets a vault whose write-ahead log is damaged open again, without the writes from the damage
-    /// on.
+    /// Repairs a vault whose write-ahead log is damaged, by discarding the damaged write and all
+    /// later writes.
     ///
     /// # Errors
     /// If the vault has another kind of damage; nothing is changed then.
@@ -189,17 +202,19 @@ impl Stopped {
         Ok(())
     }
 
-    /// Makes the ledger anew from its blocks and puts it in the place of the damaged one; gives
-    /// where that was set aside. For a node whose Raft log is whole.
+    /// Rebuilds the ledger from its blocks, and replaces the damaged ledger. Returns the path to
+    /// which the damaged ledger was moved. The node's Raft log must be intact.
     ///
     /// # Errors
-    /// Why it cannot be done; nothing is changed then.
+    /// If a block is missing or cannot be executed, or storage fails. Nothing is changed then.
     pub fn repair(&self) -> anyhow::Result<PathBuf> {
         let mut examination = self.open()?;
-        // Tells how far the ledger came, and what was committed.
+        // This check determines the height that the ledger reached, and which entries were
+        // committed.
         examination.run(Check::RaftLog);
-        // No further: of newer blocks no root is known by which to find the Raft group that was in
-        // force. The node applies them itself, with the changes of the group between them.
+        // Stop at the ledger's height. Replay uses a block's state root to find the Raft membership
+        // that applied, and newer blocks have no known root. The node applies those blocks itself,
+        // with the membership changes between them.
         let height = examination.height().or_else(|| examination.ends_at()).unwrap_or(0);
         let rebuild = self.execute(&examination, height)?;
         let reached = rebuild.ledger().head().map_or(0, |head| head.block.height);
@@ -212,10 +227,10 @@ impl Stopped {
     }
 }
 
-fn timed(examination: &mut Examination, check: Check) -> Timed {
+fn run_check(examination: &mut Examination, check: Check) -> CheckResult {
     let started = Instant::now();
     let checked = examination.run(check);
-    Timed {
+    CheckResult {
         name: check.name(),
         rows: checked.rows,
         took: started.elapsed(),

@@ -12,14 +12,15 @@ use tokio::time::sleep;
 use super::{exit::Failure, output};
 use crate::output::progress::Progress;
 
-/// How long no record may arrive before the wait ends: longer than a node's pause between attempts.
+/// The wait fails if no record arrives for this long. The value exceeds a node's pause between
+/// attempts to fetch a record.
 const STALLED_AFTER: Duration = Duration::from_secs(20);
 
 const POLL: Duration = Duration::from_millis(500);
 
 /// The records that a command needs.
 #[derive(Clone, Copy)]
-pub struct Needed<'a> {
+pub struct RequiredRecords<'a> {
     /// Name of the record type.
     pub record_type: &'a str,
     /// The purpose, if only records shared for it count.
@@ -28,7 +29,7 @@ pub struct Needed<'a> {
     pub member: Option<&'a str>,
 }
 
-impl Needed<'_> {
+impl RequiredRecords<'_> {
     /// Returns the node's counts of these records.
     pub async fn coverage(self, client: &Client) -> anyhow::Result<Coverage> {
         Ok(self.report(client).await?.coverage)
@@ -42,11 +43,11 @@ impl Needed<'_> {
         Ok(report)
     }
 
-    /// Waits while missing records arrive. With `incomplete`, only prints a notice about them, as
-    /// it does for lost records.
+    /// Waits until the missing records have arrived. If `incomplete` is true, prints a notice
+    /// instead of waiting. Lost records only cause a notice.
     ///
     /// # Errors
-    /// `incomplete` if records are missing and none has arrived for a while.
+    /// With the code `incomplete`, if records are missing and none has arrived for a while.
     pub async fn wait(self, client: &Client, incomplete: bool) -> anyhow::Result<Coverage> {
         let report = self.await_missing(client, incomplete).await?;
         for (owner, count) in &report.lost {
@@ -88,7 +89,7 @@ impl Needed<'_> {
     }
 }
 
-/// Says how many records of which member are missing; `None` if none is.
+/// Describes the number of missing records per member; `None` if no record is missing.
 pub fn describe_missing(coverage: &Coverage) -> Option<String> {
     let missing = coverage.sources.iter().filter(|it| it.missing > 0);
     let missing: Vec<_> = missing.map(|it| format!("{} from {}", it.missing, it.member)).collect();

@@ -11,17 +11,17 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::{
-    exit::{Failure, Negative},
+    exit::{ConditionNotMet, Failure},
     output,
 };
 
-/// The column or field that an export gains.
+/// The column or field that is added to an export while the node is cut off.
 pub(crate) const COLUMN: &str = precinto_import::CUT_OFF_COLUMN;
 
-/// The last mark of a response to this command.
+/// The last cut-off status that a response to this command reported.
 static SEEN: Mutex<Option<CutOff>> = Mutex::new(None);
 
-/// Whether the user has stated an age, which the node then enforces.
+/// Whether the user specified `--max-age`, which the node then enforces.
 static HAS_MAX_AGE: AtomicBool = AtomicBool::new(false);
 
 /// Whether the command's output says that the node is cut off.
@@ -31,8 +31,8 @@ fn seen() -> Option<CutOff> {
     *SEEN.lock()
 }
 
-/// Awaits calls of a client, and records the marks of their responses. A spawned task needs its own
-/// call.
+/// Awaits client calls, and records whether their responses report that the node is cut off. A
+/// spawned task must wrap its own calls.
 pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
     on_cut_off(|it| *SEEN.lock() = Some(it), calls)
 }
@@ -44,14 +44,14 @@ pub(crate) async fn watching(
 ) -> anyhow::Result<()> {
     HAS_MAX_AGE.store(has_max_age, Ordering::Relaxed);
     let result = observed(command).await;
-    let has_result = result.as_ref().err().is_none_or(|it| it.is::<Negative>());
+    let has_result = result.as_ref().err().is_none_or(|it| it.is::<ConditionNotMet>());
     if let Some(notice) = notice().filter(|_| has_result && !IS_PRINTED.load(Ordering::Relaxed)) {
         output::notice(format_args!("warning: {notice}, so the result may lack later changes"));
     }
     result
 }
 
-/// Ends a result for people with the mark, if the node is cut off.
+/// Prints a final warning line in the text output, if the node is cut off.
 pub(crate) fn print() {
     if let Some(notice) = notice() {
         output::line(format_args!("NOT CONFIRMED: {notice}, so this may lack later changes"));
@@ -59,7 +59,8 @@ pub(crate) fn print() {
     }
 }
 
-/// Says since when the node is cut off, if it is.
+/// Returns a message with the time since which the node is cut off; `None` if the node is
+/// connected.
 pub(crate) fn notice() -> Option<String> {
     seen().map(|it| {
         format!("the node is cut off from the network since {} UTC", output::time(it.since_ms))
@@ -71,8 +72,8 @@ pub(crate) fn since() -> Option<String> {
     seen().map(|it| rfc_3339(it.since_ms))
 }
 
-/// Returns a JSON result with [`COLUMN`] in its object, or in each object of its array, if the node
-/// is cut off.
+/// Adds [`COLUMN`] to a JSON object, or to each object of an array. Returns `None` if the node is
+/// not cut off.
 pub(crate) fn marked(result: &impl Serialize) -> Option<Value> {
     let since = since()?;
     let mut value = serde_json::to_value(result).expect("our own types serialize");
@@ -90,11 +91,12 @@ fn rfc_3339(time_ms: u64) -> String {
     format!("{}Z", output::time(time_ms).replace(' ', "T"))
 }
 
-/// Ends a command that has the option `--check`. A stale answer never meets the condition.
+/// Returns the result of a command that has the option `--check`. A stale response fails the check,
+/// unless `--max-age` accepts it.
 pub(crate) fn verdict(check: bool, is_met: bool) -> anyhow::Result<()> {
     match notice() {
         _ if !check => Ok(()),
-        _ if !is_met => Err(Negative.into()),
+        _ if !is_met => Err(ConditionNotMet.into()),
         Some(notice)
             if seen().is_some_and(|it| it.stale) && !HAS_MAX_AGE.load(Ordering::Relaxed) =>
         {

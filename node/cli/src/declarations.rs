@@ -44,16 +44,23 @@ pub(crate) struct TableOptions {
 pub(crate) struct Declarations {
     /// The documents. Those of a table are valid; those of a JSON file are not checked yet.
     pub(crate) documents: Vec<Document>,
-    /// The reference, the first row and the errors of each invalid declaration of a table.
-    pub(crate) refused: Vec<(Option<String>, Place, Vec<Fault>)>,
+    pub(crate) refused: Vec<InvalidDeclaration>,
+}
+
+/// A declaration in a table that failed validation.
+pub(crate) struct InvalidDeclaration {
+    pub(crate) reference: Option<String>,
+    /// Position of the declaration's first row.
+    pub(crate) place: Place,
+    pub(crate) faults: Vec<Fault>,
 }
 
 impl TableOptions {
-    /// Reads a file as JSON documents, unless it is a table or any option is specified. Reports the
-    /// reading of a table on standard error.
+    /// Reads a file of declarations. It is parsed as JSON, unless it is a table or a table option
+    /// is specified. For a table, prints the detected format and columns on standard error.
     ///
     /// # Errors
-    /// If the file cannot be read, its columns do not fit, or it has no declarations.
+    /// If the file cannot be read, its columns cannot be mapped, or it has no declarations.
     pub(crate) fn read(&self, file: &Path) -> anyhow::Result<Declarations> {
         let mapping = self.reading.mapping()?;
         let defaults = self.defaults()?;
@@ -63,14 +70,14 @@ impl TableOptions {
                 Err(error) if error.code == "is-a-table" => {}
                 found => {
                     let found = found.map_err(|it| reading::failure(file, it))?;
-                    let documents = documents::placed(file, found)?;
+                    let documents = documents::with_positions(file, found)?;
                     return Ok(Declarations { documents, refused: Vec::new() });
                 }
             }
         }
         let (all, summary) =
             declarations::read(Cursor::new(&bytes), &mapping, &defaults).map_err(|error| {
-                // A table in a format that is not read, such as Parquet.
+                // Detect a table in an unsupported format, such as Parquet.
                 match json_documents(&bytes) {
                     Err(other)
                         if error.code == "unsupported-file" && other.code == "is-a-table" =>
@@ -99,7 +106,11 @@ impl TableOptions {
                 Ok(it) => read.documents.push(Document { place: it.place, text: it.text }),
                 Err(it) => {
                     let faults = it.errors.into_iter().map(|error| fault(it.place, error));
-                    read.refused.push((it.reference, it.place, faults.collect()));
+                    read.refused.push(InvalidDeclaration {
+                        reference: it.reference,
+                        place: it.place,
+                        faults: faults.collect(),
+                    });
                 }
             }
         }

@@ -20,7 +20,8 @@ use crate::{
     remedy::{flags, quoted, with_flags},
 };
 
-/// Most allowed values that are listed with their names.
+/// Maximum number of values that are listed in detail. Longer lists of allowed codes omit the
+/// codes' names.
 const MAX_NAMED: usize = 25;
 
 /// Longest line of a list of allowed values, in characters.
@@ -54,18 +55,18 @@ pub struct Drafting {
 
 /// A table that is being imported.
 pub struct Drafted<'a> {
-    /// The name that the user gave.
+    /// The file name that the user specified.
     pub path: &'a Path,
     /// The content.
     pub input: &'a File,
-    /// What the table holds.
+    /// The kind of data in the table.
     pub kind: Kind,
     /// The user's options.
     pub mapping: &'a Mapping,
 }
 
 impl Drafting {
-    /// Writes the draft if the user asked for one, and returns whether that is so.
+    /// Writes the draft if `--draft` is specified. Returns whether a draft was written.
     ///
     /// # Errors
     /// If the file is not a table, or the draft cannot be written.
@@ -87,8 +88,9 @@ impl Drafted<'_> {
             .map_err(|it| reading::failure(self.path, it))
     }
 
-    /// Helps after an import has refused the table. Without a mapping, writes a draft beside the
-    /// table if that saves further runs; with one, prints all that the mapping leaves open.
+    /// Suggests a next step after an import has refused the table. Without a mapping, writes a
+    /// draft mapping beside the table, if a draft would help. With a mapping, prints the questions
+    /// that the mapping leaves open.
     pub fn offer(&self, has_mapping: bool) {
         let Ok(draft) = self.draft() else { return };
         if has_mapping {
@@ -224,7 +226,7 @@ fn text(draft: &Draft) -> String {
     let mut out = INTRODUCTION.to_owned();
     let mut options = json!(draft.mapping);
     for question in &draft.questions {
-        ask(&mut out, question, &draft.questions, &mut options);
+        write_question(&mut out, question, &draft.questions, &mut options);
     }
     let options = options
         .as_object()
@@ -273,14 +275,14 @@ fn unread_column(out: &mut String, column: &DraftColumn) {
     }
 }
 
-/// Whether an option describes one file, so that a mapping file never supplies it.
+/// Whether an option applies to one input file only, so that a mapping file cannot set it.
 fn is_for_one_run(option: &str) -> bool {
     option.starts_with("typed_")
 }
 
-/// Writes a decision. A list has one line, with the entries of all its questions and those that the
-/// user has given.
-fn ask(out: &mut String, question: &Question, all: &[Question], options: &mut Value) {
+/// Writes a question for the user to answer. If several questions concern the same list option, the
+/// list is written once, after the last of them, with the user's entries and all suggested entries.
+fn write_question(out: &mut String, question: &Question, all: &[Question], options: &mut Value) {
     let Question { detail, hint, remedy, .. } = question;
     out.push('\n');
     comment(out, detail);

@@ -22,40 +22,51 @@ const LOCAL_CONFIG: &str = "network-configs/dev.toml";
 
 const DEV: &str = include_str!("../../../network-configs/dev.toml");
 
-/// Name, description and text of each template.
-pub(crate) const TEMPLATES: [(&str, &str, &str); 4] = [
-    (
-        "production",
-        "Three members on their own hosts; edit it for `network draft`",
-        include_str!("../../../network-configs/production.toml"),
-    ),
-    ("dev", "Four members on this machine; explains every field", DEV),
-    (
-        "bconnect",
-        "The topology of bConnect on this machine: five members, six nodes",
-        include_str!("../../../network-configs/bconnect.toml"),
-    ),
-    (
-        "cadena",
-        "The topology of CADENA on this machine: eight members, five voters",
-        include_str!("../../../network-configs/cadena.toml"),
-    ),
+/// A template of a network configuration file.
+pub(crate) struct Template {
+    pub(crate) name: &'static str,
+    description: &'static str,
+    text: &'static str,
+}
+
+pub(crate) const TEMPLATES: [Template; 4] = [
+    Template {
+        name: "production",
+        description: "Three members on their own hosts; edit it for `network draft`",
+        text: include_str!("../../../network-configs/production.toml"),
+    },
+    Template {
+        name: "dev",
+        description: "Four members on this machine; explains every field",
+        text: DEV,
+    },
+    Template {
+        name: "bconnect",
+        description: "The topology of bConnect on this machine: five members, six nodes",
+        text: include_str!("../../../network-configs/bconnect.toml"),
+    },
+    Template {
+        name: "cadena",
+        description: "The topology of CADENA on this machine: eight members, five voters",
+        text: include_str!("../../../network-configs/cadena.toml"),
+    },
 ];
 
 /// Prints the template `name`, or the list of templates.
 pub(crate) fn print_template(name: Option<&str>, json: bool) -> anyhow::Result<()> {
     if let Some(name) = name {
-        let found = TEMPLATES.iter().find(|it| it.0 == name);
-        let (_, _, text) = found.with_context(|| format!("there is no template {name}"))?;
+        let found = TEMPLATES.iter().find(|it| it.name == name);
+        let Template { text, .. } =
+            found.with_context(|| format!("there is no template {name}"))?;
         let document = json!({ "name": name, "template": text });
         output::result(json, &document, format_args!("{}", text.trim_end()));
     } else if json {
-        let list = TEMPLATES.map(|(name, about, _)| json!({ "name": name, "description": about }));
+        let list = TEMPLATES.map(|Template { name, description, .. }| json!({ "name": name, "description": description }));
         output::json(&json!({ "templates": list }));
     } else {
         let mut table = Table::new(["TEMPLATE", "DESCRIPTION"]);
-        for (name, about, _) in TEMPLATES {
-            table.row([name.to_owned(), about.to_owned()]);
+        for Template { name, description, .. } in TEMPLATES {
+            table.row([name.to_owned(), description.to_owned()]);
         }
         output::table(&table);
     }

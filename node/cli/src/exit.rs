@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::output;
 
-/// What the exit codes mean, as `--help` and docs/using/CLI.md tell it.
+/// The explanation of the exit codes, for `--help` and docs/using/CLI.md.
 pub const HELP: &str = "\
 Exit codes:
   0  success
@@ -18,22 +18,22 @@ Exit codes:
   4  not logged in, or permission denied
   5  the condition that --check tests is not met";
 
-/// How a command ended.
+/// The exit code of an unsuccessful command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 pub enum Exit {
-    /// Refused or failed, and would be again.
+    /// The command was refused or failed, and a retry will not help.
     Failed = 1,
-    /// The command line cannot be right.
+    /// The command line is invalid.
     Usage = 2,
     /// Not possible at the moment, or the outcome is not known yet.
     Retry = 3,
     /// Not logged in, or not allowed.
     Denied = 4,
-    /// The answer is no, where one was asked for.
-    Negative = 5,
+    /// The condition that `--check` tests is not met.
+    ConditionNotMet = 5,
 }
 
-/// An error that knows what its user can do about it.
+/// An error with a stable code, an exit code, and a hint for the user.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Failure {
@@ -45,12 +45,13 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// The command line cannot be right: something it names does not exist.
+    /// Creates a failure for an invalid command line, such as an argument that names an unknown
+    /// member.
     pub fn usage(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
         Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Usage, cause: None }
     }
 
-    /// Refused or failed, and would be again.
+    /// Creates a permanent failure, for which a retry will not help.
     pub fn failed(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
         Failure {
             message: message.into(),
@@ -61,20 +62,20 @@ impl Failure {
         }
     }
 
-    /// Not possible at the moment, or the outcome is not known yet.
+    /// Creates a failure that is temporary, or whose outcome is not known yet.
     pub fn retry(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
         Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Retry, cause: None }
     }
 
-    /// There is no session at the node with this address. The code is the node's for a session that
-    /// has ended.
+    /// Creates the failure for a missing session at `url`. It has the same code as the node's error
+    /// for an expired session.
     pub(crate) fn not_logged_in(url: &str) -> Self {
         let failed =
             Self::failed("unauthorized", format!("not logged in at {url}"), "run `precinto login`");
         Failure { exit: Exit::Denied, ..failed }
     }
 
-    /// Keeps the reason why a proof was refused, for a report that sorts the refusals.
+    /// Attaches the reason why a proof was refused, so that a report can classify the refusal.
     pub(crate) fn because(self, cause: ProofError) -> Self {
         Failure { cause: Some(Box::new(cause)), ..self }
     }
@@ -92,19 +93,20 @@ impl Failure {
     }
 }
 
-/// The answer to `--check` is no. It was printed; there is nothing to add.
+/// The condition of `--check` is not met. The result is already printed, so this error only sets
+/// the exit code.
 #[derive(Debug, thiserror::Error)]
 #[error("the checked condition is not met")]
-pub struct Negative;
+pub struct ConditionNotMet;
 
-/// Something is wrong with what was to be checked. It was printed; there is nothing to add.
+/// A check found problems. They are already printed, so this error only sets the exit code.
 #[derive(Debug, thiserror::Error)]
 #[error("the check found problems")]
 pub struct Found;
 
-/// What is told of an error.
+/// An error as it is printed.
 #[derive(PartialEq, Eq, Debug, Serialize)]
-struct Told {
+struct ErrorReport {
     detail: String,
     code: String,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -112,32 +114,33 @@ struct Told {
     exit: u8,
 }
 
-/// Tells of an error on standard error, as text or as one line of JSON; gives the exit code.
+/// Prints an error on standard error, as text or as one line of JSON, and returns the exit code.
 pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
     if error.chain().any(is_closed_pipe) {
-        // Whoever read our output (`| head`) has seen enough.
+        // The reading process, such as `head`, closed the pipe, which is not an error.
         return ExitCode::SUCCESS;
     }
-    if error.is::<Negative>() {
-        return ExitCode::from(Exit::Negative as u8);
+    if error.is::<ConditionNotMet>() {
+        return ExitCode::from(Exit::ConditionNotMet as u8);
     }
     if error.is::<Found>() {
         return ExitCode::from(Exit::Failed as u8);
     }
-    let told = tell(error);
+    let described = describe(error);
     if json {
-        let line = serde_json::json!({ "error": told });
+        let line = serde_json::json!({ "error": described });
         output::notice(format_args!("{line}"));
     } else {
-        output::notice(format_args!("error: {} [{}]", told.detail, told.code));
-        if !told.hint.is_empty() {
-            output::notice(format_args!("hint: {}", told.hint));
+        output::notice(format_args!("error: {} [{}]", described.detail, described.code));
+        if !described.hint.is_empty() {
+            output::notice(format_args!("hint: {}", described.hint));
         }
-        if let Some(path) = served_page(&told.hint).or_else(|| served_page(&told.detail)) {
+        if let Some(path) = served_page(&described.hint).or_else(|| served_page(&described.detail))
+        {
             output::notice(format_args!("manual: every node serves that page at {path}"));
         }
     }
-    ExitCode::from(told.exit)
+    ExitCode::from(described.exit)
 }
 
 /// Returns the URL path of the first page of the manual that the text names.
@@ -151,8 +154,8 @@ fn is_closed_pipe(error: &(dyn std::error::Error + 'static)) -> bool {
     error.downcast_ref::<io::Error>().is_some_and(|it| it.kind() == io::ErrorKind::BrokenPipe)
 }
 
-fn tell(error: &anyhow::Error) -> Told {
-    let of = |detail: String, code: &str, hint: &str, exit: Exit| Told {
+fn describe(error: &anyhow::Error) -> ErrorReport {
+    let of = |detail: String, code: &str, hint: &str, exit: Exit| ErrorReport {
         detail,
         code: code.to_owned(),
         hint: hint.to_owned(),
@@ -216,29 +219,29 @@ mod tests {
 
     #[test]
     fn each_kind_of_error_has_its_exit_code() {
-        assert_eq!(tell(&problem(401, false)).exit, 4);
-        assert_eq!(tell(&problem(403, false)).exit, 4);
-        assert_eq!(tell(&problem(409, false)).exit, 1);
-        assert_eq!(tell(&problem(429, true)).exit, 3);
-        assert_eq!(tell(&Failure::usage("a", "b", "c").into()).exit, 2);
-        assert_eq!(tell(&Failure::retry("a", "b", "c").into()).exit, 3);
-        assert_eq!(tell(&anyhow::anyhow!("broken")).exit, 1);
+        assert_eq!(describe(&problem(401, false)).exit, 4);
+        assert_eq!(describe(&problem(403, false)).exit, 4);
+        assert_eq!(describe(&problem(409, false)).exit, 1);
+        assert_eq!(describe(&problem(429, true)).exit, 3);
+        assert_eq!(describe(&Failure::usage("a", "b", "c").into()).exit, 2);
+        assert_eq!(describe(&Failure::retry("a", "b", "c").into()).exit, 3);
+        assert_eq!(describe(&anyhow::anyhow!("broken")).exit, 1);
     }
 
     #[test]
-    fn what_code_and_hint_are_told_with_the_context() {
-        let told = tell(&problem(409, false));
-        assert_eq!((told.detail.as_str(), told.code.as_str()), ("what", "some-code"));
-        assert_eq!(told.hint, "how");
+    fn an_error_report_has_the_context_the_code_and_the_hint() {
+        let described = describe(&problem(409, false));
+        assert_eq!((described.detail.as_str(), described.code.as_str()), ("what", "some-code"));
+        assert_eq!(described.hint, "how");
         let failure: anyhow::Error = Failure::failed("bad-rows", "3 rows are bad", "mend").into();
-        let told = tell(&failure.context("list.csv"));
+        let described = describe(&failure.context("list.csv"));
         assert_eq!(
-            (told.detail.as_str(), told.code.as_str()),
+            (described.detail.as_str(), described.code.as_str()),
             ("list.csv: 3 rows are bad", "bad-rows")
         );
         let io: Result<(), _> = Err(io::Error::other("gone"));
-        let told = tell(&io.context("cannot read list.csv").unwrap_err());
-        assert_eq!(told.detail, "cannot read list.csv: gone");
+        let described = describe(&io.context("cannot read list.csv").unwrap_err());
+        assert_eq!(described.detail, "cannot read list.csv: gone");
     }
 
     #[test]

@@ -9,18 +9,18 @@ use std::{
 use anyhow::{Context, ensure};
 use precinto_protocol::aeo::Date;
 
-/// A day, for arguments.
+/// Parses a date argument in the format `YYYY-MM-DD`.
 ///
 /// # Errors
-/// If it is none, or before 1970: how to write one.
+/// If the text is not a date, or the date is before 1970. The error names the expected format.
 pub fn day(text: &str) -> Result<Date, String> {
     Date::parse(text).ok_or_else(|| "expected a date as YYYY-MM-DD".into())
 }
 
-/// The first `limit` bytes of `file`, or of standard input if it is `-`.
+/// Reads the first `limit` bytes of `file`, or of standard input if `file` is `-`.
 ///
 /// # Errors
-/// If it cannot be read.
+/// If the input cannot be read.
 pub fn read(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let read = open(file)?.take(limit as u64).read_to_end(&mut bytes);
@@ -35,10 +35,10 @@ fn open(file: &Path) -> anyhow::Result<Box<dyn Read>> {
     Ok(Box::new(File::open(file).with_context(|| format!("cannot read {}", file.display()))?))
 }
 
-/// All of `file`, or of standard input if it is `-`.
+/// Reads all of `file`, or of standard input if `file` is `-`.
 ///
 /// # Errors
-/// If it cannot be read, or has more than `limit` bytes.
+/// If the input cannot be read, or has more than `limit` bytes.
 pub fn whole(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
     lines(file, limit, limit)
 }

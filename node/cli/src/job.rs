@@ -1,5 +1,5 @@
-//! This process as the training job of a node. `node/api/src/training/child.rs` describes the
-//! streams between the two.
+//! Support for running this binary as a node's training job. `node/api/src/training/child.rs`
+//! describes how the node and the job communicate.
 
 use std::{env, io, process, sync::OnceLock, thread};
 
@@ -42,7 +42,7 @@ pub fn adopt() -> anyhow::Result<()> {
     let (url, token) = access.trim_end().split_once(' ').context("the node sent no token")?;
     let client = Client::new(url, token)?;
     CLIENT.get_or_init(|| client);
-    // The pipe closes however the node ends, also after SIGKILL.
+    // Exit when the node does. The pipe closes whenever the node ends, even after SIGKILL.
     thread::Builder::new().name("parent".into()).spawn(|| {
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
         process::exit(1);

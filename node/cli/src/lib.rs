@@ -45,7 +45,7 @@ use commands::{
 };
 use target::{Target, TargetArgs};
 
-/// How long a command waits for its transaction to be final.
+/// Maximum time that a command waits for its transaction to become final.
 const WAIT: Duration = Duration::from_secs(20);
 
 /// Precinto: a permissioned ledger with which customs administrations share verifiable data
@@ -168,15 +168,16 @@ enum Command {
 }
 
 impl Cli {
-    /// Whether machines read the output.
+    /// Whether `--json` is specified.
     pub fn json(&self) -> bool {
         self.json
     }
 
-    /// Does what was asked.
+    /// Runs the command.
     pub async fn run(self) -> anyhow::Result<()> {
         match self.command {
-            // These wait for nodes, or report the outage themselves.
+            // These commands need no cut-off warning: they wait for the nodes, or report an outage
+            // themselves.
             Command::Network(network::NetworkCommand::Run(_)) | Command::Status { .. } => {
                 self.dispatch().await
             }
@@ -186,7 +187,7 @@ impl Cli {
 
     async fn dispatch(self) -> anyhow::Result<()> {
         let Cli { target, json, log_format, command } = self;
-        // A node starts its log itself, as its configuration says.
+        // A node sets up its own logging from its configuration.
         if !matches!(command, Command::Node(node::NodeCommand::Run { .. })) {
             logging::of_command();
             // Like a node, a development network handles signals itself.
@@ -244,10 +245,10 @@ mod tests {
 
     use super::*;
 
-    /// Commands below this one with an argument of one of these ids.
-    fn with(command: &clap::Command, ids: &[Id]) -> Vec<String> {
+    /// Returns the subcommands, at any depth, that have an argument with one of `ids`.
+    fn commands_with_arguments(command: &clap::Command, ids: &[Id]) -> Vec<String> {
         let of = |command: &clap::Command| {
-            let mut found = with(command, ids);
+            let mut found = commands_with_arguments(command, ids);
             let shadows = command.get_arguments().any(|it| ids.contains(it.get_id()));
             found.extend(shadows.then(|| command.get_name().to_owned()));
             found
@@ -255,13 +256,13 @@ mod tests {
         command.get_subcommands().flat_map(of).collect()
     }
 
-    /// Such an argument would get the value of the global one, and nothing would say so.
+    /// An argument with the id of a global option would silently receive that option's value.
     #[test]
     fn no_argument_has_the_name_of_a_global_one() {
         let cli = Cli::command();
         let global = cli.get_arguments().filter(|it| it.is_global_set());
         let ids: Vec<Id> = global.map(|it| it.get_id().clone()).collect();
         assert!(!ids.is_empty());
-        assert_eq!(with(&cli, &ids), [""; 0]);
+        assert_eq!(commands_with_arguments(&cli, &ids), [""; 0]);
     }
 }

@@ -4,9 +4,9 @@ mod version;
 
 use std::process::ExitCode;
 
-/// A node makes and frees millions of small pieces on several threads: with the system's allocator
-/// it spends an eighth more CPU time on each transaction, and keeps more memory. RocksDB uses it
-/// too.
+/// A node allocates and frees millions of small objects on several threads. With the system
+/// allocator, it uses an eighth more CPU time per transaction, and retains more memory. RocksDB
+/// uses this allocator too.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

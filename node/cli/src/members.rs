@@ -29,7 +29,7 @@ pub async fn known_member(client: &Client, member: &str) -> anyhow::Result<()> {
     Err(Failure::usage("unknown-member", format!("unknown member {member:?}"), hint).into())
 }
 
-/// Refuses an id that is not a present member's. Proposals use this check.
+/// Refuses an id that does not belong to a current member. Proposals use this check.
 pub async fn present_member(client: &Client, member: &str) -> anyhow::Result<()> {
     match former(client).await?.iter().find(|it| it.id == member) {
         Some(it) => {
@@ -48,7 +48,7 @@ pub async fn print_former(client: &Client, members: Vec<&String>) -> anyhow::Res
     Ok(())
 }
 
-/// States a member's removal.
+/// Returns the sentence that reports a member's removal.
 pub fn left(member: &str, removed_ms: u64) -> String {
     format!("{member} left the network on {} UTC", output::time(removed_ms))
 }

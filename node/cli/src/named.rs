@@ -11,7 +11,8 @@ use clap::{
 use precinto_protocol::proof::ISSUER_LEFT;
 use precinto_records::nearest;
 
-/// Parses one of these values by its name.
+/// A clap parser for a fixed set of values. It holds the values, and the function that returns a
+/// value's name.
 #[derive(Clone, Copy)]
 pub struct Named<T: 'static>(pub &'static [T], pub fn(T) -> &'static str);
 
@@ -72,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_parses_and_a_slip_is_answered_with_what_was_meant() {
+    fn a_name_parses_and_a_typo_gets_a_suggestion() {
         assert_eq!(parse("uy-rut"), Ok(Scheme::UyRut));
         let error = parse("rut").unwrap_err();
         assert!(error.contains("'cl-rut' or 'uy-rut'"), "{error}");

@@ -20,13 +20,13 @@ pub fn line(text: fmt::Arguments<'_>) {
     }
 }
 
-/// Prints a notice that is no result, to standard error.
+/// Prints a diagnostic message to standard error.
 pub fn notice(text: fmt::Arguments<'_>) {
-    // Without a standard error there is nobody to tell.
+    // A failure to write to standard error cannot be reported anywhere.
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
 
-/// A table for people.
+/// A table in the text output.
 pub struct Table {
     pub(super) headings: Vec<String>,
     pub(super) rows: Vec<Vec<String>>,
@@ -49,7 +49,7 @@ impl Table {
     }
 }
 
-/// Prints a table, or nothing but its headings.
+/// Prints a table. The headings are printed even if there are no rows.
 pub fn table(table: &Table) {
     let mut rendered = comfy_table::Table::new();
     rendered.load_style(comfy_table::presets::NOTHING);
@@ -62,7 +62,7 @@ pub fn table(table: &Table) {
     }
 }
 
-/// Prints a value as JSON, for machines.
+/// Prints a value as indented JSON.
 pub fn json<T: serde::Serialize>(value: &T) {
     // Streamed, because the report of an import may list a million rows.
     let mut out = io::BufWriter::new(io::stdout().lock());
@@ -95,12 +95,12 @@ pub fn plain(text: &str) -> String {
     text.replace(|it: char| it.is_control() || reorders(it), " ")
 }
 
-/// The beginning of a tag or hash, enough to tell it from others on one page.
+/// Shortens a tag or a hash to a prefix that is long enough to distinguish it in a listing.
 pub fn short(hash: &str) -> &str {
     hash.get(..16).unwrap_or(hash)
 }
 
-/// A length of time in whole units of the largest kind that it has: `3 d`, `5 h`, `12 min`, `8 s`.
+/// Formats a duration in its largest unit, rounded down: `3 d`, `5 h`, `12 min`, `8 s`.
 pub fn span(span_ms: u64) -> String {
     let seconds = span_ms / 1000;
     let units = [(86_400, "d"), (3600, "h"), (60, "min")];
@@ -109,7 +109,7 @@ pub fn span(span_ms: u64) -> String {
     format!("{} {name}", seconds / length)
 }
 
-/// A time in milliseconds since 1970 as `YYYY-MM-DD HH:MM:SS` UTC.
+/// Formats Unix time in milliseconds as `YYYY-MM-DD HH:MM:SS` in UTC.
 pub fn time(time_ms: u64) -> String {
     let date = precinto_protocol::aeo::Date::of_ms(time_ms);
     let seconds = time_ms / 1000 % 86_400;
@@ -121,8 +121,8 @@ pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Returns the time at which an authorization's status began. An authorization that is not yet
-/// valid shows none, because a reader would take the time of its recording for its first day.
+/// Formats the time at which an authorization's status began. Returns `-` for an authorization that
+/// is not yet valid, because a reader would mistake its recording time for its first day.
 pub fn status_since(standing: &str, since_ms: u64) -> String {
     if standing == precinto_protocol::aeo::Standing::NotYetValid.name() {
         "-".into()

@@ -12,7 +12,8 @@ use tokio::runtime;
 
 use crate::{Cli, exit, help, job};
 
-/// Threads for tasks: a node's work is done by its owner threads.
+/// Number of tokio worker threads. Few are needed, because a node does its heavy work on dedicated
+/// threads.
 const WORKER_THREADS: usize = 2;
 
 /// Runs the command that the process's arguments name. `version` is the text of `--version`.
@@ -36,7 +37,8 @@ pub fn run(version: &'static str) -> ExitCode {
         .build()
         .expect("a system that cannot start a thread cannot run anything");
     let done = runtime.block_on(cli.run());
-    // A node's tasks end here and let go of its storage; its threads end after them.
+    // Dropping the runtime ends a node's tasks, which release its storage. The node's threads can
+    // then exit.
     drop(runtime);
     node::join_all();
     match done {

@@ -15,13 +15,13 @@ use tokio::time::sleep;
 use super::{exit::Failure, output};
 use crate::{commands::verify::current, output::qr};
 
-/// How long members may take to sign what the node has answered.
-const SIGNED_WITHIN: Duration = Duration::from_secs(5);
+/// Maximum wait for the members to sign the state from which a result was read.
+const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Pause before the node is asked again.
-const PAUSE: Duration = Duration::from_millis(250);
+/// Pause before the request for a proof is repeated.
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Where a proof of the answer goes.
+/// Options for writing a proof of a command's result.
 #[derive(Debug, Args)]
 pub struct ProofArgs {
     /// Write a proof of the result to this file, which `precinto verify` checks offline
@@ -41,8 +41,8 @@ pub struct ProofArgs {
 }
 
 impl ProofArgs {
-    /// Returns the ledger time before a query whose result states none, or 0 if no proof is
-    /// requested.
+    /// Returns the current ledger time, or 0 if no proof is requested. Call this before a query
+    /// whose response does not include the ledger time.
     pub async fn start(&self, client: &Client) -> anyhow::Result<u64> {
         Ok(if self.proof.is_some() { client.status().await?.as_of.time_ms } else { 0 })
     }
@@ -57,8 +57,8 @@ impl ProofArgs {
         self.write_with(client, of, answered_ms, None).await
     }
 
-    /// Writes a proof, if requested, that stores its question with the effective and recorded
-    /// `times`.
+    /// Writes a proof, if requested, that stores its question with the times `effective` and
+    /// `known`.
     pub async fn write_at(
         &self,
         client: &Client,
@@ -138,7 +138,7 @@ pub fn warn_of_grounds<'a>(bundles: impl IntoIterator<Item = &'a ProofBundle>) {
     }
 }
 
-/// Refuses a proof that may contradict the result of the ledger time `answered_ms`.
+/// Refuses a proof that may contradict the result that was read at the ledger time `answered_ms`.
 fn check_unchanged(bundle: &ProofBundle, answered_ms: u64) -> Result<(), Failure> {
     if bundle.may_differ(answered_ms, bundle.head.block.time_ms) {
         let message = "no proof was written: the data changed between the result and its proof";
@@ -158,9 +158,9 @@ async fn fetch_with(
     of: ProofOf<'_>,
     options: &ProofOptions,
 ) -> anyhow::Result<ProofFile> {
-    // The answer came before, so it is of no later state.
+    // The result was read earlier, so a proof at the current height covers it.
     let answered = client.status().await?.as_of.height;
-    let deadline = Instant::now() + SIGNED_WITHIN;
+    let deadline = Instant::now() + SIGNING_TIMEOUT;
     let older = loop {
         match client.proof_with(of, options).await {
             Err(error) if error.code() == Some(NOT_ATTESTED) && Instant::now() < deadline => {}
@@ -174,7 +174,7 @@ async fn fetch_with(
                 }
             }
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_INTERVAL).await;
     };
     let proven = older.bundle.head.block.height;
     if older.bundle.listings().next().is_some() && !refuses_outdated_proofs(client).await {

@@ -13,10 +13,10 @@ use precinto_tabular::{DayOrder, DecimalSign, Head, MAX_FILE_BYTES, TypedDates, 
 
 use crate::{exit::Failure, output, remedy::with_flags};
 
-/// Size of a mapping file, in bytes.
+/// Maximum size of a mapping file, in bytes.
 const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
 
-/// Options that settle what a file leaves open. They override the mapping file.
+/// Options that resolve ambiguities in a table file. They override the mapping file.
 #[derive(Debug, Default, PartialEq, clap::Args)]
 #[command(next_help_heading = "Reading the file")]
 pub struct Reading {
@@ -77,7 +77,7 @@ pub struct Reading {
     harmless: Vec<String>,
 }
 
-/// Parses a value as the mapping file writes it.
+/// Returns a parser that accepts the same value names as the mapping file.
 fn by_name<T>(names: &'static [&'static str]) -> impl TypedValueParser<Value = T>
 where
     T: serde::de::DeserializeOwned + Clone + Send + Sync + 'static,
@@ -99,7 +99,7 @@ impl Reading {
         let file = self.mapping.as_deref().map(read_mapping).transpose()?.unwrap_or_default();
         Ok(Mapping {
             draft: file.draft,
-            // These answers describe one file, so a mapping file never supplies them.
+            // These options apply to one input file only, so a mapping file cannot set them.
             typed_dates: self.typed_dates,
             typed_numbers: self.typed_numbers,
             harmless: [file.harmless, self.harmless.clone()].concat(),
@@ -171,7 +171,7 @@ pub fn failure(file: &Path, error: Error) -> anyhow::Error {
     .into()
 }
 
-/// Prints what the user should check about the reading of a file.
+/// Prints the notices about how a file was interpreted, which the user should check.
 pub fn print_notices(file: &str, notices: &[Notice]) {
     notices.iter().for_each(|it| {
         output::notice(format_args!("{file}: {}", with_flags(&it.detail, it.remedy.as_deref())))

@@ -34,7 +34,7 @@ fn the_reference_is_what_the_program_says() {
     );
 }
 
-/// The page.
+/// Renders the whole reference page.
 fn markdown() -> String {
     let mut root = Cli::command();
     root.build();
@@ -54,7 +54,7 @@ fn visible(command: &Command) -> impl Iterator<Item = &Command> {
     command.get_subcommands().filter(|it| it.get_name() != "help" && !it.is_hide_set())
 }
 
-/// One command, and those below it.
+/// Appends the sections of a command and of its subcommands.
 fn section(page: &mut String, command: &Command, parents: &str) {
     let name = format!("{parents} {}", command.get_name());
     let about = command.get_about().map(ToString::to_string).unwrap_or_default();
@@ -83,7 +83,7 @@ fn is_help(arg: &Arg) -> bool {
     ["help", "version"].contains(&arg.get_id().as_str())
 }
 
-/// A list of arguments and options.
+/// Appends a list of arguments and options.
 fn arguments<'a>(page: &mut String, all: impl Iterator<Item = &'a Arg>) {
     for arg in all.filter(|it| !it.is_hide_set()) {
         let mut name = arg.to_string();

@@ -13,13 +13,14 @@ use precinto_server::keyfile;
 use super::WAIT;
 use crate::output::received::{Receive, Received};
 
-/// Half of the time that the channel lets a transaction wait at most, by default.
+/// Lifetime of a signed call: half of a channel's default maximum.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
-/// Signs a call of (contract, method) with `key`, submits it and waits for it.
+/// Signs a call of `method` of `contract` with `key`, submits the call, and waits for its result.
 ///
 /// # Errors
-/// If it was not accepted. That it was executed and refused is a status.
+/// If the node does not accept the transaction. A rejection during execution is reported in the
+/// returned status instead.
 pub async fn submit(
     client: &Client,
     key: &MemberKey,
@@ -32,7 +33,8 @@ pub async fn submit(
     let call = Call {
         channel: status.channel,
         contract: contract.to_owned(),
-        // An unknown contract is refused by the node, which tells more.
+        // For an unknown contract, send any version: the node then refuses the call with a detailed
+        // error.
         contract_version: version.unwrap_or(1),
         method: method.to_owned(),
         args,

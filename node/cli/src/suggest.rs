@@ -2,10 +2,11 @@
 
 use precinto_records::nearest;
 
-/// Names listed at most where none is near.
+/// Maximum number of names that a hint lists if no name is similar to the input.
 const MAX_LISTED: usize = 20;
 
-/// A sentence that helps whoever wrote `word` instead of one of the known names.
+/// Returns a hint for the unknown name `word`: the most similar `known` names, or else a list of
+/// the known names.
 pub fn hint(word: &str, known: &[&str]) -> String {
     let near = nearest(word, known);
     if near.is_empty() {
@@ -22,7 +23,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_near_is_suggested_and_what_is_far_lists_all() {
+    fn a_hint_suggests_similar_names_or_else_lists_all() {
         let schemes = ["uy-rut", "cl-rut", "pe-ruc", "eori", "br-cnpj"];
         assert_eq!(hint("eory", &schemes), "did you mean \"eori\"?");
         assert_eq!(hint("rut", &schemes), "did you mean \"uy-rut\" or \"cl-rut\"?");

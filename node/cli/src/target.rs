@@ -54,8 +54,8 @@ pub struct TargetArgs {
 const CA_FILE_VARIABLE: &str = "PRECINTO_CA_FILE";
 
 fn channel_name(text: &str) -> Result<String, &'static str> {
-    let can_be = text == MAIN_CHANNEL || is_channel_name(text);
-    can_be
+    let is_valid = text == MAIN_CHANNEL || is_channel_name(text);
+    is_valid
         .then(|| text.to_owned())
         .ok_or("a channel name has 1 to 16 lower-case letters, digits and hyphens")
 }
@@ -72,8 +72,8 @@ impl TargetArgs {
         self.at.as_ref().map_or(Ok(first.id), |at| node_named(&nodes, at))
     }
 
-    /// The genesis of the channel on this machine, and the directory with a node's keys for it.
-    /// They may be absent.
+    /// Returns the local paths of the channel's genesis file, and of a node's key directory for the
+    /// channel. The paths may not exist.
     pub fn genesis_and_keys(&self) -> (PathBuf, PathBuf) {
         let nodes = local_nodes(&self.dir).unwrap_or_default();
         let mut dirs = nodes.iter().map(|node| channel_dir(&self.dir, node.id, &self.channel));
@@ -84,21 +84,22 @@ impl TargetArgs {
     }
 }
 
-/// A channel of a node, and an account there.
+/// The node, channel and account that a command uses.
 #[derive(Debug, Clone)]
 pub struct Target {
-    /// The node's.
+    /// Base URL of the node's API.
     url: String,
     channel: String,
     token_file: PathBuf,
     ca_file: Option<PathBuf>,
     max_age: Option<Duration>,
-    /// Directory of the network, where the node is on this machine.
+    /// The network directory, if the node is on this machine.
     dir: Option<PathBuf>,
 }
 
 impl Target {
-    /// What the options name; the network's first node if they name none.
+    /// Returns the target that the options specify. The default is the first node in the network
+    /// directory.
     pub fn from_args(args: &TargetArgs) -> anyhow::Result<Target> {
         let ca_file = args.ca_file.clone();
         Ok(Target {
@@ -111,7 +112,7 @@ impl Target {
 
     fn of_main(args: &TargetArgs) -> anyhow::Result<Target> {
         if let Some(url) = &args.url {
-            return Self::elsewhere(url, args);
+            return Self::remote(url, args);
         }
         let node = args.node()?;
         if let Some(account) = &args.account {
@@ -124,9 +125,9 @@ impl Target {
         Ok(if use_session { Target { token_file: session, ..target } } else { target })
     }
 
-    /// Returns the node at an address, with the token of `--token-file`, else the session of
-    /// `precinto login`.
-    pub fn elsewhere(url: &str, args: &TargetArgs) -> anyhow::Result<Target> {
+    /// Returns the target for the node at `url`. It uses the token of `--token-file`, or else the
+    /// session of `precinto login`.
+    pub fn remote(url: &str, args: &TargetArgs) -> anyhow::Result<Target> {
         Ok(Target {
             url: url.to_owned(),
             channel: MAIN_CHANNEL.into(),
@@ -177,13 +178,13 @@ impl Target {
         &self.url
     }
 
-    /// File with the key of a member's admin, where `network init` left one on this machine.
+    /// Returns the file with a member's admin key, if `network init` created one on this machine.
     pub fn admin_key(&self, member: &str) -> Option<PathBuf> {
         let file = self.dir.as_ref()?.join("members").join(member).join("admin.key");
         file.exists().then_some(file)
     }
 
-    /// A client for it.
+    /// Creates an authenticated client for the target.
     pub fn client(&self) -> anyhow::Result<Client> {
         let is_session = session_file(&self.url).is_ok_and(|it| it == self.token_file);
         if is_session && !self.token_file.exists() {
@@ -209,7 +210,7 @@ impl Target {
     }
 }
 
-/// The nodes whose directories are in the network's.
+/// Returns the active nodes in the network directory `dir`.
 fn nodes(dir: &Path) -> anyhow::Result<Vec<Node>> {
     if genesis_file(dir).exists() { local_nodes(dir) } else { Err(no_network(dir)) }
 }
@@ -220,10 +221,10 @@ fn no_network(dir: &Path) -> anyhow::Error {
     Failure::usage("no-network", message, hint).into()
 }
 
-/// The node of this number, or the first one of this member.
+/// Resolves `--at`: a node's number, or a member's id, which selects that member's first node.
 fn node_named(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
-    let is_it = |node: &&Node| node.member == at || node.id.to_string() == at;
-    if let Some(node) = nodes.iter().find(is_it) {
+    let is_match = |node: &&Node| node.member == at || node.id.to_string() == at;
+    if let Some(node) = nodes.iter().find(is_match) {
         return Ok(node.id);
     }
     let mut known: Vec<String> = nodes.iter().map(|node| node.member.clone()).collect();
@@ -235,7 +236,8 @@ fn node_named(nodes: &[Node], at: &str) -> anyhow::Result<NodeId> {
     Err(Failure::usage("unknown-node", message, hint).into())
 }
 
-/// No token of this account is at hand; which ones are.
+/// Builds the error for an account without a token file. Its hint suggests the accounts that have
+/// one.
 fn unknown_account(token_file: &Path, account: &str, node: NodeId) -> anyhow::Error {
     let files = token_file.parent().and_then(|tokens| tokens.read_dir().ok()).into_iter().flatten();
     let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());

@@ -40,14 +40,14 @@ use precinto_storage::{
 use super::{
     dry_run::{Calls, DryRun},
     findings::{Evidence, Finding, Findings},
-    pipeline::{self, FetchedCode, Prepared},
-    source::{Cosigned, Source},
-    summary::{Recovered, Summary, Verdict, Vouched},
+    pipeline::{self, FetchedBlock, FetchingCodeSource},
+    source::{NodeCheckpoint, Source},
+    summary::{Recovered, SignerProgress, Summary, Verdict},
 };
 use crate::root::replace;
 
-/// The auditor's number in its own storage: nobody's on the network.
-pub(crate) const NOBODY: NodeId = 0;
+/// The node id under which the auditor creates its own storage. No real node has this id.
+pub(crate) const AUDITOR_NODE_ID: NodeId = 0;
 
 /// Directory of the ledger in an audit's directory.
 pub(crate) const DATA_DIRECTORY: &str = "data";
@@ -55,42 +55,44 @@ pub(crate) const DATA_DIRECTORY: &str = "data";
 /// Directory of the contract modules in an audit's directory.
 pub(crate) const CODE_DIRECTORY: &str = "code";
 
-/// Bytes of state writes that a dry run holds in memory at most.
+/// Maximum size of the state writes that a dry run holds in memory.
 const MAX_DRY_RUN_BYTES: usize = 512 * 1024 * 1024;
 
-/// How long the members may take to sign the block that was the newest: usually a moment.
-const CONFIRMED_WITHIN: Duration = Duration::from_secs(10);
+/// Maximum wait for the members to sign the newest audited block. They usually sign much sooner.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Pause before they are asked again.
-const PAUSE: Duration = Duration::from_millis(200);
+/// Pause between two requests for the members' checkpoints.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Told of each executed block: its height, and that of the source's newest.
-pub type Told<'a> = &'a mut (dyn FnMut(u64, u64) + Send);
+/// A callback that receives the height of each executed block, and the height of the source's
+/// newest block.
+pub type OnProgress<'a> = &'a mut (dyn FnMut(u64, u64) + Send);
 
-/// A ledger that is being audited.
+/// An audit in progress.
 pub struct Auditor {
     source: Arc<dyn Source>,
     network: String,
     tools: Tools,
     steps: Audit,
     findings: Findings,
-    /// Height of the newest block up to which each node signed the same log.
+    /// For each node, the height of the newest block at which its checkpoint matches the audited
+    /// log.
     agreed: BTreeMap<NodeId, u64>,
-    /// The recoveries so far, and the file that keeps them for a resumed audit.
+    /// The recoveries found so far. `recoveries_file` stores them for a resumed audit.
     recoveries: Vec<Recovered>,
     recoveries_file: PathBuf,
 }
 
 impl Auditor {
-    /// Begins in the directory `to`, or goes on there.
+    /// Starts an audit in the directory `to`, or resumes the audit that is stored there.
     ///
     /// # Errors
-    /// If the directory is of another network or in use.
+    /// If the directory belongs to another network, or is in use.
     pub fn open(to: &Path, genesis: &Genesis, source: Arc<dyn Source>) -> anyhow::Result<Auditor> {
         let code = CodeDirectory(to.join(CODE_DIRECTORY));
         let data = to.join(DATA_DIRECTORY);
         fs::create_dir_all(&code.0).with_context(|| format!("cannot write to {}", to.display()))?;
-        let ledger = own_ledger(&data, genesis.hash())?;
+        let ledger = open_ledger(&data, genesis.hash())?;
         // `root sign --against` opens the ledger with this file.
         if !to.join(GENESIS_FILE).exists() {
             replace(&to.join(GENESIS_FILE), &cbor::encode(genesis))?;
@@ -101,57 +103,59 @@ impl Auditor {
             recoveries = serde_json::from_slice(&files::read_small(&recoveries_file)?)
                 .with_context(|| format!("{} is damaged", recoveries_file.display()))?;
         }
-        let code = FetchedCode { kept: code, source: source.clone() };
+        let code = FetchingCodeSource { cache: code, source: source.clone() };
         let (tools, _) = boot::tools(Runtime::on_demand, Box::new(code), &data)?;
         let steps = Audit::open(ledger, genesis, &tools)?;
         let findings = Findings::open(to.join("findings"))?;
         let network = genesis.name.clone();
-        // An interrupted audit may have noted a recovery whose block it did not store.
+        // An interrupted audit may have recorded a recovery without storing the recovery's block.
         recoveries.retain(|it| it.epoch <= steps.replay().origin().epoch);
         let agreed = BTreeMap::new();
         Ok(Auditor { source, network, tools, steps, findings, agreed, recoveries, recoveries_file })
     }
 
-    /// Audits up to the source's newest block, and waits a moment for a majority of the members to
-    /// sign that one, too.
+    /// Audits up to the source's newest block, then waits briefly for a majority of the members to
+    /// sign that block.
     ///
     /// # Errors
-    /// If the source does not answer any more, or this machine fails. What was done is kept.
-    pub fn run(mut self, told: Told<'_>) -> anyhow::Result<Summary> {
+    /// If the source stops responding, or a local operation fails. The progress so far stays
+    /// stored.
+    pub fn run(mut self, on_progress: OnProgress<'_>) -> anyhow::Result<Summary> {
         let mut goal = None;
-        let mut goes_on = self.meets_source()?;
-        while goes_on {
-            // A running node is asked first, so that it has the blocks of its checkpoints. A
-            // directory is asked last, when the signers are known.
+        let mut can_continue = self.agrees_with_source()?;
+        while can_continue {
+            // Fetch a running node's checkpoints before its blocks, so that the blocks cover every
+            // checkpoint. Read a directory's checkpoints after its blocks, when the signers are
+            // known.
             let early = self.source.is_live().then(|| self.checkpoints()).transpose()?;
-            goes_on = self.catch_up(u64::MAX, told)?;
+            can_continue = self.catch_up(u64::MAX, on_progress)?;
             let cosigned = early.map_or_else(|| self.checkpoints(), Ok)?;
-            self.compare(&cosigned, goes_on)?;
+            self.compare(&cosigned, can_continue)?;
             let (height, deadline) = *goal
-                .get_or_insert_with(|| (self.head().height, Instant::now() + CONFIRMED_WITHIN));
-            let waits = self.source.is_live() && self.findings.all().is_empty();
+                .get_or_insert_with(|| (self.head().height, Instant::now() + CONFIRMATION_TIMEOUT));
+            let should_wait = self.source.is_live() && self.findings.all().is_empty();
             let settled = self.confirmed()? >= height && !self.awaits_signatures()?;
-            if settled || !waits || Instant::now() >= deadline {
+            if settled || !should_wait || Instant::now() >= deadline {
                 break;
             }
-            thread::sleep(PAUSE);
+            thread::sleep(POLL_INTERVAL);
         }
         self.steps.ledger().sync()?;
         self.summary(goal.map_or(0, |(height, _)| height))
     }
 
-    /// Replays the source's last `blocks` blocks with other modules, given by contract name. Each
-    /// block starts from its real prior state. The directory is audited only up to the start of
-    /// that window, so that it serves later dry runs.
+    /// Replays the source's last `blocks` blocks with the replacement `modules`, which are keyed by
+    /// contract name. Each block starts from its real prior state. The stored audit advances only
+    /// to the start of those blocks, so that later dry runs can reuse the directory.
     ///
     /// # Errors
-    /// A module is missing or inadmissible, the directory is past the window's start, or the
-    /// source's blocks are invalid.
+    /// If a module is missing or fails admission, the stored audit is already past the first block
+    /// to replay, or the source's blocks are invalid.
     pub fn dry_run(
         mut self,
         modules: &BTreeMap<String, Hash>,
         blocks: u64,
-        told: Told<'_>,
+        on_progress: OnProgress<'_>,
     ) -> anyhow::Result<DryRun> {
         for (name, hash) in modules {
             let module = self.source.module(hash)?.filter(|module| sha256(&[module]) == *hash);
@@ -170,7 +174,7 @@ impl Auditor {
             start + 1,
             to.saturating_sub(audited)
         );
-        let valid = self.meets_source()? && self.catch_up(start, told)?;
+        let valid = self.agrees_with_source()? && self.catch_up(start, on_progress)?;
         self.steps.ledger().sync()?;
         ensure!(
             valid && self.head().height == start,
@@ -183,30 +187,31 @@ impl Auditor {
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, start + 1, keys)?;
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
-            let execute = thread
-                .spawn_scoped(scope, move || self.compare_all(blocks, modules, report, told))?;
+            let execute = thread.spawn_scoped(scope, move || {
+                self.compare_all(blocks, modules, report, on_progress)
+            })?;
             execute.join().expect("execution answers bad blocks with errors")
         })
     }
 
-    /// Executes the window of a dry run in memory.
+    /// Executes the blocks of a dry run in memory.
     fn compare_all(
         mut self,
-        blocks: mpsc::Receiver<anyhow::Result<Prepared>>,
+        blocks: mpsc::Receiver<anyhow::Result<FetchedBlock>>,
         modules: &BTreeMap<String, Hash>,
         mut report: DryRun,
-        told: Told<'_>,
+        on_progress: OnProgress<'_>,
     ) -> anyhow::Result<DryRun> {
-        let mut held = 0;
+        let mut held_bytes = 0;
         for height in report.from..=report.to {
             let next =
                 blocks.recv().with_context(|| format!("the node did not send block {height}"))?;
-            let Prepared { block, handed, .. } = next?;
+            let FetchedBlock { block, raw, .. } = next?;
             let failed = || format!("cannot execute block {height}");
             let block = block.with_context(failed)?;
-            let real = self.steps.execute(&block, handed.state_root).with_context(failed)?;
+            let real = self.steps.execute(&block, raw.state_root).with_context(failed)?;
             ensure!(
-                real.effects.state_root == handed.state_root,
+                real.effects.state_root == raw.state_root,
                 "block {height} gives another state root than the node reports: run `precinto audit`"
             );
             let calls = Calls::of(block.block(), |name| modules.contains_key(name));
@@ -215,21 +220,21 @@ impl Auditor {
                 report.compare(&calls, &real.effects, &dry);
             }
             let writes = &real.effects.writes;
-            held += writes.plain.values().flatten().map(Vec::len).sum::<usize>();
-            held +=
+            held_bytes += writes.plain.values().flatten().map(Vec::len).sum::<usize>();
+            held_bytes +=
                 writes.record_logs.values().flat_map(|it| &it.entries).map(Vec::len).sum::<usize>();
             ensure!(
-                held <= MAX_DRY_RUN_BYTES,
+                held_bytes <= MAX_DRY_RUN_BYTES,
                 "the blocks from {} to {height} write more than 512 MiB of state: replay fewer blocks",
                 report.from
             );
             self.steps.go_on(real)?;
-            told(height, report.to);
+            on_progress(height, report.to);
         }
         Ok(report)
     }
 
-    fn checkpoints(&self) -> anyhow::Result<Vec<Cosigned>> {
+    fn checkpoints(&self) -> anyhow::Result<Vec<NodeCheckpoint>> {
         let nodes: Vec<_> = self.steps.signers()?.nodes().cloned().collect();
         self.source.checkpoints(&nodes)
     }
@@ -243,8 +248,10 @@ impl Auditor {
         self.steps.ledger().head().expect("an opened ledger has a genesis").block
     }
 
-    /// Whether the source has the newest block of this ledger, which came from another one perhaps.
-    fn meets_source(&mut self) -> anyhow::Result<bool> {
+    /// Checks that the source agrees with the newest audited block, which may have come from
+    /// another source. Records a finding and returns `false` if the source has a different block at
+    /// that height.
+    fn agrees_with_source(&mut self) -> anyhow::Result<bool> {
         let own = self.head();
         if own.height == 0 {
             return Ok(true);
@@ -264,23 +271,24 @@ impl Auditor {
             "this block differs from the one audited earlier in this directory: one of the two histories is false. Audit \
              a third member's node into a new directory"
         };
-        self.find(own.height, "another-history", detail.into(), &Evidence::Block(block))?;
+        self.add_finding(own.height, "another-history", detail.into(), &Evidence::Block(block))?;
         Ok(false)
     }
 
-    /// Executes the blocks that the source has and this ledger has not, up to height `last`. Gives
-    /// whether there may be more.
-    fn catch_up(&mut self, last: u64, told: Told<'_>) -> anyhow::Result<bool> {
+    /// Executes the source's blocks that are not audited yet, up to height `last`. Returns whether
+    /// the audit can continue.
+    fn catch_up(&mut self, last: u64, on_progress: OnProgress<'_>) -> anyhow::Result<bool> {
         let source = self.source.clone();
         let keys = self.tools.keys.clone();
         let from = self.head().height + 1;
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, from, keys)?;
             let (executed, written) = pipeline::write(scope, self.steps.ledger().clone())?;
-            // Contracts run there, with native frames of their own.
+            // Contracts run on this thread, and need a large native stack.
             let thread = thread::Builder::new().name("execute".into()).stack_size(STACK_BYTES);
-            let execute = thread
-                .spawn_scoped(scope, move || self.execute_all(blocks, last, &executed, told))?;
+            let execute = thread.spawn_scoped(scope, move || {
+                self.execute_all(blocks, last, &executed, on_progress)
+            })?;
             let more = execute.join().expect("execution answers bad blocks with errors");
             written.join().expect("storage answers with errors")?;
             more
@@ -289,17 +297,17 @@ impl Auditor {
 
     fn execute_all(
         &mut self,
-        blocks: mpsc::Receiver<anyhow::Result<Prepared>>,
+        blocks: mpsc::Receiver<anyhow::Result<FetchedBlock>>,
         last: u64,
         executed: &mpsc::SyncSender<Arc<BlockBatch>>,
-        told: Told<'_>,
+        on_progress: OnProgress<'_>,
     ) -> anyhow::Result<bool> {
         for (height, next) in (self.head().height + 1..=last).zip(blocks) {
             let next = match next {
                 Ok(next) => next,
                 Err(error) if is_damage(&error) => {
                     let detail = format!("cannot read the block: {error:#}");
-                    self.find(height, "unreadable-block", detail, &Evidence::None)?;
+                    self.add_finding(height, "unreadable-block", detail, &Evidence::None)?;
                     return Ok(false);
                 }
                 Err(error) => return Err(error),
@@ -307,29 +315,38 @@ impl Auditor {
             let newest = next.newest;
             let Some(after) = self.execute(height, next)? else { return Ok(false) };
             if executed.send(after).is_err() {
-                // It cannot be written; the thread that tried says why.
+                // The writer thread has failed, and returns its error when it is joined.
                 return Ok(false);
             }
-            told(height, newest);
+            on_progress(height, newest);
         }
         Ok(true)
     }
 
-    /// Executes the next block; gives what is to be written of it, or nothing if it cannot be that.
-    /// Findings are on disk before the block is.
-    fn execute(&mut self, height: u64, next: Prepared) -> anyhow::Result<Option<Arc<BlockBatch>>> {
-        let Prepared { block, handed, .. } = next;
-        let ExecutedBlock { block: bytes, state_root: said } = handed;
+    /// Executes the next block and returns the batch to write, or `None` if the block is not a
+    /// valid next block. Findings reach the disk before the block does.
+    fn execute(
+        &mut self,
+        height: u64,
+        next: FetchedBlock,
+    ) -> anyhow::Result<Option<Arc<BlockBatch>>> {
+        let FetchedBlock { block, raw, .. } = next;
+        let ExecutedBlock { block: bytes, state_root: claimed_root } = raw;
         let executed = match block {
             Ok(block) => {
                 let leader = block.block().header.leader;
-                self.steps.execute(&block, said).map(|executed| (leader, executed))
+                self.steps.execute(&block, claimed_root).map(|executed| (leader, executed))
             }
             Err(error) => Err(Refusal::from(error).into()),
         };
         match executed {
             Ok((leader, executed)) => {
-                self.judge(&executed.effects, leader, said, &Evidence::Block(&bytes))?;
+                self.check_effects(
+                    &executed.effects,
+                    leader,
+                    claimed_root,
+                    &Evidence::Block(&bytes),
+                )?;
                 let before = self.steps.replay().origin().epoch;
                 let after = self.steps.go_on(executed)?;
                 let epoch = self.steps.replay().origin().epoch;
@@ -341,7 +358,7 @@ impl Auditor {
             }
             Err(AuditError::Refused(refusal)) => {
                 let detail = format!("the block is not a valid next block: {refusal}");
-                self.find(height, "bad-block", detail, &Evidence::Block(&bytes))?;
+                self.add_finding(height, "bad-block", detail, &Evidence::Block(&bytes))?;
                 Ok(None)
             }
             Err(AuditError::Failed(error)) => {
@@ -350,19 +367,20 @@ impl Auditor {
         }
     }
 
-    fn judge(
+    fn check_effects(
         &mut self,
         effects: &BlockEffects,
         leader: KeyId,
-        said: Hash,
+        claimed_root: Hash,
         block: &Evidence<'_>,
     ) -> anyhow::Result<()> {
         let height = effects.height;
         let found = effects.state_root;
-        if found != said {
-            let detail =
-                format!("execution results in state root {found}, but the source has {said}");
-            self.find(height, "state-root", detail, block)?;
+        if found != claimed_root {
+            let detail = format!(
+                "execution results in state root {found}, but the source has {claimed_root}"
+            );
+            self.add_finding(height, "state-root", detail, block)?;
         }
         let mut blamed = effects.blamed();
         if let Some((index, reason)) = blamed.next() {
@@ -373,17 +391,18 @@ impl Auditor {
                 "node {node} of {member} ordered invalid items: item {index} ({}), and {more} more",
                 reason.code()
             );
-            self.find(height, "void-items", detail, block)?;
+            self.add_finding(height, "void-items", detail, block)?;
         }
         Ok(())
     }
 
-    /// Compares the source's checkpoints; `complete` tells whether all its blocks were executed.
-    fn compare(&mut self, cosigned: &[Cosigned], complete: bool) -> anyhow::Result<()> {
+    /// Compares the source's checkpoints with the audited log. `complete` is true if all of the
+    /// source's blocks were executed.
+    fn compare(&mut self, cosigned: &[NodeCheckpoint], complete: bool) -> anyhow::Result<()> {
         let signers = self.steps.signers()?;
         let head = self.head();
-        for Cosigned { node, note } in cosigned {
-            // One that was registered lately does not count yet.
+        for NodeCheckpoint { node, note } in cosigned {
+            // A recently registered node is not a signer yet.
             let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };
             let who = format!("node {node} of {}", signer.member);
             let (height, code, detail) = match self.steps.compare(note, *node, &signer.key)? {
@@ -415,7 +434,7 @@ impl Auditor {
                     (head.height, "bad-checkpoint", format!("{who} never signed this checkpoint"))
                 }
             };
-            self.find(height, code, detail, &Evidence::Note(note))?;
+            self.add_finding(height, code, detail, &Evidence::Note(note))?;
         }
         Ok(())
     }
@@ -434,7 +453,7 @@ impl Auditor {
         Ok(heights.get(signers.majority() - 1).copied().unwrap_or_default())
     }
 
-    fn find(
+    fn add_finding(
         &mut self,
         height: u64,
         code: &str,
@@ -445,7 +464,8 @@ impl Auditor {
         self.findings.add(Finding { height, code: code.into(), detail, source }, evidence)
     }
 
-    /// What it came to; `goal` is the height that was to be confirmed.
+    /// Builds the summary. A clean verdict requires that a majority has signed up to the height
+    /// `goal`.
     fn summary(&self, goal: u64) -> anyhow::Result<Summary> {
         let head = self.head();
         let confirmed = self.confirmed()?;
@@ -468,7 +488,7 @@ impl Auditor {
             [] => Verdict::Unconfirmed,
             _ => Verdict::Differs,
         };
-        let vouched = |signer: &precinto_protocol::registry::Signer| Vouched {
+        let signer_progress = |signer: &precinto_protocol::registry::Signer| SignerProgress {
             node: signer.node,
             member: signer.member.clone(),
             height: self.agreed.get(&signer.node).copied(),
@@ -490,26 +510,26 @@ impl Auditor {
             state_root: head.state_root.to_hex(),
             confirmed,
             majority: signers.majority(),
-            signers: signers.nodes().map(vouched).collect(),
+            signers: signers.nodes().map(signer_progress).collect(),
             findings,
             recoveries: self.recoveries.clone(),
         })
     }
 }
 
-/// The ledger in `data`, made if there is none.
-fn own_ledger(data: &Path, genesis: Hash) -> Result<Ledger, StorageError> {
+/// Opens the auditor's ledger in `data`, and creates it if it is missing.
+fn open_ledger(data: &Path, genesis: Hash) -> Result<Ledger, StorageError> {
     let directory = ChannelDirectory::new(data);
     let (_, ledger) = if directory.exists() {
-        directory.open(NOBODY, &genesis)?
+        directory.open(AUDITOR_NODE_ID, &genesis)?
     } else {
         let storage_id = keyfile::random();
-        directory.create(StorageIdentity { storage_id, node: NOBODY, genesis })?
+        directory.create(StorageIdentity { storage_id, node: AUDITOR_NODE_ID, genesis })?
     };
     Ok(ledger)
 }
 
-/// Transactions that were executed from the beginning on.
+/// Counts the transactions that were executed since the genesis.
 fn transactions(ledger: &Ledger) -> Result<u64, StorageError> {
     let view = ledger.view();
     let mut count = 0;
@@ -522,7 +542,7 @@ fn transactions(ledger: &Ledger) -> Result<u64, StorageError> {
     }
 }
 
-/// Whether a directory's bytes are not what was written, rather than not to be had.
+/// Whether the error means that stored data is corrupt, as opposed to unavailable.
 fn is_damage(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(StorageError::Corrupt { .. }))
 }

@@ -14,9 +14,10 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-/// Differences that are listed; further ones are only counted.
+/// Maximum number of differences that a report lists. The rest are only counted.
 const MAX_DIFFERENCES: usize = 1000;
-/// Bytes of a value that are shown; a hash stands for the rest.
+/// Maximum number of bytes that are shown of a value. A longer value is truncated, and its hash is
+/// added.
 const SHOWN_BYTES: usize = 256;
 
 /// The result of a dry run.
@@ -24,7 +25,7 @@ const SHOWN_BYTES: usize = 256;
 pub struct DryRun {
     /// Height of the first block that was replayed; above `to` if the ledger has no block.
     pub from: u64,
-    /// Height of the last one.
+    /// Height of the last block that was replayed.
     pub to: u64,
     /// Number of transactions that called a replaced contract.
     pub compared: u64,
@@ -51,9 +52,9 @@ pub struct Difference {
     pub kind: &'static str,
     /// The state key in hexadecimal, for the kind `state`.
     pub key: Option<String>,
-    /// What happened.
+    /// The value in the real execution.
     pub before: String,
-    /// What would have happened.
+    /// The value with the proposed modules.
     pub after: String,
 }
 
@@ -85,7 +86,7 @@ impl Calls {
 
 impl DryRun {
     /// Adds the differences of one block. Calls of other contracts are compared too, because they
-    /// may read what differs.
+    /// may read state that a proposed module wrote differently.
     pub(super) fn compare(&mut self, calls: &Calls, real: &BlockEffects, dry: &BlockEffects) {
         let difference = |id: Option<&TransactionId>,
                           kind: &'static str,
@@ -118,7 +119,7 @@ impl DryRun {
                     self.add(difference(
                         Some(id),
                         "result",
-                        [before, after].map(|it| shown(&it.0.result)),
+                        [before, after].map(|it| format_bytes(&it.0.result)),
                     ));
                 }
                 if before.1 != after.1 {
@@ -132,14 +133,16 @@ impl DryRun {
         }
         self.compared += compared.len() as u64;
         let only = compared.first().copied().filter(|_| compared.len() == 1);
-        // The writes of a single transaction with another outcome add no information.
+        // If only one transaction was compared and an outcome differs, the differing writes add no
+        // information.
         if only.is_some() && other_outcome {
             return;
         }
         let sides = [real, dry].map(writes);
         let keys: BTreeSet<&StateKey> =
             sides.iter().flat_map(|side| side.keys().copied()).collect();
-        // Execution writes the Raft group, whose changes between blocks a dry run does not repeat.
+        // Skip the key of the Raft membership: execution writes it, but a dry run does not repeat
+        // the membership changes between blocks.
         let group = RegistryKey::membership();
         for key in
             keys.into_iter().filter(|key| key.contract() != SYSTEM_CONTRACT && **key != group)
@@ -170,7 +173,11 @@ fn transactions(effects: &BlockEffects) -> BTreeMap<TransactionId, (&OutcomeReco
         effects.outcomes.iter().map(|(id, record)| (*id, (record, Vec::new()))).collect();
     for emitted in &effects.events {
         if let Some((_, events)) = all.get_mut(&emitted.transaction) {
-            events.push(format!("{} {}", emitted.event.topic, shown(&emitted.event.payload)));
+            events.push(format!(
+                "{} {}",
+                emitted.event.topic,
+                format_bytes(&emitted.event.payload)
+            ));
         }
     }
     all
@@ -180,12 +187,16 @@ fn transactions(effects: &BlockEffects) -> BTreeMap<TransactionId, (&OutcomeReco
 fn writes(effects: &BlockEffects) -> BTreeMap<&StateKey, String> {
     let mut all = BTreeMap::new();
     for (key, value) in &effects.writes.plain {
-        all.insert(key, value.as_deref().map_or_else(|| "removed".to_owned(), shown));
+        all.insert(key, value.as_deref().map_or_else(|| "removed".to_owned(), format_bytes));
     }
     for (key, append) in &effects.writes.record_logs {
         all.insert(
             key,
-            format!("{} appended: {}", append.entries.len(), shown(&append.entries.concat())),
+            format!(
+                "{} appended: {}",
+                append.entries.len(),
+                format_bytes(&append.entries.concat())
+            ),
         );
     }
     all
@@ -199,8 +210,8 @@ fn outcome(outcome: Option<&Outcome>) -> String {
     }
 }
 
-/// Returns a text of bounded length that differs for different bytes.
-fn shown(bytes: &[u8]) -> String {
+/// Formats bytes as hexadecimal text of bounded length. Different bytes always give different text.
+fn format_bytes(bytes: &[u8]) -> String {
     if bytes.len() <= SHOWN_BYTES {
         return hex::encode(bytes);
     }

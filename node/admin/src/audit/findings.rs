@@ -11,43 +11,43 @@ use precinto_protocol::hash::sha256;
 use precinto_server::files;
 use serde::{Deserialize, Serialize};
 
-/// Findings that are kept: whoever lies in every block is known by then, and a summary stays a
-/// short text.
+/// Maximum number of stored findings. This many are enough to identify a node that misbehaves in
+/// every block, and keep the summary short.
 const MAX_FINDINGS: usize = 100;
 
 /// Characters of the evidence's hash in a file's name.
 const NAME_CHARS: usize = 12;
 
-/// What differs from what should be.
+/// A discrepancy that an audit found.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Finding {
-    /// Height of the block at which it differs.
+    /// Height of the affected block.
     pub height: u64,
     /// Stable kebab-case kind.
     pub code: String,
-    /// What differs, for people.
+    /// Human-readable description.
     pub detail: String,
-    /// Who handed out what differs.
+    /// The node or directory that supplied the data.
     pub source: String,
 }
 
-/// What convinces others of a finding.
+/// Data that proves a finding to others.
 pub(super) enum Evidence<'a> {
-    /// A block as it was handed out: signed by its leader, if it is one.
+    /// A block's bytes as the source supplied them. A well-formed block has its leader's signature.
     Block(&'a [u8]),
-    /// A checkpoint as it was handed out: a signed note.
+    /// A checkpoint as the source supplied it: a signed note.
     Note(&'a str),
-    /// There is nothing to show.
+    /// The finding has no evidence.
     None,
 }
 
-/// A file.
+/// The content of a finding's file.
 #[serde_with::skip_serializing_none]
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct FindingFile {
     finding: Finding,
-    /// In hexadecimal.
+    /// The block's bytes in hexadecimal.
     block: Option<String>,
     note: Option<String>,
 }
@@ -59,10 +59,10 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    /// Those that are in `directory`, which need not exist.
+    /// Loads the findings in `directory`, which need not exist.
     ///
     /// # Errors
-    /// If one cannot be read.
+    /// If a finding's file cannot be read.
     pub(super) fn open(directory: PathBuf) -> anyhow::Result<Findings> {
         let entries = match fs::read_dir(&directory) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
@@ -84,18 +84,18 @@ impl Findings {
         Ok(Findings { directory, all })
     }
 
-    /// All of them, by height.
+    /// Returns all findings, sorted by height.
     pub(super) fn all(&self) -> &[Finding] {
         &self.all
     }
 
-    /// Adds one, unless it is there already or there are too many.
+    /// Stores a finding, unless it is a duplicate or [`MAX_FINDINGS`] is reached.
     ///
     /// # Errors
-    /// If it cannot be written.
+    /// If the file cannot be written.
     pub(super) fn add(&mut self, finding: Finding, evidence: &Evidence<'_>) -> anyhow::Result<()> {
-        let place = self.all.binary_search(&finding).map_or_else(Some, |_| None);
-        let Some(place) = place.filter(|_| self.all.len() < MAX_FINDINGS) else { return Ok(()) };
+        let index = self.all.binary_search(&finding).map_or_else(Some, |_| None);
+        let Some(index) = index.filter(|_| self.all.len() < MAX_FINDINGS) else { return Ok(()) };
         let (block, note, bytes) = match evidence {
             Evidence::Block(block) => (Some(hex::encode(block)), None, *block),
             Evidence::Note(note) => (None, Some((*note).to_owned()), note.as_bytes()),
@@ -103,20 +103,20 @@ impl Findings {
         };
         let digest = sha256(&[finding.code.as_bytes(), bytes]).to_hex();
         let name = format!("{:010}-{}-{}", finding.height, finding.code, &digest[..NAME_CHARS]);
-        let kept = Kept { finding, block, note };
-        write(&self.directory, &name, &serde_json::to_vec_pretty(&kept)?)
+        let stored = FindingFile { finding, block, note };
+        write(&self.directory, &name, &serde_json::to_vec_pretty(&stored)?)
             .with_context(|| format!("cannot write to {}", self.directory.display()))?;
-        self.all.insert(place, kept.finding);
+        self.all.insert(index, stored.finding);
         Ok(())
     }
 }
 
 fn read(path: &Path) -> anyhow::Result<Finding> {
-    let kept: Kept = serde_json::from_slice(&fs::read(path)?)?;
-    Ok(kept.finding)
+    let stored: FindingFile = serde_json::from_slice(&fs::read(path)?)?;
+    Ok(stored.finding)
 }
 
-/// Whole or not at all: an interrupted audit reads it again.
+/// Writes a finding's file atomically, because a resumed audit reads the file.
 fn write(directory: &Path, name: &str, text: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let unfinished = directory.join(name).with_extension("tmp");
@@ -134,14 +134,14 @@ mod tests {
     }
 
     #[test]
-    fn findings_outlast_an_interruption_and_come_once_each() {
+    fn findings_survive_an_interruption_without_duplicates() {
         let directory = tempfile::tempdir().unwrap();
         let place = directory.path().join("findings");
         let mut findings = Findings::open(place.clone()).unwrap();
         findings.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
         findings.add(finding(3), &Evidence::Note("note")).unwrap();
         findings.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
-        // What an interruption leaves.
+        // A partial file, as an interrupted write leaves it.
         fs::write(place.join("0000000009-void-items-00.tmp"), "{").unwrap();
         let mut again = Findings::open(place.clone()).unwrap();
         again.add(finding(7), &Evidence::Block(&[1, 2])).unwrap();
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_an_end_to_findings() {
+    fn the_number_of_findings_is_limited() {
         let directory = tempfile::tempdir().unwrap();
         let mut findings = Findings::open(directory.path().into()).unwrap();
         for height in 0..=MAX_FINDINGS as u64 {

@@ -25,9 +25,9 @@ mod pipeline;
 mod source;
 mod summary;
 
-pub use auditor::{Auditor, Told};
-pub(crate) use auditor::{CODE_DIRECTORY, DATA_DIRECTORY, NOBODY};
+pub(crate) use auditor::{AUDITOR_NODE_ID, CODE_DIRECTORY, DATA_DIRECTORY};
+pub use auditor::{Auditor, OnProgress};
 pub use dry_run::{Difference, DryRun};
 pub use findings::Finding;
-pub use source::{RunningNode, Source, StoppedNode, Unusable};
-pub use summary::{Recovered, Summary, Verdict, Vouched};
+pub use source::{RunningNode, Source, StoppedNode, UnusableSource};
+pub use summary::{Recovered, SignerProgress, Summary, Verdict};

@@ -1,5 +1,5 @@
-//! The threads that move blocks from the source to execution and to the disk, and the contract
-//! modules that they need.
+//! The threads that fetch, prepare and store the blocks of an audit, and the cache of contract
+//! modules.
 
 use std::{
     fs, io,
@@ -20,52 +20,52 @@ use precinto_storage::{BlockBatch, Ledger, StorageError};
 
 use super::source::Source;
 
-/// Ranges of blocks that may wait to be prepared, each of some megabytes.
-const RANGES_AHEAD: usize = 2;
+/// Capacity of the queue of fetched block ranges. Each range takes a few megabytes.
+const MAX_QUEUED_RANGES: usize = 2;
 
-/// Prepared blocks that may wait to be executed. Few: signatures by keys that execution has not met
-/// yet are not checked ahead.
-const BLOCKS_AHEAD: usize = 16;
+/// Capacity of the queue of prepared blocks. The queue is short, because a signature can be checked
+/// in advance only if execution has already seen its key.
+const MAX_PREPARED_BLOCKS: usize = 16;
 
-/// Executed blocks that may wait to be written.
-const BLOCKS_BEHIND: usize = 8;
+/// Capacity of the queue of executed blocks that wait to be written.
+const MAX_UNWRITTEN_BLOCKS: usize = 8;
 
-/// A block whose signatures were checked as far as their keys are known.
-pub(super) struct Prepared {
-    /// The block, if it is one.
+/// A block in which the signatures of all known keys have been checked.
+pub(super) struct FetchedBlock {
+    /// The decoded block, or the reason why the bytes are not a valid block.
     pub(super) block: Result<PreparedBlock, BlockError>,
-    /// As it was handed out.
-    pub(super) handed: ExecutedBlock,
+    /// The block's bytes and state root, as the source supplied them.
+    pub(super) raw: ExecutedBlock,
     /// Height of the source's newest block.
     pub(super) newest: u64,
 }
 
-/// The thread that writes, and whether it could write everything.
-pub(super) type Written<'scope> = ScopedJoinHandle<'scope, Result<(), StorageError>>;
+/// Handle of the writer thread, which returns its first storage error.
+pub(super) type WriterHandle<'scope> = ScopedJoinHandle<'scope, Result<(), StorageError>>;
 
-/// Starts the threads that bring blocks from height `from` on, up to the source's newest. They end
-/// when nobody takes the blocks any more.
+/// Starts the threads that fetch and prepare the blocks from height `from` to the source's newest
+/// block. The threads also stop when the returned receiver is dropped.
 pub(super) fn start<'scope>(
     scope: &'scope Scope<'scope, '_>,
     source: Arc<dyn Source>,
     from: u64,
     keys: Arc<KeyCache>,
-) -> io::Result<Receiver<anyhow::Result<Prepared>>> {
-    let (ranges, fetched) = sync_channel(RANGES_AHEAD);
-    let (blocks, prepared) = sync_channel(BLOCKS_AHEAD);
+) -> io::Result<Receiver<anyhow::Result<FetchedBlock>>> {
+    let (ranges, fetched) = sync_channel(MAX_QUEUED_RANGES);
+    let (blocks, prepared) = sync_channel(MAX_PREPARED_BLOCKS);
     let thread = |name: &str| Builder::new().name(name.into());
     thread("fetch").spawn_scoped(scope, move || fetch(&*source, from, &ranges))?;
     thread("prepare").spawn_scoped(scope, move || prepare(fetched, &keys, &blocks))?;
     Ok(prepared)
 }
 
-/// Starts the thread that puts executed blocks into `ledger`. It ends when nobody has more, or with
-/// the first error.
+/// Starts the thread that writes executed blocks to `ledger`. The thread stops when the returned
+/// sender is dropped, or at the first error.
 pub(super) fn write<'scope>(
     scope: &'scope Scope<'scope, '_>,
     ledger: Ledger,
-) -> io::Result<(SyncSender<Arc<BlockBatch>>, Written<'scope>)> {
-    let (executed, blocks) = sync_channel::<Arc<BlockBatch>>(BLOCKS_BEHIND);
+) -> io::Result<(SyncSender<Arc<BlockBatch>>, WriterHandle<'scope>)> {
+    let (executed, blocks) = sync_channel::<Arc<BlockBatch>>(MAX_UNWRITTEN_BLOCKS);
     let write = move || blocks.into_iter().try_for_each(|block| ledger.commit_state(&block));
     Ok((executed, Builder::new().name("write".into()).spawn_scoped(scope, write)?))
 }
@@ -73,10 +73,10 @@ pub(super) fn write<'scope>(
 fn fetch(source: &dyn Source, mut from: u64, ranges: &SyncSender<anyhow::Result<BlockRange>>) {
     loop {
         let range = source.blocks(from);
-        let got = range.as_ref().map_or(0, |range| range.blocks.len() as u64);
-        from += got;
+        let count = range.as_ref().map_or(0, |range| range.blocks.len() as u64);
+        from += count;
         let newest = range.as_ref().map_or(0, |range| range.newest);
-        if ranges.send(range).is_err() || got == 0 || from > newest {
+        if ranges.send(range).is_err() || count == 0 || from > newest {
             return;
         }
     }
@@ -85,41 +85,42 @@ fn fetch(source: &dyn Source, mut from: u64, ranges: &SyncSender<anyhow::Result<
 fn prepare(
     ranges: Receiver<anyhow::Result<BlockRange>>,
     keys: &KeyCache,
-    blocks: &SyncSender<anyhow::Result<Prepared>>,
+    blocks: &SyncSender<anyhow::Result<FetchedBlock>>,
 ) {
     for range in ranges {
-        let BlockRange { newest, blocks: handed } = match range {
+        let BlockRange { newest, blocks: raw } = match range {
             Ok(range) => range,
             Err(error) => {
-                // Nobody takes it: then it does not matter.
+                // If the receiver is gone, the audit has already ended and does not need the error.
                 let _ = blocks.send(Err(error));
                 return;
             }
         };
-        for handed in handed {
-            let block = verify::prepare_again(&handed.block, keys);
-            if blocks.send(Ok(Prepared { block, handed, newest })).is_err() {
+        for raw in raw {
+            let block = verify::prepare_again(&raw.block, keys);
+            if blocks.send(Ok(FetchedBlock { block, raw, newest })).is_err() {
                 return;
             }
         }
     }
 }
 
-/// Contract modules, from the source where they are not here yet.
-pub(super) struct FetchedCode {
-    pub(super) kept: CodeDirectory,
+/// A local cache of contract modules, which fetches missing modules from the source.
+pub(super) struct FetchingCodeSource {
+    pub(super) cache: CodeDirectory,
     pub(super) source: Arc<dyn Source>,
 }
 
-impl CodeSource for FetchedCode {
+impl CodeSource for FetchingCodeSource {
     fn code(&self, hash: &Hash) -> Result<Option<Vec<u8>>, String> {
-        let is_it = |code: &Vec<u8>| sha256(&[code]) == *hash;
-        if let Some(code) = self.kept.code(hash)?.filter(is_it) {
+        let matches_hash = |code: &Vec<u8>| sha256(&[code]) == *hash;
+        if let Some(code) = self.cache.code(hash)?.filter(matches_hash) {
             return Ok(Some(code));
         }
-        let code = self.source.module(hash).map_err(|error| format!("{error:#}"))?.filter(is_it);
+        let code =
+            self.source.module(hash).map_err(|error| format!("{error:#}"))?.filter(matches_hash);
         if let Some(code) = &code {
-            fs::write(self.kept.file(hash), code).map_err(|error| error.to_string())?;
+            fs::write(self.cache.file(hash), code).map_err(|error| error.to_string())?;
         }
         Ok(code)
     }

@@ -21,24 +21,25 @@ use precinto_server::{node::boot::CodeDirectory, node_config::NodeConfig};
 use precinto_storage::{ChannelDirectory, LedgerView, MAX_READ_ITEMS, verify::Examination};
 use tokio::runtime::Handle;
 
-/// How long a node may be away before an audit gives up: a restart takes less.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Time for which an audit retries an unreachable node. A node restarts in less time.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Blocks read from a directory at once, in bytes: as many as a node sends.
+/// Maximum size of the blocks that one read takes from a directory. A running node applies the same
+/// limit.
 const MAX_BYTES: usize = 4 * 1024 * 1024;
 
 /// A node's signature over the log, as a signed note.
-pub struct Cosigned {
-    /// The node, by the word of who handed it out.
+pub struct NodeCheckpoint {
+    /// The signing node, according to the source.
     pub node: NodeId,
-    /// The note.
+    /// The text of the signed note.
     pub note: String,
 }
 
-/// Why a directory is of no use.
+/// The reason why a node's directory cannot be audited.
 #[derive(Debug, thiserror::Error)]
-pub enum Unusable {
-    /// It is of another network.
+pub enum UnusableSource {
+    /// The directory belongs to another network.
     #[error("{name} belongs to another network, with genesis {found}")]
     OtherNetwork {
         /// The directory.
@@ -46,7 +47,7 @@ pub enum Unusable {
         /// Hash of its genesis.
         found: Hash,
     },
-    /// The node came by a snapshot.
+    /// The node started from a snapshot, and lacks the earlier blocks.
     #[error("this node only has the blocks from height {first} onward")]
     BlocksElsewhere {
         /// Height of its first block.
@@ -54,53 +55,55 @@ pub enum Unusable {
     },
 }
 
-/// Who hands out blocks, checkpoints and contract modules. Calls block.
+/// A supplier of blocks, checkpoints and contract modules. Its methods use blocking I/O.
 pub trait Source: Send + Sync {
-    /// Its name, for people.
+    /// Returns the source's name for reports.
     fn name(&self) -> String;
 
-    /// Whole blocks from `from` on; none if that is above the newest.
+    /// Returns complete blocks, starting at height `from`. The range is empty if `from` is above
+    /// the newest block.
     ///
     /// # Errors
-    /// If they are not to be had.
+    /// If the blocks are unavailable.
     fn blocks(&self, from: u64) -> anyhow::Result<BlockRange>;
 
-    /// The checkpoints that it has of these signers; perhaps others', too.
+    /// Returns the source's checkpoints of `signers`. The result may include checkpoints of other
+    /// nodes.
     ///
     /// # Errors
-    /// If they are not to be had.
-    fn checkpoints(&self, signers: &[Signer]) -> anyhow::Result<Vec<Cosigned>>;
+    /// If the checkpoints are unavailable.
+    fn checkpoints(&self, signers: &[Signer]) -> anyhow::Result<Vec<NodeCheckpoint>>;
 
-    /// The contract module with this SHA-256, if it has it.
+    /// Returns the contract module with this SHA-256 hash, if the source has the module.
     ///
     /// # Errors
-    /// If it does not answer.
+    /// If the source does not respond.
     fn module(&self, hash: &Hash) -> anyhow::Result<Option<Vec<u8>>>;
 
-    /// Whether there may be more of everything in a moment.
+    /// Whether the source may still receive new blocks and checkpoints.
     fn is_live(&self) -> bool;
 }
 
 /// A running node.
 pub struct RunningNode {
-    /// Its address.
+    /// The URL of the node's API.
     pub url: String,
-    /// Asks as an auditor's account.
+    /// A client that is authenticated as an auditor.
     pub client: Client,
-    /// Where the client works.
+    /// The runtime on which the client's requests run.
     pub runtime: Handle,
 }
 
 impl RunningNode {
-    /// Asks until there is an answer, or no use in asking again.
-    fn ask<T>(
+    /// Repeats a request until it succeeds, fails permanently, or [`RETRY_TIMEOUT`] has passed.
+    fn with_retries<T>(
         &self,
-        question: impl AsyncFn(&Client) -> Result<T, ClientError>,
+        request: impl AsyncFn(&Client) -> Result<T, ClientError>,
     ) -> anyhow::Result<T> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + RETRY_TIMEOUT;
         loop {
-            let error = match self.runtime.block_on(question(&self.client)) {
-                Ok(answer) => return Ok(answer),
+            let error = match self.runtime.block_on(request(&self.client)) {
+                Ok(response) => return Ok(response),
                 Err(error) => error,
             };
             match error.retry() {
@@ -119,18 +122,20 @@ impl Source for RunningNode {
     }
 
     fn blocks(&self, from: u64) -> anyhow::Result<BlockRange> {
-        self.ask(async |client| client.whole_blocks(from).await)
+        self.with_retries(async |client| client.whole_blocks(from).await)
     }
 
-    fn checkpoints(&self, _: &[Signer]) -> anyhow::Result<Vec<Cosigned>> {
-        let answer = self.ask(async |client| client.checkpoints().await)?;
-        let cosigned =
-            |it: precinto_client::types::Checkpoint| Cosigned { node: it.node, note: it.note };
-        Ok(answer.checkpoints.into_iter().map(cosigned).collect())
+    fn checkpoints(&self, _: &[Signer]) -> anyhow::Result<Vec<NodeCheckpoint>> {
+        let response = self.with_retries(async |client| client.checkpoints().await)?;
+        let cosigned = |it: precinto_client::types::Checkpoint| NodeCheckpoint {
+            node: it.node,
+            note: it.note,
+        };
+        Ok(response.checkpoints.into_iter().map(cosigned).collect())
     }
 
     fn module(&self, hash: &Hash) -> anyhow::Result<Option<Vec<u8>>> {
-        self.ask(async |client| client.module(hash).await).map(Some)
+        self.with_retries(async |client| client.module(hash).await).map(Some)
     }
 
     fn is_live(&self) -> bool {
@@ -146,17 +151,17 @@ pub struct StoppedNode {
 }
 
 impl StoppedNode {
-    /// The node that `config` describes, of the network of `genesis`.
+    /// Opens the ledger of the node that `config` describes.
     ///
     /// # Errors
-    /// If it runs, or there is no ledger of this network.
+    /// If the node is running, or has no ledger with the genesis hash `genesis`.
     pub fn open(config: NodeConfig, genesis: &Hash) -> anyhow::Result<StoppedNode> {
         let directory = ChannelDirectory::new(&config.data);
         let examination = Examination::open(&directory, config.node, genesis)?;
         let name = config.data.display().to_string();
         let found = examination.identity().genesis;
         if found != *genesis {
-            return Err(Unusable::OtherNetwork { name, found }.into());
+            return Err(UnusableSource::OtherNetwork { name, found }.into());
         }
         let view = examination.ledger();
         let view = view.with_context(|| format!("cannot open the ledger in {name}"))?;
@@ -172,18 +177,18 @@ impl Source for StoppedNode {
     fn blocks(&self, from: u64) -> anyhow::Result<BlockRange> {
         match whole_blocks(&self.view, from, MAX_BYTES)? {
             Whole::Here(range) => Ok(range),
-            Whole::Elsewhere { first } => Err(Unusable::BlocksElsewhere { first }.into()),
+            Whole::Elsewhere { first } => Err(UnusableSource::BlocksElsewhere { first }.into()),
         }
     }
 
-    fn checkpoints(&self, signers: &[Signer]) -> anyhow::Result<Vec<Cosigned>> {
+    fn checkpoints(&self, signers: &[Signer]) -> anyhow::Result<Vec<NodeCheckpoint>> {
         let mut found = Vec::new();
         for signer in signers {
             for stored in self.view.checkpoints(signer.node, 0, MAX_READ_ITEMS)? {
                 let signed: SignedCheckpoint = cbor::decode(&stored.bytes)?;
                 let signatures = vec![signed.note_signature(&signer.key)];
                 let note = Note { text: signed.checkpoint.body(), signatures }.to_string();
-                found.push(Cosigned { node: signer.node, note });
+                found.push(NodeCheckpoint { node: signer.node, note });
             }
         }
         Ok(found)

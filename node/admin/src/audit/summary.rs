@@ -21,19 +21,20 @@ const FORMAT: &str = "precinto/audit/1";
 /// Type byte of plain Ed25519 signatures (C2SP signed-note).
 const ED25519: u8 = 0x01;
 
-/// What is known of the ledger after an audit.
+/// The conclusion of an audit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// Every block is as it should be, and a majority of the members signed what it gives.
+    /// Every block is valid, and a majority of the members signed the resulting log.
     Clean,
-    /// No majority has signed the newest blocks, as far as the source tells. Nothing differs.
+    /// There are no findings, but the source shows no majority of signatures for the newest blocks.
     Unconfirmed,
-    /// Something differs.
+    /// There is at least one finding.
     Differs,
 }
 
-/// What an audit came to. Hashes and keys are lower-case hex, times milliseconds since 1970.
+/// The result of an audit. Hashes and keys are lower-case hex, and times are Unix time in
+/// milliseconds.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Summary {
@@ -43,9 +44,9 @@ pub struct Summary {
     pub auditor: Option<String>,
     /// When the audit ended, by the auditor's clock.
     pub ended_ms: u64,
-    /// Version of the program that executed the blocks.
+    /// Version of the binary that executed the blocks.
     pub program: String,
-    /// Who handed out the newest blocks.
+    /// The node or directory that supplied the newest blocks.
     pub source: String,
     /// Name of the network.
     pub network: String,
@@ -55,25 +56,25 @@ pub struct Summary {
     pub verdict: Verdict,
     /// Height of the newest block that was executed.
     pub height: u64,
-    /// Its ledger time.
+    /// Ledger time of that block.
     pub time_ms: u64,
-    /// Transactions executed up to it.
+    /// Number of transactions executed up to that block.
     pub transactions: u64,
-    /// Leaves of the log.
+    /// Number of leaves in the log.
     pub log_size: u64,
-    /// Root over them.
+    /// Merkle root of the log.
     pub log_root: String,
     /// Root of the state tree.
     pub state_root: String,
-    /// Up to this height a majority of the members signed the same log.
+    /// Height up to which a majority of the members signed the audited log.
     pub confirmed: u64,
-    /// How many members that is.
+    /// Number of members that form a majority.
     pub majority: usize,
-    /// Whose checkpoints count, and how far each agrees.
-    pub signers: Vec<Vouched>,
-    /// What differs, by height.
+    /// The nodes whose checkpoints count, with the height that each has confirmed.
+    pub signers: Vec<SignerProgress>,
+    /// The findings, sorted by height.
     pub findings: Vec<Finding>,
-    /// The recoveries that the audit crossed. The signed note omits them, because earlier releases
+    /// The recoveries in the audited blocks. The signed note omits them, because earlier releases
     /// refuse unknown fields.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recoveries: Vec<Recovered>,
@@ -88,10 +89,10 @@ pub struct Recovered {
     pub height: u64,
 }
 
-/// How far a node signed the same log.
+/// The height up to which one node's checkpoints match the audited log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Vouched {
+pub struct SignerProgress {
     /// The node.
     pub node: u64,
     /// Its member.
@@ -101,7 +102,7 @@ pub struct Vouched {
 }
 
 impl Summary {
-    /// The format of this version.
+    /// Returns the format identifier that this release writes.
     pub fn format() -> String {
         FORMAT.to_owned()
     }
@@ -118,17 +119,17 @@ impl Summary {
         Note { text, signatures: vec![line] }.to_string()
     }
 
-    /// The key that signed it, if one did.
+    /// Returns the auditor's public key, if the summary is signed.
     pub fn auditor_key(&self) -> Option<PublicKey> {
         let mut key = [0; 32];
         hex::decode_to_slice(self.auditor.as_deref()?, &mut key).ok()?;
         PublicKey::from_bytes(&key).ok()
     }
 
-    /// Reads a signed summary and checks the signature by the key that it names.
+    /// Reads a signed summary, and verifies the signature with the key that the summary names.
     ///
     /// # Errors
-    /// What is wrong with the file.
+    /// If the file is unreadable, or is not a validly signed summary.
     pub fn read(file: &Path) -> anyhow::Result<Summary> {
         let name = file.display();
         let note = precinto_server::files::read_small_text(file)
@@ -136,10 +137,10 @@ impl Summary {
         Summary::check(&note).with_context(|| format!("{name} is not a valid signed audit summary"))
     }
 
-    /// Checks the text of a signed summary.
+    /// Parses a signed summary and verifies its signature.
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// If the text is malformed, has another format, or has no valid signature.
     pub fn check(note: &str) -> anyhow::Result<Summary> {
         let note = Note::parse(note)?;
         let summary: Summary = serde_json::from_str(&note.text)?;
@@ -196,7 +197,7 @@ mod tests {
             state_root: "02".repeat(32),
             confirmed: 8,
             majority: 3,
-            signers: vec![Vouched { node: 1, member: "uy".into(), height: None }],
+            signers: vec![SignerProgress { node: 1, member: "uy".into(), height: None }],
             findings: vec![],
             recoveries: vec![],
         }

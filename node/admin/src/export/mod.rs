@@ -28,10 +28,10 @@ use crate::setup::{
 pub struct Options<'a> {
     /// File with the age key of an encrypted backup.
     pub identity: Option<PathBuf>,
-    /// Keys that are tried before the source's own.
+    /// Vault keys to try before the key of the node or backup itself.
     pub keys: &'a VaultKeys,
-    /// A stopped node or a ledger archive, whose ledgers apply where they are newer than the
-    /// source's.
+    /// A stopped node or a ledger archive. Its ledger of a channel is used if it is newer than the
+    /// source's ledger.
     pub ledger_from: Option<PathBuf>,
     /// Whether a channel is exported although no ledger is available.
     pub unverified: bool,
@@ -59,7 +59,7 @@ pub struct ChannelReport {
     pub genesis: String,
     /// Owner of the records.
     pub member: String,
-    /// The block as of which the statuses hold; `None` without a ledger.
+    /// The block at which the statuses were determined; `None` without a ledger.
     pub ledger: Option<AsOf>,
     /// Number of current or unverified records, by type.
     pub records: BTreeMap<&'static str, u64>,
@@ -71,7 +71,7 @@ pub struct ChannelReport {
     pub tables: u64,
     /// Number of lines of `problems.txt`.
     pub problem_count: u64,
-    /// The first of those lines.
+    /// The first few lines of `problems.txt`.
     pub problems: Vec<String>,
     /// Limits of this export that the operator must know.
     pub warnings: Vec<String>,
@@ -100,14 +100,14 @@ pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<R
         "{} is inside the node's directory, so backups would include the plaintext: specify another directory",
         to.display()
     );
-    successor::build(to, |place| {
-        let source = Source::open(from, place, options)?;
+    successor::build(to, |staging_dir| {
+        let source = Source::open(from, staging_dir, options)?;
         let mut channels = Vec::new();
         let mut failed = BTreeMap::new();
         for (name, channel) in source.channels(options)? {
             match channel {
                 Ok(channel) => {
-                    let report = Output::create(place, &name)
+                    let report = Output::create(staging_dir, &name)
                         .and_then(|output| selection::export(&channel, output));
                     channels
                         .push(report.with_context(|| format!("failed to export channel {name}"))?);
@@ -120,7 +120,7 @@ pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<R
         ensure!(!channels.is_empty(), "nothing was exported: {}", reasons.join("; "));
         let complete = failed.is_empty() && channels.iter().all(|it| it.problem_count == 0);
         let report = Report { format: 1, complete, channels, failed };
-        create_private(&place.join("export.json"), &serde_json::to_vec_pretty(&report)?)?;
+        create_private(&staging_dir.join("export.json"), &serde_json::to_vec_pretty(&report)?)?;
         Ok(report)
     })
 }

@@ -20,11 +20,11 @@ use sha2::{Digest, Sha256};
 use super::ChannelReport;
 use crate::setup::backup::create_below;
 
-/// Size at which the next file of documents begins, because `precinto record file` reads a file
-/// whole.
+/// Size at which a new file of documents is started, because `precinto record file` reads each file
+/// into memory.
 const PART_BYTES: usize = 32 << 20;
 
-/// Problems that the report repeats.
+/// Maximum number of problems in the report. `problems.txt` lists all of them.
 const MAX_REPORTED: usize = 20;
 
 const INDEX: &str = "index.jsonl";
@@ -91,8 +91,8 @@ impl Output {
         Ok(Output { directory, open, parts: BTreeMap::new(), report })
     }
 
-    /// Writes a document with its files. Unless it is current or unverified, the document is nested
-    /// in its line of the index, which `precinto record file` refuses.
+    /// Writes a document with its files. A document that is neither current nor unverified is
+    /// written only inside its line of the index, so that `precinto record file` cannot import it.
     pub(super) fn document(
         &mut self,
         vault: &Vault,
@@ -134,7 +134,7 @@ impl Output {
             if is_full {
                 *part = Part { finished: part.finished + 1, ..Part::default() };
             }
-            // JSON has line breaks only between its tokens.
+            // Removing line breaks is safe, because JSON has them only between tokens.
             self.append(&path, &entry.text.replace(['\n', '\r'], ""))?;
             if is_full && let Some(mut file) = self.open.remove(&path) {
                 file.flush()?;
@@ -197,7 +197,7 @@ impl Output {
         Ok(self.report)
     }
 
-    /// Begins and counts a line of the index.
+    /// Returns the common fields of a line of the index, and counts the line's status.
     fn line(
         &mut self,
         record_type: RecordType,

@@ -23,13 +23,14 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
     if let Some(ledger) = ledger {
         let duplicates = vault.map(|it| Duplicates::new(ledger.view(), it)).transpose()?;
         let vault = vault.zip(duplicates.as_ref());
-        // By the ledger, so that a missing record is noticed and damage elsewhere in the vault
-        // costs no current record.
-        ledger
-            .each_record(member, |record_type, it| current(vault, record_type, &it, &mut output))?;
+        // Iterate over the ledger instead of the vault. This detects missing records, and damage
+        // elsewhere in the vault cannot hide a current record.
+        ledger.each_record(member, |record_type, it| {
+            export_current(vault, record_type, &it, &mut output)
+        })?;
     }
     if let Some(vault) = vault {
-        others(vault, ledger, member, &mut output)?;
+        export_other_documents(vault, ledger, member, &mut output)?;
     }
     if let Some(ledger) = ledger {
         for (kind, version) in ledger.published_by(member)? {
@@ -58,7 +59,7 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
 }
 
 /// Writes the newest version of a record, unless the record is withdrawn.
-fn current(
+fn export_current(
     vault: Option<(&Vault, &Duplicates<'_>)>,
     record_type: RecordType,
     newest: &Version<()>,
@@ -99,7 +100,7 @@ fn current(
 }
 
 /// Writes the member's documents that are not known to be current or erased.
-fn others(
+fn export_other_documents(
     vault: &Vault,
     ledger: Option<&OfflineLedger>,
     member: &str,
@@ -134,28 +135,29 @@ fn others(
                 version.as_ref().map(|_| withdrawn.map_or(Status::Replaced, |_| Status::Withdrawn));
         }
         let name = format!("{} {}", entry.kind, entry.id);
-        let status =
-            match status.map_or_else(|| by_vault(vault, &record, &entry, ledger.is_some()), Ok) {
-                Ok(Status::Ambiguous) => {
-                    output.problem(format!(
-                        "{name}: only a ledger shows whether the document {} is current",
-                        entry.commitment
-                    ))?;
-                    Status::Ambiguous
-                }
-                Ok(status) => status,
-                Err(error) => {
-                    output.problem(format!("{name}: {error}"))?;
-                    Status::Ambiguous
-                }
-            };
+        let status = match status
+            .map_or_else(|| status_from_vault(vault, &record, &entry, ledger.is_some()), Ok)
+        {
+            Ok(Status::Ambiguous) => {
+                output.problem(format!(
+                    "{name}: only a ledger shows whether the document {} is current",
+                    entry.commitment
+                ))?;
+                Status::Ambiguous
+            }
+            Ok(status) => status,
+            Err(error) => {
+                output.problem(format!("{name}: {error}"))?;
+                Status::Ambiguous
+            }
+        };
         output.document(vault, record.record_type, &entry, version.as_ref(), status)?;
     }
     Ok(())
 }
 
 /// Returns the status of a document that no available ledger lists.
-fn by_vault(
+fn status_from_vault(
     vault: &Vault,
     record: &RecordRef,
     entry: &Entry,

@@ -26,7 +26,7 @@ use super::{AsOf, Options};
 use crate::setup::backup::{
     channel_name,
     contents::list,
-    vaults::{Extracted, open_extracted, open_with},
+    vaults::{ExtractedBackup, open_extracted, open_with},
 };
 
 /// One channel, ready for its export.
@@ -43,18 +43,18 @@ pub(super) struct Channel {
 type ByChannel<T> = Vec<(String, anyhow::Result<T>)>;
 
 /// A stopped node or a ledger archive. No node starts from the directory while this value exists.
-struct Stopped {
+struct StoppedNode {
     channels: ByChannel<ChannelFiles>,
     _locks: Vec<File>,
 }
 
-impl Stopped {
-    fn open(dir: &Path) -> anyhow::Result<Stopped> {
+impl StoppedNode {
+    fn open(dir: &Path) -> anyhow::Result<StoppedNode> {
         let mut channels = vec![(channel_name(dir), Ok(ChannelFiles::read(dir)?))];
-        for (name, place) in list(&dir.join(CHANNELS_DIRECTORY))? {
+        for (name, location) in list(&dir.join(CHANNELS_DIRECTORY))? {
             // The records of a channel that the node has left are still the member's.
-            if is_channel_name(name.strip_suffix(".left").unwrap_or(&name)) && place.is_dir() {
-                channels.push((name, ChannelFiles::read(&place)));
+            if is_channel_name(name.strip_suffix(".left").unwrap_or(&name)) && location.is_dir() {
+                channels.push((name, ChannelFiles::read(&location)));
             }
         }
         let mut locks = Vec::new();
@@ -73,7 +73,7 @@ impl Stopped {
                 }
             }
         }
-        Ok(Stopped { channels, _locks: locks })
+        Ok(StoppedNode { channels, _locks: locks })
     }
 
     /// Returns the data directory of the channel with this genesis.
@@ -84,12 +84,12 @@ impl Stopped {
 }
 
 enum Origin {
-    Node(Stopped),
-    Backup(Extracted),
+    Node(StoppedNode),
+    Backup(ExtractedBackup),
 }
 
-/// What a node or a backup has of one channel.
-struct Found {
+/// The data of one channel in a node or a backup, before a ledger is selected.
+struct ChannelData {
     genesis: Genesis,
     node: NodeId,
     member: Option<MemberId>,
@@ -100,7 +100,7 @@ struct Found {
 /// The node or backup that is exported, and the directory of `--ledger-from`.
 pub(super) struct Source {
     origin: Origin,
-    other: Option<Stopped>,
+    other: Option<StoppedNode>,
 }
 
 impl Source {
@@ -110,12 +110,12 @@ impl Source {
         scratch: &Path,
         options: &Options<'_>,
     ) -> anyhow::Result<Source> {
-        let other = options.ledger_from.as_deref().map(Stopped::open).transpose();
+        let other = options.ledger_from.as_deref().map(StoppedNode::open).transpose();
         let other = other.context("--ledger-from needs a stopped node or a ledger archive")?;
         if from.is_dir() {
-            return Ok(Source { origin: Origin::Node(Stopped::open(from)?), other });
+            return Ok(Source { origin: Origin::Node(StoppedNode::open(from)?), other });
         }
-        let backup = Extracted::new(from, options.identity.as_deref(), scratch, true)?;
+        let backup = ExtractedBackup::new(from, options.identity.as_deref(), scratch, true)?;
         ensure!(
             backup.description.format > 1,
             "{} has format 1, which holds no private records: export the node's directory, with its vault/ and keys/vault.key",
@@ -126,29 +126,29 @@ impl Source {
 
     /// Opens every channel.
     pub(super) fn channels(&self, options: &Options<'_>) -> anyhow::Result<ByChannel<Channel>> {
-        let mut found: ByChannel<Found> = Vec::new();
+        let mut found: ByChannel<ChannelData> = Vec::new();
         match &self.origin {
             Origin::Node(stopped) => {
                 for (name, files) in &stopped.channels {
                     let files = files.as_ref().map_err(|it| anyhow::anyhow!("{it:#}"));
-                    found.push((name.clone(), files.and_then(|it| of_node(it, options))));
+                    found.push((name.clone(), files.and_then(|it| open_node_channel(it, options))));
                 }
             }
             Origin::Backup(backup) => {
-                for (saved, place) in backup.channels() {
+                for (saved, location) in backup.channels() {
                     let name = saved.name.clone();
                     let plain = name.strip_suffix(".left").unwrap_or(&name);
                     ensure!(
                         plain == MAIN_CHANNEL || is_channel_name(plain),
                         "the backup has the invalid channel name {name:?}"
                     );
-                    let channel = read_genesis(&place.join(GENESIS_FILE)).and_then(|genesis| {
-                        Ok(Found {
+                    let channel = read_genesis(&location.join(GENESIS_FILE)).and_then(|genesis| {
+                        Ok(ChannelData {
                             genesis,
                             node: backup.description.node,
                             member: backup.description.member.clone(),
-                            data: place.join("data"),
-                            vault: open_extracted(saved, &place, options.keys)?,
+                            data: location.join("data"),
+                            vault: open_extracted(saved, &location, options.keys)?,
                         })
                     });
                     found.push((name, channel));
@@ -166,7 +166,7 @@ impl Source {
     }
 
     /// Selects the newest ledger of a channel, and determines the node's member.
-    fn with_ledger(&self, found: Found, unverified: bool) -> anyhow::Result<Channel> {
+    fn with_ledger(&self, found: ChannelData, unverified: bool) -> anyhow::Result<Channel> {
         let genesis = found.genesis.hash();
         let node = found.node;
         let mut warnings = Vec::new();
@@ -214,9 +214,10 @@ impl Source {
     }
 }
 
-fn of_node(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Result<Found> {
+fn open_node_channel(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Result<ChannelData> {
     let config = &files.config;
-    // `open_read_only` takes a directory that cannot be listed for a missing vault.
+    // Fail early if the directory cannot be listed: `open_read_only` would treat that as a missing
+    // vault.
     list(&config.vault)?;
     let vault = match open_with(&config.vault, options.keys)? {
         None => config.vault_key.open_read_only(&config.vault)?,
@@ -224,14 +225,14 @@ fn of_node(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Result<Found>
     };
     let genesis = files.genesis.clone();
     let member = files.member().cloned();
-    Ok(Found { genesis, node: config.node, member, data: config.data.clone(), vault })
+    Ok(ChannelData { genesis, node: config.node, member, data: config.data.clone(), vault })
 }
 
 /// Opens the ledger in a data directory, or the ledger from a backup if that is newer.
 fn newest_ledger(data: &Path, genesis: &Hash) -> Result<Option<(LedgerView, AsOf)>, StorageError> {
     let mut ledgers = Vec::new();
-    for place in [data.to_owned(), data.join(archive::DIRECTORY)] {
-        let view = match ChannelDirectory::new(place).ledger_path() {
+    for location in [data.to_owned(), data.join(archive::DIRECTORY)] {
+        let view = match ChannelDirectory::new(location).ledger_path() {
             Err(StorageError::Missing { .. }) => continue,
             path => archive::read(&path?, genesis)?,
         };

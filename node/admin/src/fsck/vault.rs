@@ -1,5 +1,5 @@
-//! Checks of the vault: its own consistency, and that it has the member's records as the ledger
-//! commits to them.
+//! Checks that the vault is consistent, and that it holds the member's records that the ledger
+//! lists.
 
 use std::time::Instant;
 
@@ -17,20 +17,20 @@ use precinto_storage::{
     verify::{Finding, Problem, Severity},
 };
 
-use super::Timed;
+use super::CheckResult;
 
-/// Findings that a check names. An operator needs the ids of the missing records to file them
-/// again.
-const MAX_NAMED: usize = 10_000;
+/// Maximum number of findings that a check lists. The limit is high, because an operator needs the
+/// ids of the missing records to file them again.
+const MAX_FINDINGS: usize = 10_000;
 
-/// Runs the checks `vault` and `own-records`. Also returns why the vault could not be opened,
-/// unless that is damage.
+/// Runs the checks `vault` and `own-records`. If the vault cannot be opened for a reason other than
+/// damage, also returns that reason.
 pub(super) fn check(
     config: &NodeConfig,
     ledger: Option<LedgerView>,
-) -> ([Timed; 2], Option<String>) {
+) -> ([CheckResult; 2], Option<String>) {
     let started = Instant::now();
-    let [mut rows, mut own] = ["vault", "own-records"].map(Timed::new);
+    let [mut rows, mut own] = ["vault", "own-records"].map(CheckResult::new);
     let vault = match config.vault_key.open_read_only(&config.vault) {
         Ok(vault) => vault,
         Err(error) => {
@@ -71,13 +71,13 @@ fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
     Finding { problem, severity: Severity::Vault, table, key: hex::encode(key), detail }
 }
 
-/// Names each own record whose newest version the vault cannot produce, or whose reference exists
-/// twice.
+/// Reports each of the member's records whose newest version is missing or damaged in the vault, or
+/// whose reference exists twice.
 fn compare(
     vault: Option<&Vault>,
     view: LedgerView,
     node: NodeId,
-    timed: &mut Timed,
+    result: &mut CheckResult,
 ) -> anyhow::Result<()> {
     let nodes = Registry::new(&StatePort(view.clone())).nodes()?;
     let own = nodes.iter().find(|it| it.id == node);
@@ -85,7 +85,7 @@ fn compare(
     let sibling = nodes.iter().find(|it| it.member == *member && it.id != node && it.is_active());
     let duplicates = vault.map(|it| Duplicates::new(view.clone(), it)).transpose()?;
     Ok(each_expected(view, member, |expected| {
-        timed.rows += 1;
+        result.rows += 1;
         let RecordRef { record_type, id, .. } = expected.record;
         let (severity, state) = match (vault.map(|it| it.get(&expected.commitment)), sibling) {
             (Some(Ok(Some(entry))), _) if (&entry.member, entry.id) == (member, id) => {
@@ -95,10 +95,10 @@ fn compare(
                         let detail = format!("own {record_type} {id} {state}");
                         let problem = Problem::DuplicateReference;
                         let severity = Severity::Vault;
-                        timed.add(Finding { problem, severity, table: "records", key, detail });
+                        result.add(Finding { problem, severity, table: "records", key, detail });
                     }
                     // A damaged index must not hide the missing records.
-                    Some(Err(error)) => timed.unchecked = Some(format!("references: {error}")),
+                    Some(Err(error)) => result.unchecked = Some(format!("references: {error}")),
                     _ => {}
                 }
                 return Ok(());
@@ -112,17 +112,18 @@ fn compare(
         };
         let key = id.to_string();
         let detail = format!("own {record_type} {id} {state}");
-        timed.add(Finding { problem: Problem::Missing, severity, table: "records", key, detail });
+        result.add(Finding { problem: Problem::Missing, severity, table: "records", key, detail });
         Ok(())
     })?)
 }
 
-impl Timed {
-    /// Counts a finding, and keeps it if there is room or it is graver than all kept ones.
+impl CheckResult {
+    /// Counts a finding. Also lists it if the list is not full, or if it is more severe than all
+    /// listed findings.
     fn add(&mut self, finding: Finding) {
         self.count += 1;
-        let is_gravest = || self.findings.iter().all(|it| it.severity < finding.severity);
-        if self.findings.len() < MAX_NAMED || is_gravest() {
+        let is_most_severe = || self.findings.iter().all(|it| it.severity < finding.severity);
+        if self.findings.len() < MAX_FINDINGS || is_most_severe() {
             self.findings.push(finding);
         }
     }

@@ -34,7 +34,8 @@ const MAX_WORK_FACTOR: u8 = 22;
 
 const ENCRYPTED: &[u8] = b"age-encryption.org/";
 
-/// The beginning of a public key's text. Without it, a secret key could be published by mistake.
+/// Prefix of a public key's text. It distinguishes public from secret keys, so that a secret key is
+/// not published by mistake.
 const PUBLIC: &str = "ed25519-public:";
 
 /// A key that can sign.
@@ -65,21 +66,22 @@ impl From<TokenKey> for MemberKey {
 impl MemberKey {
     /// Opens a key, and asks for its passphrase or PIN.
     pub fn open(name: &Path) -> anyhow::Result<MemberKey> {
-        match Named::open(name)? {
-            Named::Secret(key) => Ok(key),
-            Named::Public(_) => bail!(
+        match KeyArgument::open(name)? {
+            KeyArgument::Secret(key) => Ok(key),
+            KeyArgument::Public(_) => bail!(
                 "{} has only the public key: run this command on the machine with the secret key",
                 name.display()
             ),
         }
     }
 
-    /// Generates a key. A token stores it at once; a file is written by [`MemberKey::store`].
+    /// Generates a key. A hardware token stores the key immediately; a key file is written later,
+    /// by [`MemberKey::store`].
     pub fn generate(name: &Path) -> anyhow::Result<MemberKey> {
         if let Some(uri) = uri(name) {
             let key = Uri::parse(uri).and_then(|it| it.generate());
             return Ok(key
-                .with_context(|| format!("cannot create the key {}", shown(name)))?
+                .with_context(|| format!("cannot create the key {}", display_name(name)))?
                 .into());
         }
         // A mistyped URI must not become a plaintext file that its owner believes to be in a token.
@@ -143,21 +145,21 @@ impl RootKey for MemberKey {
     }
 }
 
-/// What an option names, where the public key is enough.
-pub enum Named {
-    /// A key that can sign here.
+/// The key of a command-line option that accepts either a secret key or a public key.
+pub enum KeyArgument {
+    /// A key that can sign on this machine.
     Secret(MemberKey),
-    /// A key that is on another machine.
+    /// A public key whose secret key is on another machine.
     Public([u8; 32]),
 }
 
-impl Named {
+impl KeyArgument {
     /// Opens a key or reads a public key.
-    pub fn open(name: &Path) -> anyhow::Result<Named> {
+    pub fn open(name: &Path) -> anyhow::Result<KeyArgument> {
         if let Some(uri) = uri(name) {
             let key = Uri::parse(uri).and_then(|it| it.open());
-            let key = key.with_context(|| format!("cannot open the key {}", shown(name)))?;
-            return Ok(Named::Secret(key.into()));
+            let key = key.with_context(|| format!("cannot open the key {}", display_name(name)))?;
+            return Ok(KeyArgument::Secret(key.into()));
         }
         let file = name.display();
         let bytes =
@@ -166,10 +168,10 @@ impl Named {
         if bytes.starts_with(ENCRYPTED) {
             let key = decrypt(&bytes, name)
                 .with_context(|| format!("cannot open the key file {file}"))?;
-            return Ok(Named::Secret(MemberKey { is_protected: true, ..key.into() }));
+            return Ok(KeyArgument::Secret(MemberKey { is_protected: true, ..key.into() }));
         }
         let Some(digits) = bytes.strip_prefix(PUBLIC.as_bytes()) else {
-            return Ok(Named::Secret(keyfile::read_signing_key(name)?.into()));
+            return Ok(KeyArgument::Secret(keyfile::read_signing_key(name)?.into()));
         };
         let mut key = [0; 32];
         ensure!(
@@ -177,14 +179,14 @@ impl Named {
                 && PublicKey::from_bytes(&key).is_ok(),
             "{file} has no valid public key"
         );
-        Ok(Named::Public(key))
+        Ok(KeyArgument::Public(key))
     }
 
     /// Returns the public key.
     pub fn public(&self) -> [u8; 32] {
         match self {
-            Named::Secret(key) => key.public,
-            Named::Public(key) => *key,
+            KeyArgument::Secret(key) => key.public,
+            KeyArgument::Public(key) => *key,
         }
     }
 }
@@ -194,13 +196,13 @@ pub fn public_text(key: &[u8; 32]) -> String {
     format!("{PUBLIC}{}", hex::encode(key))
 }
 
-/// Whether a name is that of a key in a token.
+/// Whether `name` is the URI of a key in a hardware token.
 pub fn is_in_token(name: &Path) -> bool {
     uri(name).is_some()
 }
 
-/// Returns a key's name for messages. The query of a URI may hold the PIN.
-pub fn shown(name: &Path) -> String {
+/// Returns a key's name for messages, without the parts of a URI that may hold the PIN.
+pub fn display_name(name: &Path) -> String {
     match uri(name) {
         Some(uri) => {
             let path = uri.split('?').next().unwrap_or_default().split(';');
@@ -216,7 +218,8 @@ fn uri(name: &Path) -> Option<&str> {
 }
 
 fn decrypt(bytes: &[u8], file: &Path) -> anyhow::Result<SigningKey> {
-    let passphrase = ask(&format!("Passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
+    let passphrase =
+        read_secret(&format!("Passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
     let mut identity = scrypt::Identity::new(passphrase.as_str().into());
     identity.set_max_work_factor(MAX_WORK_FACTOR);
     let text = age::decrypt(&identity, bytes).map_err(|it| {
@@ -226,20 +229,20 @@ fn decrypt(bytes: &[u8], file: &Path) -> anyhow::Result<SigningKey> {
 }
 
 fn new_passphrase(file: &Path) -> anyhow::Result<SecretString> {
-    let first = ask(&format!("New passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
+    let first = read_secret(&format!("New passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
     ensure!(
         first.chars().count() >= MIN_PASSPHRASE_CHARS,
         "a passphrase needs at least {MIN_PASSPHRASE_CHARS} characters"
     );
     ensure!(
-        ask("Repeat the passphrase", PASSPHRASE_VARIABLE)? == first,
+        read_secret("Repeat the passphrase", PASSPHRASE_VARIABLE)? == first,
         "the passphrases do not match"
     );
     Ok(first.as_str().into())
 }
 
 /// Reads a secret from a variable, or else from the terminal.
-fn ask(prompt: &str, variable: &str) -> anyhow::Result<Zeroizing<String>> {
+fn read_secret(prompt: &str, variable: &str) -> anyhow::Result<Zeroizing<String>> {
     let secret =
         std::env::var(variable).or_else(|_| rpassword::prompt_password(format!("{prompt}: ")));
     Ok(Zeroizing::new(

@@ -168,7 +168,7 @@ impl Uri {
         ) {
             return Ok(session);
         }
-        // A token with its own keypad takes no PIN from here.
+        // A token with a keypad reads the PIN itself.
         let pin = (!token.protected_authentication_path())
             .then(|| self.pin(token.label()))
             .transpose()?;
@@ -204,7 +204,8 @@ impl Uri {
         Ok(module.clone())
     }
 
-    /// Returns the one token that the URI names. A PIN must never be tried on another.
+    /// Returns the only token that matches the URI. Several matches are an error, because a PIN
+    /// must never be tried on the wrong token.
     fn token(&self, module: &Pkcs11) -> anyhow::Result<(Slot, TokenInfo)> {
         let mut tokens = Vec::new();
         for slot in module.get_slots_with_initialized_token()? {
@@ -231,7 +232,7 @@ impl Uri {
         let Some(source) = self.text("pin-source") else {
             let given = self.text("pin-value").map(Zeroizing::new);
             return given.map_or_else(
-                || super::ask(&format!("PIN of the token {label}"), PIN_VARIABLE),
+                || super::read_secret(&format!("PIN of the token {label}"), PIN_VARIABLE),
                 Ok,
             );
         };
@@ -245,7 +246,7 @@ impl Uri {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::member_key::shown;
+    use crate::member_key::display_name;
 
     #[test]
     fn a_uri_is_decoded_and_one_that_could_select_another_key_is_refused() {
@@ -275,7 +276,7 @@ mod tests {
     #[test]
     fn a_message_never_has_the_pin() {
         for name in ["pkcs11:object=a?pin-value=1234", "pkcs11:object=a;pin-value=1234"] {
-            assert_eq!(shown(name.as_ref()), "pkcs11:object=a");
+            assert_eq!(display_name(name.as_ref()), "pkcs11:object=a");
         }
     }
 }

@@ -18,13 +18,13 @@ use precinto_server::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    archive::Audited,
+    archive::AuditedArchive,
     decision::effect,
-    document::{read_statement, replace, unfit},
+    document::{invalid_statement, read_statement, replace},
     storage::Storage,
 };
 
-/// What a recovery means for a node.
+/// The effect of a recovery on a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
@@ -39,10 +39,10 @@ pub enum Outcome {
 
 /// The result of [`apply`], and the content of the report of lost transactions.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Applied {
+pub struct RecoveryReport {
     /// The node.
     pub node: NodeId,
-    /// What the recovery means for it.
+    /// The effect of the recovery on the node.
     pub outcome: Outcome,
     /// The epoch that the recovery starts.
     pub epoch: u64,
@@ -56,17 +56,22 @@ pub struct Applied {
 
 /// Applies the recovery in `file` to the stopped survivor or the successor in `dir`. A successor
 /// that starts the new Raft group takes its ledger from `archive`.
-pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<Applied> {
+pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<RecoveryReport> {
     let file = read_statement(file)?;
     let statement = &file.signed.statement;
     let RootAction::Recover(recovery) = &statement.action else {
-        return Err(unfit("the statement is not a recovery: run `precinto root submit`"));
+        return Err(invalid_statement(
+            "the statement is not a recovery: run `precinto root submit`",
+        ));
     };
     let storage = Storage::of_node(dir)?;
     if statement.checkpoint.genesis != storage.genesis.hash() {
-        return Err(unfit(format!("the statement is for another channel than {}", dir.display())));
+        return Err(invalid_statement(format!(
+            "the statement is for another channel than {}",
+            dir.display()
+        )));
     }
-    // A survivor verifies them again, against its own configuration.
+    // A survivor verifies the signatures again later, against its own configuration.
     file.signed.verify(&file.configuration, &verify_signature)?;
     let node = storage.ledger.identity().node;
     let successor = recovery.successors.iter().find(|it| it.request.successor.id == node);
@@ -74,12 +79,12 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     let joins = successor.is_some() && !recovery.survivors.contains(node);
     // A survivor stores the statement first and restarts its Raft log last.
     if is_stored(&file, dir)? && (joins || storage.raft_log.mark().index >= recovery.index) {
-        return Err(unfit(format!(
+        return Err(invalid_statement(format!(
             "the statement was already applied to node {node}, and started epoch {epoch}"
         )));
     }
     let digest = statement.digest().to_hex();
-    let applied = Applied {
+    let applied = RecoveryReport {
         node,
         outcome: Outcome::Successor,
         epoch,
@@ -90,42 +95,43 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     if successor
         .is_some_and(|it| it.request.successor.storage_id != storage.ledger.identity().storage_id)
     {
-        return Err(unfit(format!(
+        return Err(invalid_statement(format!(
             "the statement registers another node {node} than the one in this directory"
         )));
     }
     if joins {
-        return at_successor(&file, dir, epoch).map(|()| applied);
+        return apply_to_successor(&file, dir, epoch).map(|()| applied);
     }
     if successor.is_some() {
         let archive = archive.ok_or_else(|| {
-            unfit(format!(
+            invalid_statement(format!(
                 "node {node} starts the new epoch, so it needs the ledger: pass --archive"
             ))
         })?;
-        Audited::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
+        AuditedArchive::of(archive, dir)?.import(&statement.checkpoint, &storage)?;
         // Commands find a node that is not in the genesis by this list.
         replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(&file)?.nodes))?;
         let record = |_: &[TransactionId]| replace(&dir.join(RECOVERY_FILE), &cbor::encode(&file));
         return storage.execute(|node| node.apply(&file.signed, record)).map(|()| applied);
     }
-    at_survivor(&file, &storage, dir, applied)
+    apply_to_survivor(&file, &storage, dir, applied)
 }
 
 /// Returns whether the node has stored this statement. Fails if it has stored another one for the
 /// same epoch.
 fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
-    let place = dir.join(RECOVERY_FILE);
-    if !place.exists() {
+    let stored_file = dir.join(RECOVERY_FILE);
+    if !stored_file.exists() {
         return Ok(false);
     }
-    let stored = read_statement(&place)?;
+    let stored = read_statement(&stored_file)?;
     let new = &file.signed.statement;
     let old = &stored.signed.statement;
     if new == old || new.checkpoint.epoch != old.checkpoint.epoch {
         return Ok(new == old);
     }
-    // Each file brings its own configuration, so only equal keys show that a member signed both.
+    // Each file carries its own configuration. A member has therefore signed both statements only
+    // if both files list the same root key for it.
     let key = |file: &StatementFile, member: &str| {
         file.configuration.member(member).map(|it| it.root_key)
     };
@@ -134,42 +140,48 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     both.retain(|member| earlier.contains(member) && key(file, member) == key(&stored, member));
     let epoch = new.checkpoint.epoch;
     if both.is_empty() {
-        return Err(unfit(format!(
+        return Err(invalid_statement(format!(
             "this node has applied another statement that ends epoch {epoch}, which other root keys signed"
         )));
     }
-    let kept = dir.join(format!("conflicting-recovery-{}.cbor", new.digest().to_hex()));
-    replace(&kept, &cbor::encode(file))?;
+    let evidence_file = dir.join(format!("conflicting-recovery-{}.cbor", new.digest().to_hex()));
+    replace(&evidence_file, &cbor::encode(file))?;
     let message = format!(
         "evidence of misconduct: the root keys of {} signed two different statements that end epoch {epoch}. The \
          statements are kept in {} and {}",
         both.join(", "),
-        place.display(),
-        kept.display()
+        stored_file.display(),
+        evidence_file.display()
     );
     Err(Objection { code: "conflicting-statements", message }.into())
 }
 
-fn at_successor(file: &StatementFile, dir: &Path, epoch: u64) -> anyhow::Result<()> {
+fn apply_to_successor(file: &StatementFile, dir: &Path, epoch: u64) -> anyhow::Result<()> {
     replace(&dir.join(CONTACTS_FILE), &cbor::encode(&effect(file)?.nodes))?;
     replace(&dir.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
     replace(&dir.join(RECOVERY_FILE), &cbor::encode(file))
 }
 
-fn at_survivor(
+fn apply_to_survivor(
     file: &StatementFile,
     storage: &Storage,
     dir: &Path,
-    applied: Applied,
-) -> anyhow::Result<Applied> {
-    let place = dir.join(format!("lost-epoch-{}.json", applied.epoch));
-    let report = |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<Applied> {
+    applied: RecoveryReport,
+) -> anyhow::Result<RecoveryReport> {
+    let stored_file = dir.join(format!("lost-epoch-{}.json", applied.epoch));
+    let report = |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<RecoveryReport> {
         let lost = lost.iter().map(|id| id.0.to_hex()).collect();
         let digest = applied.digest.clone();
-        let report = Some(place.display().to_string());
-        let applied =
-            Applied { node: applied.node, outcome, epoch: applied.epoch, digest, lost, report };
-        replace(&place, &serde_json::to_vec_pretty(&applied)?)?;
+        let report = Some(stored_file.display().to_string());
+        let applied = RecoveryReport {
+            node: applied.node,
+            outcome,
+            epoch: applied.epoch,
+            digest,
+            lost,
+            report,
+        };
+        replace(&stored_file, &serde_json::to_vec_pretty(&applied)?)?;
         Ok(applied)
     };
     let mut recorded = None;
@@ -187,11 +199,11 @@ fn at_survivor(
     }
     match recorded {
         Some(applied) => Ok(applied),
-        // The interrupted call wrote the report.
+        // An earlier call, which was interrupted, has already written the report.
         None => {
             let context =
-                || format!("the recovery is applied, but {} cannot be read", place.display());
-            serde_json::from_slice(&files::read_small(&place).with_context(context)?)
+                || format!("the recovery is applied, but {} cannot be read", stored_file.display());
+            serde_json::from_slice(&files::read_small(&stored_file).with_context(context)?)
                 .with_context(context)
         }
     }

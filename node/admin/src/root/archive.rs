@@ -20,7 +20,7 @@ use precinto_server::{
 use precinto_storage::ChannelDirectory;
 
 use super::{
-    document::{replace, unfit},
+    document::{invalid_statement, replace},
     storage::Storage,
 };
 use crate::audit::{Auditor, Source, StoppedNode, Summary, Verdict};
@@ -39,7 +39,7 @@ pub fn newer_backup(dir: &Path, cut: &Checkpoint) -> Option<String> {
 }
 
 /// An archive whose blocks passed an audit.
-pub(super) struct Audited {
+pub(super) struct AuditedArchive {
     source: Arc<StoppedNode>,
     code: PathBuf,
     /// The audit's working directory.
@@ -47,9 +47,9 @@ pub(super) struct Audited {
     pub(super) summary: Summary,
 }
 
-impl Audited {
+impl AuditedArchive {
     /// Audits the archive in `dir`, in a temporary directory within `scratch`.
-    pub(super) fn of(dir: &Path, scratch: &Path) -> anyhow::Result<Audited> {
+    pub(super) fn of(dir: &Path, scratch: &Path) -> anyhow::Result<AuditedArchive> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         let genesis = read_genesis(&config.genesis)?;
         let code = config.code.clone();
@@ -60,20 +60,20 @@ impl Audited {
         let summary =
             summary.with_context(|| format!("cannot audit the archive {}", dir.display()))?;
         if summary.verdict == Verdict::Differs {
-            return Err(unfit(format!(
+            return Err(invalid_statement(format!(
                 "the archive {} fails the audit: run `precinto audit` for the findings",
                 dir.display()
             )));
         }
-        Ok(Audited { source, code, directory, summary })
+        Ok(AuditedArchive { source, code, directory, summary })
     }
 
-    /// Gives a successor the archive's modules and its ledger, which must end at `cut`. An
-    /// interrupted call can be repeated.
+    /// Copies the archive's modules and ledger into a successor's storage. The ledger must end at
+    /// `cut`. An interrupted call can be repeated.
     pub(super) fn import(&self, cut: &Checkpoint, into: &Storage) -> anyhow::Result<()> {
         let Summary { height, log_size, log_root, .. } = &self.summary;
         if (*log_size, log_root) != (cut.size, &cut.root.to_hex()) {
-            return Err(unfit(format!(
+            return Err(invalid_statement(format!(
                 "the archive ends with {log_size} leaves and root {log_root}, not at the statement's cut: use the archive \
                  from which the statement was drafted"
             )));

@@ -1,6 +1,6 @@
-//! Root calls. A call is valid in one channel, so a change has one file for each: `FILE`, and
-//! `FILE.NAME` beside it. Separate files let a member hand the call of `main` to a partner that
-//! must not learn of the other channels.
+//! Root calls. A call is valid in only one channel, so a change has one file per channel: `FILE`
+//! for the first channel, and `FILE.NAME` for each other channel. Separate files let a member hand
+//! the call of `main` to a partner that must not learn of the other channels.
 
 use std::{
     collections::BTreeMap,
@@ -39,8 +39,8 @@ pub struct NextKey {
     /// in a token
     #[arg(long, value_name = "KEY")]
     pub new_key: Option<PathBuf>,
-    /// Existing key to register instead: one from `precinto key create`, or in a channel that
-    /// missed the change
+    /// Existing key to register instead, such as a key from `precinto key create`, or the current
+    /// key if a channel missed the change
     #[arg(long, value_name = "KEY")]
     pub key: Option<PathBuf>,
 }
@@ -79,8 +79,10 @@ pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
     files.map(|file| read_genesis(&file).map(|it| (it.hash(), it))).collect()
 }
 
-/// Returns the channel and the file of each call: `to` for the first of `geneses`, then the others,
-/// with the channels of the member's nodes that are in the directory of the first.
+/// Returns the channel and the output file of each call. The first of `geneses` gets the file `to`,
+/// and every other channel gets `to` with the channel's name appended. The other channels are the
+/// rest of `geneses`, and the channels of the member's nodes that are found beside the first
+/// genesis file.
 pub fn call_files(
     geneses: &[PathBuf],
     member: &str,
@@ -152,8 +154,8 @@ pub fn call(
     Ok(calls)
 }
 
-/// Returns the calls beside `file` that make the change of `first` in other channels, each with its
-/// channel's name.
+/// Finds the calls beside `file` that make the same change as `first` in other channels. Returns
+/// each call with its channel's name.
 pub fn calls_beside(file: &Path, first: &RootRequest) -> anyhow::Result<Vec<(String, RootCall)>> {
     let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
     let mut found = Vec::new();

@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::{document::unfit, draft::now_ms};
+use super::{document::invalid_statement, draft::now_ms};
 
 /// The content of a statement file. Hashes and ids are hexadecimal.
 #[derive(Debug, Default, Serialize)]
@@ -33,11 +33,11 @@ pub struct Decision {
     /// The policy of each of that module's methods.
     pub policies: BTreeMap<String, String>,
     /// Nodes that continue after a recovery or a seal, in their new roles.
-    pub kept: Vec<NodeLine>,
+    pub kept: Vec<NodeSummary>,
     /// Nodes that a recovery or a seal retires.
-    pub retired: Vec<NodeLine>,
+    pub retired: Vec<NodeSummary>,
     /// Nodes that a recovery or a seal adds.
-    pub added: Vec<NodeLine>,
+    pub added: Vec<NodeSummary>,
     /// Transactions beyond the cut, according to the drafting node.
     pub cut_off: Vec<String>,
     /// The ids of the root keys that are registered, by member.
@@ -54,13 +54,13 @@ pub struct Decision {
     pub needed: usize,
     /// Whether the signatures suffice.
     pub complete: bool,
-    /// The reason why they do not.
+    /// The reason why the signatures do not suffice.
     pub problem: Option<String>,
 }
 
 /// A node in a recovery or a seal.
 #[derive(Debug, Serialize)]
-pub struct NodeLine {
+pub struct NodeSummary {
     /// Its id.
     pub node: NodeId,
     /// Its member.
@@ -73,14 +73,14 @@ pub struct NodeLine {
     pub key_ids: BTreeMap<&'static str, String>,
 }
 
-impl NodeLine {
-    fn of(node: &Node) -> NodeLine {
+impl NodeSummary {
+    fn of(node: &Node) -> NodeSummary {
         let keys = [
             ("identity", &node.identity_key),
             ("network", &node.network_key),
             ("attestation", &node.attestation_key),
         ];
-        NodeLine {
+        NodeSummary {
             node: node.id,
             member: node.member.clone(),
             role: node.role.to_string(),
@@ -151,7 +151,7 @@ impl Decision {
                 decision.expires_ms = Some(*expires_ms);
             }
             RootAction::Recover(recovery) if recovery.cut_off != file.cut_off.len() as u64 => {
-                return Err(unfit(
+                return Err(invalid_statement(
                     "the file was altered: its list of lost transactions differs from the statement",
                 ));
             }
@@ -163,10 +163,12 @@ impl Decision {
                         Some(old) if old.is_active() => &mut decision.retired,
                         Some(_) => continue,
                     };
-                    list.push(NodeLine::of(node));
+                    list.push(NodeSummary::of(node));
                 }
             }
-            _ => return Err(unfit("this release does not know the statement's action")),
+            _ => {
+                return Err(invalid_statement("this release does not know the statement's action"));
+            }
         }
         Ok(decision)
     }

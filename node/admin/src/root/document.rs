@@ -30,23 +30,26 @@ impl Document {
         let document = statement.or_else(|_| cbor::decode(&bytes).map(Document::Call));
         let document = document.or_else(|_| cbor::decode(&bytes).map(Document::Seal));
         document.map_err(|_| {
-            unfit(format!("{name} is damaged, or is not a root statement, a root call or a seal"))
+            invalid_statement(format!(
+                "{name} is damaged, or is not a root statement, a root call or a seal"
+            ))
         })
     }
 }
 
-/// Returns the refusal of a statement.
-pub(super) fn unfit(message: impl Into<String>) -> anyhow::Error {
+/// Builds the error that refuses a root statement.
+pub(super) fn invalid_statement(message: impl Into<String>) -> anyhow::Error {
     Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() }.into()
 }
 
 pub(super) fn read_statement(file: &Path) -> anyhow::Result<StatementFile> {
     match Document::read(file)? {
         Document::Statement(statement) => Ok(statement),
-        Document::Seal(_) => {
-            Err(unfit(format!("{} is a seal: run `precinto root submit`", file.display())))
-        }
-        Document::Call(_) => Err(unfit(format!(
+        Document::Seal(_) => Err(invalid_statement(format!(
+            "{} is a seal: run `precinto root submit`",
+            file.display()
+        ))),
+        Document::Call(_) => Err(invalid_statement(format!(
             "{} is a root call, which is already signed: run `precinto root submit`",
             file.display()
         ))),

@@ -1,4 +1,4 @@
-//! Drafting and signing.
+//! Drafting and signing of root statements.
 
 use std::{
     path::{Path, PathBuf},
@@ -27,10 +27,10 @@ use precinto_server::{
 };
 
 use super::{
-    archive::Audited,
+    archive::AuditedArchive,
     calls::NextKey,
     decision::Decision,
-    document::{Document, read_statement, replace, unfit},
+    document::{Document, invalid_statement, read_statement, replace},
     seal,
     storage::Storage,
 };
@@ -73,7 +73,7 @@ pub fn replace_root(
     let new = next.obtain()?;
     let lost = configuration
         .member(&member)
-        .ok_or_else(|| unfit(format!("{member} is not a member")))?
+        .ok_or_else(|| invalid_statement(format!("{member} is not a member")))?
         .root_key;
     let key = new.public();
     let expires_ms = now_ms()? + REPAIR_VALID_MS;
@@ -103,11 +103,14 @@ pub fn recover(
     scratch: &Path,
 ) -> anyhow::Result<(StatementFile, Option<Summary>)> {
     let node = NodeConfig::read(&dir.join(NODE_FILE))?.node;
-    let archive = (!survivors.contains(node)).then(|| Audited::of(dir, scratch)).transpose()?;
+    let archive =
+        (!survivors.contains(node)).then(|| AuditedArchive::of(dir, scratch)).transpose()?;
     let storage =
         Storage::of_audit_or_node(archive.as_ref().map_or(dir, |it| it.directory.path()))?;
     if storage.ledger.head().is_none() {
-        return Err(unfit(format!("node {node} has never run, so it has no ledger to continue")));
+        return Err(invalid_statement(format!(
+            "node {node} has never run, so it has no ledger to continue"
+        )));
     }
     let configuration = Registry::new(&StatePort(storage.ledger.view())).configuration()?;
     let mut new: Vec<NewNode> = Vec::new();
@@ -120,7 +123,7 @@ pub fn recover(
     let is_new = |id: &&u64| new.iter().any(|it| it.request.successor.id == **id);
     let mut named = survivors.voters.iter().chain(&survivors.learners);
     if let Some(survivor) = named.find(|id| archive.is_some() && !is_new(id)) {
-        return Err(unfit(format!(
+        return Err(invalid_statement(format!(
             "node {node} drafts the recovery, so it must survive: name it with --voter or --learner. A recovery from an \
              archive names only successors, and node {survivor} is none"
         )));
@@ -129,7 +132,7 @@ pub fn recover(
     Ok((file, archive.as_ref().map(|it| it.summary.clone())))
 }
 
-/// Reads the request of a node that takes the member and the role of a lost one.
+/// Reads the request of a successor, which inherits the member and the role of a lost node.
 fn successor(
     file: &Path,
     configuration: &Configuration,
@@ -137,10 +140,11 @@ fn successor(
     others: &[NewNode],
 ) -> anyhow::Result<NewNode> {
     let request: ReplaceNode = cbor::decode(&files::read_small(file)?).map_err(|_| {
-        unfit("the file is not the replace-node.cbor of `precinto node restore` or `precinto node prepare`")
+        invalid_statement("the file is not the replace-node.cbor of `precinto node restore` or `precinto node prepare`")
     })?;
     let id = request.successor.replaces;
-    let refuse = |reason: &str| unfit(format!("the request replaces node {id}, which {reason}"));
+    let refuse =
+        |reason: &str| invalid_statement(format!("the request replaces node {id}, which {reason}"));
     let old = configuration.node(id).filter(|node| node.is_active());
     let old = old.ok_or_else(|| refuse("is not an active node of this channel"))?;
     if survivors.contains(id) {
@@ -185,7 +189,7 @@ pub fn sign(
             );
             let storage = Storage::of_audit_or_node(dir)?;
             if storage.genesis.hash() != statement.signed.statement.checkpoint.genesis {
-                return Err(unfit(format!(
+                return Err(invalid_statement(format!(
                     "the statement is for another channel than {}",
                     dir.display()
                 )));

@@ -13,10 +13,10 @@ mod draft;
 mod seal;
 mod storage;
 
-pub use apply::{Applied, Outcome, apply};
+pub use apply::{Outcome, RecoveryReport, apply};
 pub use archive::newer_backup;
 pub use calls::{NextKey, call, call_files, calls_beside, channels_of};
-pub use decision::{Decision, NodeLine};
+pub use decision::{Decision, NodeSummary};
 pub(crate) use document::replace;
 pub use document::{Document, check_absent, write_new};
 pub use draft::{enable, recover, repair, replace_root, sign};

@@ -12,8 +12,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    decision::{Decision, NodeLine},
-    document::unfit,
+    decision::{Decision, NodeSummary},
+    document::invalid_statement,
     storage::Storage,
 };
 
@@ -24,7 +24,7 @@ impl Decision {
         let before = &file.signers;
         let after = &file.seal.next;
         let key_id = |it: &Signer| KeyId::of(&it.key).0.to_hex();
-        let line = |it: &Signer| NodeLine {
+        let line = |it: &Signer| NodeSummary {
             node: it.node,
             member: it.member.clone(),
             role: "signer".into(),
@@ -73,5 +73,5 @@ pub(super) fn check_against(file: &SealFile, dir: &Path) -> anyhow::Result<()> {
         Boundary::Ahead => "ends before the seal's checkpoint: continue the audit",
         Boundary::Unknown => "starts after the seal's checkpoint",
     };
-    Err(unfit(format!("the ledger in {} {cause}", dir.display())))
+    Err(invalid_statement(format!("the ledger in {} {cause}", dir.display())))
 }

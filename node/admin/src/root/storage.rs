@@ -19,7 +19,7 @@ use precinto_server::{
 };
 use precinto_storage::{ChannelDirectory, Ledger, RaftLog};
 
-use crate::audit::{CODE_DIRECTORY, DATA_DIRECTORY, NOBODY};
+use crate::audit::{AUDITOR_NODE_ID, CODE_DIRECTORY, DATA_DIRECTORY};
 
 /// An opened channel. Its lock keeps the node from starting.
 pub(super) struct Storage {
@@ -31,7 +31,7 @@ pub(super) struct Storage {
 }
 
 impl Storage {
-    /// Opens the directory of a stopped node, or of one of its further channels.
+    /// Opens the directory of a stopped node, or of one of its additional channels.
     pub(super) fn of_node(dir: &Path) -> anyhow::Result<Storage> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         Storage::open(&config.genesis, config.node, config.data, config.code)
@@ -49,7 +49,7 @@ impl Storage {
             "{} is neither a node's directory nor a directory that this release's `precinto audit` has used",
             dir.display()
         );
-        Storage::open(&genesis, NOBODY, data, dir.join(CODE_DIRECTORY))
+        Storage::open(&genesis, AUDITOR_NODE_ID, data, dir.join(CODE_DIRECTORY))
     }
 
     fn open(genesis: &Path, node: NodeId, data: PathBuf, code: PathBuf) -> anyhow::Result<Storage> {
@@ -74,7 +74,7 @@ impl Storage {
             let thread = thread.spawn_scoped(scope, run).context("cannot start a thread")?;
             thread.join().expect("execution reports failures as errors")
         });
-        // Callers look for the objection, which a transparent variant hides.
+        // Callers downcast the error to `Objection`, which fails while `RecoveryError` wraps it.
         result.map_err(|error| match error.downcast_ref::<RecoveryError>() {
             Some(RecoveryError::Refused(objection)) => anyhow::Error::new(objection.clone()),
             _ => error,

@@ -1,17 +1,17 @@
-//! `precinto node backup`: one file with everything of a node that its peers cannot supply.
+//! `precinto node backup`: one file with all of a node's data that its peers cannot supply.
 //!
-//! `contents` selects the files, `archive` writes and reads the present format, and `first` reads
+//! `contents` selects the files, `archive` writes and reads the current format, and `format1` reads
 //! format 1. A backup never has the Raft log or the node's signing keys: a restored node is a new
-//! node, and only reads blocks from a backup's `ledger`.
+//! node, and uses a backup's ledger only as a source of blocks.
 
 mod archive;
 mod completeness;
 pub(crate) mod contents;
-mod first;
+mod disk_space;
+mod format1;
+mod job;
 mod ledger;
 mod retention;
-mod room;
-mod routine;
 #[cfg(test)]
 mod tests;
 pub(crate) mod vaults;
@@ -38,8 +38,8 @@ use serde::{Deserialize, Serialize};
 use self::contents::Contents;
 pub use self::{
     archive::{Recipient, recipients},
+    job::{BackupJob, Target},
     ledger::{SavedLedger, extract_archive},
-    routine::{Routine, Target},
     vaults::{VaultCheck, VaultKeys, check},
 };
 use super::directory::now_ms;
@@ -63,7 +63,7 @@ pub struct Description {
     pub channels: Vec<SavedChannel>,
     /// SHA-256 of the token in each file of `tokens/`, by file name.
     pub tokens: BTreeMap<String, String>,
-    /// The source of the key that encrypts the backup's keys, in words; absent if they are
+    /// A description of the key source that encrypts the backup's keys; absent if those keys are
     /// plaintext.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_source: Option<String>,
@@ -96,7 +96,7 @@ pub struct SavedChannel {
 }
 
 impl SavedChannel {
-    /// Describes the own records that the backup lacks, if it lacks any.
+    /// Returns a warning if the backup lacks some of the member's own records.
     pub fn shortfall(&self) -> Option<String> {
         let count = self.missing_records.filter(|it| *it > 0)?;
         Some(format!(
@@ -125,23 +125,24 @@ pub fn create(
         .with_context(|| format!("cannot create {}", to.display()))?;
     let mut contents = Contents::default();
     let additional = contents.channels(&main.config)?;
-    let mut places = vec![(channel_name(dir), dir.to_owned(), String::new())];
+    let mut channel_dirs = vec![(channel_name(dir), dir.to_owned(), String::new())];
     for name in additional {
-        let place = main.config.channels.join(&name);
+        let channel_dir = main.config.channels.join(&name);
         let prefix = format!("{CHANNELS_DIRECTORY}/{name}/");
-        places.push((name, place, prefix));
+        channel_dirs.push((name, channel_dir, prefix));
     }
     let mut channels = Vec::new();
     let mut held = Vec::new();
-    for (name, place, prefix) in places {
+    for (name, channel_dir, prefix) in channel_dirs {
         let failed = format!("failed to back up channel {name}");
         let mut add = || {
-            let files = ChannelFiles::read(&place)?;
-            let turn = Turn::take(&place)?;
-            // Before the vault, which then has every record that this ledger lists.
+            let files = ChannelFiles::read(&channel_dir)?;
+            let turn = Turn::take(&channel_dir)?;
+            // Freeze this ledger before the vault, so that the vault has every record that the
+            // ledger lists.
             let earlier = turn.ledger(&files.config.data);
             let frozen = turn.vault(&files.config.vault)?;
-            contents.configuration(&place, &files, &prefix)?;
+            contents.configuration(&channel_dir, &files, &prefix)?;
             let mut saved = contents.vault(&name, &files, &frozen, &prefix)?;
             match earlier.and_then(|it| completeness::missing(&files, &it, &frozen)) {
                 Ok((count, digest)) => (saved.missing_records, saved.missing_digest) = (Some(count), digest),
@@ -150,7 +151,8 @@ pub fn create(
                      vault with the ledger: {error:#}"
                 )),
             }
-            // After the vault, so that the ledger has the commitment of every notarized record.
+            // Freeze the backup's ledger after the vault, so that the ledger has the commitment of
+            // every notarized record.
             let ledger = with_ledger.then(|| turn.ledger(&files.config.data)).transpose()?;
             if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
                 saved.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
@@ -175,7 +177,7 @@ pub fn create(
     let key_source = secrets.encrypts().then(|| secrets.source().setting().to_string());
     let description =
         Description { format: FORMAT, node, member, created_ms, channels, tokens, key_source };
-    room::check(&main.config, scratch.path(), contents.bytes()?)?;
+    disk_space::check(&main.config, scratch.path(), contents.bytes()?)?;
     let unfinished = scratch.path().join("backup");
     let file = new_private(&unfinished)?;
     let written = archive::write(&file, &description, &contents.items, recipients)
@@ -204,7 +206,7 @@ pub(super) fn unpack(
     accept: impl FnOnce(&Description) -> anyhow::Result<()>,
 ) -> anyhow::Result<Description> {
     match Kind::of(file).with_context(|| format!("cannot read {}", file.display()))? {
-        Kind::First | Kind::Other => first::unpack(file, to, accept),
+        Kind::Format1 | Kind::Other => format1::unpack(file, to, accept),
         kind => archive::read(file, kind == Kind::Encrypted, identity, &|_| to, accept)
             .with_context(|| format!("failed to read the backup {}", file.display())),
     }
@@ -215,7 +217,7 @@ pub(super) fn unpack(
 enum Kind {
     Encrypted,
     Archive,
-    First,
+    Format1,
     Other,
 }
 
@@ -227,7 +229,7 @@ impl Kind {
             it if it.starts_with(b"age-encryption.org/") => Kind::Encrypted,
             it if it.starts_with(b"backup.json\0") => Kind::Archive,
             // A CBOR array of a digest and a long byte string.
-            [0x82, 0x58, 0x20, .., 0x59 | 0x5a] => Kind::First,
+            [0x82, 0x58, 0x20, .., 0x59 | 0x5a] => Kind::Format1,
             _ => Kind::Other,
         })
     }
@@ -253,7 +255,7 @@ pub(crate) fn create_below(dir: &Path, name: &str) -> anyhow::Result<File> {
     new_private(&path)
 }
 
-/// Makes a directory that its owner alone may enter; one that exists stays as it is.
+/// Creates a directory that only its owner can access. An existing directory is left unchanged.
 pub(super) fn private_directory(path: &Path) -> anyhow::Result<()> {
     uninterrupted(|| fs::DirBuilder::new().recursive(true).mode(0o700).create(path))?;
     Ok(())
@@ -264,7 +266,7 @@ fn new_private(path: &Path) -> anyhow::Result<File> {
     created.with_context(|| format!("cannot create {}", path.display()))
 }
 
-/// Writes a new file that its owner alone may read.
+/// Writes a new file that only its owner can read.
 pub fn create_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let mut file = new_private(path)?;
     file.write_all(bytes)?;

@@ -7,10 +7,9 @@
 //! of the channel. The last node generates the lookup key and encrypts it to every node. A draft of
 //! format 1, from an earlier release, carries that key in plaintext.
 //!
-//! ```text
-//! <node>/channels/<name>.joining/   while the draft is on its way: node.toml and keys/
-//!        channels/<name>/           afterwards, with genesis.cbor and data/: the running node opens it
-//! ```
+//! While the draft circulates, the channel's `node.toml` and `keys/` are in
+//! `<node>/channels/<name>.joining/`. The directory then gets `genesis.cbor` and `data/`, and is
+//! renamed to `<node>/channels/<name>/`, where the running node finds it.
 
 use std::{
     fs,
@@ -51,25 +50,25 @@ use super::{
     keys::{NodeKeys, check_addresses},
     plan::{identity, newest_version, node_identity, sorted},
 };
-use crate::member_key::Named;
+use crate::member_key::KeyArgument;
 
 const KIND: &str = "channel draft";
 
-/// A draft, in bytes: a genesis of many members takes some ten kilobytes.
+/// Maximum size of a draft. Even a genesis with many members takes only tens of kilobytes.
 const MAX_DRAFT_BYTES: u64 = 4 * 1024 * 1024;
 
-/// A channel in the making.
+/// An additional channel that its members are still creating.
 #[derive(Encode, Decode)]
 pub struct Draft {
     #[n(0)]
     nodes_each: u32,
-    /// With the nodes that are in it by now, and their members' keys.
+    /// The genesis so far, with the nodes that have joined and their members' keys.
     #[n(1)]
     genesis: Genesis,
     /// Each node's encryption key, signed by its identity key together with the terms.
     #[n(2)]
     recipients: Vec<(NodeId, Recipient)>,
-    /// Present once all nodes have joined.
+    /// The encrypted lookup key; present once all nodes have joined.
     #[n(3)]
     sealed: Option<SealedKey>,
     /// The lookup key of a draft of format 1.
@@ -80,7 +79,7 @@ pub struct Draft {
 /// Format 1. Such a draft keeps its format, because other members may run the release that created
 /// it.
 #[derive(Encode, Decode)]
-struct FirstFormat {
+struct Format1Draft {
     #[n(0)]
     version: u32,
     #[n(1)]
@@ -91,9 +90,9 @@ struct FirstFormat {
     lookup_key: [u8; 32],
 }
 
-/// What a node brings to a draft when it is added.
+/// The options of a node that joins a draft.
 #[derive(Debug, clap::Args)]
-pub struct Joining {
+pub struct JoinOptions {
     /// Address on which the node listens for the channel's peers; the port must differ from that of
     /// `main`
     #[arg(long)]
@@ -108,10 +107,10 @@ pub struct Joining {
     pub admin_key: Option<PathBuf>,
 }
 
-/// How a draft stands after a node has joined.
+/// The status of a draft after a node has joined.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Joined {
-    /// Nodes of these members are lacking.
+pub enum JoinStatus {
+    /// These members still have to add nodes.
     Awaiting(Vec<MemberId>),
     /// The draft is complete, and the node has the channel.
     Open {
@@ -123,8 +122,8 @@ pub enum Joined {
 }
 
 impl Draft {
-    /// Of a channel of some members of the network `main`, with the contracts and parameters that
-    /// it has now.
+    /// Drafts a channel for some of the members of `main`. The channel inherits the current
+    /// contracts and parameters of `main`.
     pub fn new(
         name: &str,
         members: &[MemberId],
@@ -136,12 +135,12 @@ impl Draft {
             "{name:?} is not a valid name for an additional channel: use 1 to 16 lower-case letters, digits and \
              hyphens, and not \"main\""
         );
-        if let Some(stranger) =
+        if let Some(unknown) =
             members.iter().find(|id| !main.members.iter().any(|it| it.id == **id))
         {
             let known: Vec<&str> = main.members.iter().map(|it| it.id.as_str()).collect();
             bail!(
-                "{stranger:?} is not a member of this network; the members are {}",
+                "{unknown:?} is not a member of this network; the members are {}",
                 known.join(", ")
             );
         }
@@ -175,8 +174,8 @@ impl Draft {
         let name = file.display();
         let size = fs::metadata(file).with_context(|| format!("cannot read {name}"))?.len();
         ensure!(size <= MAX_DRAFT_BYTES, "{name} is too large for a draft");
-        let draft: Draft = match cbor::decode::<FirstFormat>(&files::read_small(file)?) {
-            Ok(FirstFormat { version, nodes_each, genesis, lookup_key }) => {
+        let draft: Draft = match cbor::decode::<Format1Draft>(&files::read_small(file)?) {
+            Ok(Format1Draft { version, nodes_each, genesis, lookup_key }) => {
                 ensure!(version == 1, "{name} was created by another release");
                 let plaintext = Some(lookup_key);
                 Draft { nodes_each, genesis, recipients: Vec::new(), sealed: None, plaintext }
@@ -187,12 +186,12 @@ impl Draft {
         Ok(draft)
     }
 
-    /// Writes the file, in the place of the one that was read.
+    /// Writes the draft to `file`, replacing an earlier version.
     pub fn write(&self, file: &Path) -> anyhow::Result<()> {
         let Some(lookup_key) = self.plaintext else { return handover::write(file, KIND, self) };
         let nodes_each = self.nodes_each;
         let genesis = self.genesis.clone();
-        let first = FirstFormat { version: 1, nodes_each, genesis, lookup_key };
+        let first = Format1Draft { version: 1, nodes_each, genesis, lookup_key };
         handover::replace(file, &cbor::encode(&first))
     }
 
@@ -216,7 +215,7 @@ impl Draft {
         inherited.problems().into_iter().filter(|it| !lack_of_nodes.contains(it)).collect()
     }
 
-    /// Returns the genesis without what the nodes add.
+    /// Returns the genesis without its nodes and identities.
     fn outline(&self) -> Genesis {
         Genesis { nodes: Vec::new(), identities: Vec::new(), ..self.genesis.clone() }
     }
@@ -225,7 +224,7 @@ impl Draft {
         tagged("precinto/channel-terms", &[&cbor::encode(&(self.nodes_each, self.outline()))])
     }
 
-    /// What will be the channel's genesis.
+    /// Returns the channel's genesis, with the nodes that have joined so far.
     pub fn genesis(&self) -> &Genesis {
         &self.genesis
     }
@@ -235,48 +234,57 @@ impl Draft {
         self.genesis.members.len() * self.nodes_each as usize
     }
 
-    /// Members with fewer nodes than they must have.
-    fn lacking(&self) -> Vec<MemberId> {
+    /// Returns the members that still have to add nodes.
+    fn awaited_members(&self) -> Vec<MemberId> {
         let nodes = |id: &MemberId| self.genesis.nodes.iter().filter(|it| it.member == *id).count();
         let members = self.genesis.members.iter().map(|member| &member.id);
         members.filter(|id| nodes(id) < self.nodes_each as usize).cloned().collect()
     }
 
-    /// Adds the node in `dir`, unless it is in the draft already; makes the channel there once all
-    /// nodes are.
+    /// Adds the node in `dir` to the draft, unless it has already joined. Once all nodes have
+    /// joined, creates the channel in `dir`.
     ///
     /// The draft is written to `file` before the channel is created, so that an interrupted join
     /// can be repeated.
-    pub fn join(&mut self, dir: &Path, joining: &Joining, file: &Path) -> anyhow::Result<Joined> {
+    pub fn join(
+        &mut self,
+        dir: &Path,
+        options: &JoinOptions,
+        file: &Path,
+    ) -> anyhow::Result<JoinStatus> {
         let files = ChannelFiles::read(dir)?;
         let main = files.configuration()?;
         let member = self.check(&files, &main)?;
         let name = &self.genesis.name;
         let node = files.config.node;
-        let place = files.config.channels.join(name);
-        ensure!(!place.exists(), "node {node} is already in channel {name}: {}", place.display());
-        let unfinished = place.with_extension("joining");
+        let channel_dir = files.config.channels.join(name);
+        ensure!(
+            !channel_dir.exists(),
+            "node {node} is already in channel {name}: {}",
+            channel_dir.display()
+        );
+        let unfinished = channel_dir.with_extension("joining");
         for known in &self.genesis.identities {
             let advice = "the draft names it, so start with a new draft";
             check_admin(&files.config, &known.public_key, advice)?;
         }
         if !self.genesis.nodes.iter().any(|it| it.id == node) {
             ensure!(
-                self.lacking().contains(&member),
+                self.awaited_members().contains(&member),
                 "the draft already has all nodes of {member}, and node {node} is not one of them"
             );
-            self.add((&files.config, &main), member, joining, &unfinished)?;
+            self.add((&files.config, &main), member, options, &unfinished)?;
             self.check_genesis()?;
             self.write(file)?;
         }
-        let lacking = self.lacking();
-        if !lacking.is_empty() {
-            return Ok(Joined::Awaiting(lacking));
+        let awaited_members = self.awaited_members();
+        if !awaited_members.is_empty() {
+            return Ok(JoinStatus::Awaiting(awaited_members));
         }
         self.check_genesis()?;
-        let fingerprint = self.make(node, &unfinished)?;
-        files::publish(&unfinished, &place)?;
-        Ok(Joined::Open { channel: self.genesis.hash(), fingerprint })
+        let fingerprint = self.create_storage(node, &unfinished)?;
+        files::publish(&unfinished, &channel_dir)?;
+        Ok(JoinStatus::Open { channel: self.genesis.hash(), fingerprint })
     }
 
     fn check_genesis(&self) -> anyhow::Result<()> {
@@ -287,8 +295,8 @@ impl Draft {
         Ok(Problems::check(format!("the draft of {}", self.genesis.name), problems)?)
     }
 
-    /// Refuses a draft that is not for this node, or that its node could not run; says whose the
-    /// node is.
+    /// Checks that the draft is meant for this node, and that the node can run the channel. Returns
+    /// the node's member.
     fn check(&self, files: &ChannelFiles, main: &Configuration) -> anyhow::Result<MemberId> {
         let name = &self.genesis.name;
         let node = files.config.node;
@@ -320,7 +328,7 @@ impl Draft {
             let nodes = &self.genesis.nodes;
             let has_signed = |node: &Node| {
                 let mut own = self.recipients.iter().filter(|it| it.0 == node.id);
-                own.any(|it| it.1.is_of(&node.identity_key, &terms))
+                own.any(|it| it.1.is_signed_by(&node.identity_key, &terms))
             };
             ensure!(
                 self.recipients.len() == nodes.len() && nodes.iter().all(has_signed),
@@ -330,31 +338,32 @@ impl Draft {
         Ok(member.clone())
     }
 
-    /// Makes the node's keys and configuration in the directory `to`, and adds it to the draft.
+    /// Creates the node's keys and configuration in the directory `to`, and adds the node to the
+    /// draft.
     fn add(
         &mut self,
         (config, main): (&NodeConfig, &Configuration),
         member: MemberId,
-        joining: &Joining,
+        options: &JoinOptions,
         to: &Path,
     ) -> anyhow::Result<()> {
-        let p2p = joining
+        let p2p = options
             .p2p
             .context("--p2p is required: the address on which to listen for the channel's peers")?;
         ensure!(p2p != config.p2p, "--p2p {p2p}: channel main already uses this address");
-        let admin = joining
+        let admin = options
             .admin_key
             .as_ref()
             .context("--admin-key is required: the member's admin key")?;
-        let admin = Named::open(admin)?.public();
+        let admin = KeyArgument::open(admin)?.public();
         check_admin(config, &admin, "pass the current key with --admin-key")?;
-        let addresses = match joining.address.is_empty() {
+        let addresses = match options.address.is_empty() {
             true => vec![p2p.to_string()],
-            false => joining.address.clone(),
+            false => options.address.clone(),
         };
         check_addresses(&addresses, self.genesis.nodes.iter().chain(&main.nodes))?;
         if to.exists() {
-            // Of a draft that came to nothing.
+            // The directory is left over from an abandoned draft.
             fs::remove_dir_all(to)?;
         }
         let id = config.node;
@@ -398,7 +407,7 @@ p2p = \"{p2p}\"
         }
         let recipient = Recipient::new(&keys.identity, &self.terms());
         self.recipients.push((id, recipient));
-        if self.lacking().is_empty() {
+        if self.awaited_members().is_empty() {
             let lookup_key = Zeroizing::new(keyfile::random::<32>());
             let recipients = self.recipients.iter().map(|it| &it.1);
             let channel = self.genesis.hash();
@@ -407,9 +416,9 @@ p2p = \"{p2p}\"
         Ok(())
     }
 
-    /// Makes genesis and storage beside the keys that the node has in `dir`; returns the lookup
-    /// key's fingerprint.
-    fn make(&self, id: u64, dir: &Path) -> anyhow::Result<Hash> {
+    /// Creates the genesis file and the storage in `dir`, which already holds the node's keys.
+    /// Returns the lookup key's fingerprint.
+    fn create_storage(&self, id: u64, dir: &Path) -> anyhow::Result<Hash> {
         let genesis = &self.genesis;
         let config = NodeConfig::read(&dir.join(NODE_FILE)).context(
             "the draft lists this node, but the node's keys for the channel are missing",
@@ -424,8 +433,8 @@ p2p = \"{p2p}\"
         }
         let lookup_key = config.key("lookup.key")?;
         if config.data.exists() {
-            // Left by an attempt that was interrupted. No node has used it: it is opened under its
-            // final name alone.
+            // An interrupted attempt left this storage. It is unused, because a node opens a
+            // channel's directory only under its final name.
             fs::remove_dir_all(&config.data)?;
         }
         fs::write(dir.join(GENESIS_FILE), cbor::encode(genesis))?;
@@ -436,8 +445,8 @@ p2p = \"{p2p}\"
     }
 }
 
-/// Refuses an admin key that has ended in `main`, because the new channel would accept it
-/// permanently.
+/// Refuses an admin key that is revoked or expired in `main`, because the new channel would accept
+/// it permanently.
 fn check_admin(main: &NodeConfig, key: &[u8; 32], advice: &str) -> anyhow::Result<()> {
     let file = main.data.join(ADMINS_FILE);
     if !file.exists() {

@@ -1,8 +1,9 @@
 //! Writes a network directory in steps that can be repeated after an interruption.
 //!
-//! A node is *pending* while it has keys and `node.toml.pending`. It becomes `node.toml` last, so
-//! commands and `node run` see only complete nodes. The storage of a complete node is never created
-//! again: an empty Raft log under the same identity would forget its votes.
+//! A node is *pending* while it has keys and `node.toml.pending`. The last step renames that file
+//! to `node.toml`, so commands and `node run` see only complete nodes. The storage of a complete
+//! node is never created again: with an empty Raft log under the same identity, the node would
+//! forget its votes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -45,8 +46,8 @@ use super::{
 /// The configuration of a pending node.
 pub(super) const PENDING_FILE: &str = "node.toml.pending";
 
-/// The initial accounts of a node: name and role, a token and no password. Each administration adds
-/// its own people.
+/// Name and role of a node's initial accounts. Each has a token and no password. An administration
+/// adds its own staff later.
 const ACCOUNTS: [(&str, Role); 7] = [
     ("admin", Role::Admin),
     ("officer", Role::Officer),
@@ -57,7 +58,7 @@ const ACCOUNTS: [(&str, Role); 7] = [
     ("annotator", Role::Annotator),
 ];
 
-/// File in the directory of a pending node that is to get only the account `admin`.
+/// Marker file that limits a pending node's initial accounts to `admin`.
 const ADMIN_ONLY_FILE: &str = "admin-only.pending";
 
 /// Name of the token in the file `tokens/<account>`.
@@ -72,7 +73,8 @@ pub(super) fn member_key(dir: &Path, member: &str, purpose: &str) -> PathBuf {
     dir.join("members").join(member).join(format!("{purpose}.key"))
 }
 
-/// Refuses a directory with any content except an interrupted write of the file `first`.
+/// Refuses a directory that is not empty. The leftover of an interrupted write of the file `first`
+/// is allowed.
 pub(super) fn check_unused(dir: &Path, first: &str) -> anyhow::Result<()> {
     if !dir.exists() {
         return Ok(());
@@ -124,13 +126,13 @@ pub(super) fn write_modules(dir: &Path, modules: &[ByteVec]) -> anyhow::Result<(
     Ok(())
 }
 
-/// Writes what a node that joins a running channel needs to reach its peers, into the node's
-/// directory `place`.
-pub fn write_contacts(place: &Path, nodes: &[Node], epoch: u32) -> anyhow::Result<()> {
+/// Writes the list of nodes and the epoch into `node_path`. A node that joins a running channel
+/// needs both to reach its peers.
+pub fn write_contacts(node_path: &Path, nodes: &[Node], epoch: u32) -> anyhow::Result<()> {
     if epoch > 0 {
-        write_public(&place.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
+        write_public(&node_path.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
     }
-    write_public(&place.join(CONTACTS_FILE), &cbor::encode(&nodes))
+    write_public(&node_path.join(CONTACTS_FILE), &cbor::encode(&nodes))
 }
 
 /// Reads the configuration of a complete or a pending node.
@@ -139,7 +141,7 @@ pub(super) fn config_of(dir: &Path, node: NodeId) -> anyhow::Result<NodeConfig> 
     Ok(NodeConfig::read(if pending.exists() && !file.exists() { &pending } else { &file })?)
 }
 
-/// Refuses a source that is not the one with which a node's keys were created.
+/// Refuses a key source other than the one with which the node's keys were created.
 pub(super) fn check_source(config: &NodeConfig, source: Option<&KeySource>) -> anyhow::Result<()> {
     ensure!(
         source.is_none_or(|it| it == config.secrets.source()),
@@ -152,9 +154,9 @@ pub(super) fn check_source(config: &NodeConfig, source: Option<&KeySource>) -> a
 
 /// Lets a pending node start with only the account `admin`.
 pub(super) fn set_admin_only(dir: &Path, node: NodeId) -> anyhow::Result<()> {
-    let place = node_dir(dir, node);
-    if !place.join(NODE_FILE).exists() {
-        return write_public(&place.join(ADMIN_ONLY_FILE), b"");
+    let node_path = node_dir(dir, node);
+    if !node_path.join(NODE_FILE).exists() {
+        return write_public(&node_path.join(ADMIN_ONLY_FILE), b"");
     }
     ensure!(
         !token_file(dir, node, "officer").exists(),
@@ -163,20 +165,21 @@ pub(super) fn set_admin_only(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Creates a pending node, or rewrites its configuration and keeps its keys with their source.
+/// Creates a pending node. If it exists, rewrites its configuration, but keeps its keys and its key
+/// source.
 pub(super) fn prepare_node(
     dir: &Path,
     entry: &NodeEntry,
     source: Option<&KeySource>,
 ) -> anyhow::Result<NodeKeys> {
-    let place = node_dir(dir, entry.id);
-    let is_used = place.join("data").exists() && !place.join(PENDING_FILE).exists();
+    let node_path = node_dir(dir, entry.id);
+    let is_used = node_path.join("data").exists() && !node_path.join(PENDING_FILE).exists();
     ensure!(
-        !is_used && !place.join(NODE_FILE).exists(),
+        !is_used && !node_path.join(NODE_FILE).exists(),
         "{} already contains a node",
-        place.display()
+        node_path.display()
     );
-    let secrets = if place.join(PENDING_FILE).exists() {
+    let secrets = if node_path.join(PENDING_FILE).exists() {
         let config = config_of(dir, entry.id)?;
         check_source(&config, source)?;
         config.secrets
@@ -199,14 +202,14 @@ pub(super) fn prepare_node(
     ]);
     values
         .extend(secrets.encrypts().then(|| ("key_source", secrets.source().setting().to_string())));
-    fs::create_dir_all(&place)?;
+    fs::create_dir_all(&node_path)?;
     let text = format!("# {about}\n\n{}", settings::template(&values));
-    write_public(&place.join(PENDING_FILE), text.as_bytes())?;
+    write_public(&node_path.join(PENDING_FILE), text.as_bytes())?;
     NodeKeys::at(&config_of(dir, entry.id)?)
 }
 
-/// Changes the listen addresses of a pending node. For a complete node, they must be those that it
-/// has.
+/// Changes the listen addresses of a pending node. Refuses to change the addresses of a complete
+/// node.
 pub(super) fn set_sockets(
     dir: &Path,
     entry: NodeEntry,
@@ -231,26 +234,26 @@ pub(super) fn complete_node(
     genesis: Hash,
     lookup_key: &[u8; 32],
 ) -> anyhow::Result<()> {
-    let place = node_dir(dir, node.id);
+    let node_path = node_dir(dir, node.id);
     let config = config_of(dir, node.id)?;
     NodeKeys::of(node, &config)?;
-    if place.join(NODE_FILE).exists() {
+    if node_path.join(NODE_FILE).exists() {
         let is_same = *config.key("lookup.key")? == *lookup_key;
         ensure!(is_same, "node {} already has another lookup key", node.id);
         return Ok(());
     }
-    for leftover in ["data", "tokens"].map(|name| place.join(name)) {
+    for leftover in ["data", "tokens"].map(|name| node_path.join(name)) {
         if leftover.exists() {
             fs::remove_dir_all(&leftover)?;
         }
     }
-    let _ = fs::remove_file(place.join(USERS_FILE));
+    let _ = fs::remove_file(node_path.join(USERS_FILE));
     write_lookup_key(&config, lookup_key)?;
-    let admin_only = place.join(ADMIN_ONLY_FILE);
+    let admin_only = node_path.join(ADMIN_ONLY_FILE);
     write_accounts(dir, node.id, if admin_only.exists() { &ACCOUNTS[..1] } else { &ACCOUNTS })?;
     let identity = StorageIdentity { storage_id: node.storage_id, node: node.id, genesis };
-    boot::create_storage(&place.join("data"), identity)?;
-    files::publish(&place.join(PENDING_FILE), &place.join(NODE_FILE))?;
+    boot::create_storage(&node_path.join("data"), identity)?;
+    files::publish(&node_path.join(PENDING_FILE), &node_path.join(NODE_FILE))?;
     let _ = fs::remove_file(admin_only);
     Ok(())
 }

@@ -46,7 +46,7 @@ impl Recipient {
         Recipient { key, signature: owner.sign(Self::digest(&key, context).as_bytes()) }
     }
 
-    /// Returns the encryption key of `owner`, for which another key is to vouch.
+    /// Returns the encryption key of `owner` without a signature. Another key signs it later.
     pub(super) fn unsigned(owner: &SigningKey) -> Recipient {
         Recipient { key: x25519(*private_key(owner), X25519_BASEPOINT_BYTES), signature: [0; 64] }
     }
@@ -63,7 +63,7 @@ impl Recipient {
     }
 
     /// Whether the public key `owner` signed this encryption key for `context`.
-    pub(super) fn is_of(&self, owner: &[u8; 32], context: &Hash) -> bool {
+    pub(super) fn is_signed_by(&self, owner: &[u8; 32], context: &Hash) -> bool {
         verify_signature(owner, Self::digest(&self.key, context).as_bytes(), &self.signature)
     }
 

@@ -5,10 +5,11 @@
 //! with the terms. The last member generates the lookup key and encrypts it to all members. Each
 //! member records the terms and the entries that it has seen in `founding.cbor`, and refuses a
 //! draft that contradicts them. A member cannot authenticate an entry that it sees for the first
-//! time, so the members finally compare the genesis hash over another medium.
+//! time, so the members finally compare the genesis hash out of band.
 //!
-//! If a member's root and admin keys are on another machine, its entry first goes there unsigned.
-//! Its first node then takes the part of those keys in the distribution of the lookup key.
+//! If a member's root and admin keys are on another machine, the member adds an unsigned entry and
+//! takes the draft to that machine for signing. The identity key of the member's first node then
+//! signs and decrypts the lookup key, instead of the root and admin keys.
 
 use std::{fs, net::SocketAddr, path::Path};
 
@@ -30,7 +31,7 @@ use super::{
     envelope::{Recipient, SealedKey, fingerprint},
     handover,
     init::node_dir,
-    offline::{Given, KeyOptions, check_keys},
+    offline::{KeyOptions, SuppliedKeys, check_keys},
     plan::{Founder, Plan},
 };
 use crate::member_key::MemberKey;
@@ -41,7 +42,7 @@ const RECORD_FILE: &str = "founding.cbor";
 
 /// The options of a member that joins a draft.
 #[derive(Debug, Default, clap::Args)]
-pub struct Joining {
+pub struct JoinOptions {
     /// Id of your member; required for a draft
     #[arg(long, value_name = "ID")]
     pub member: Option<MemberId>,
@@ -61,7 +62,7 @@ pub struct Joining {
 
 /// The result of a join.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Joined {
+pub enum JoinStatus {
     /// The member's entry needs the signatures of keys that are on another machine.
     Unsigned,
     /// These members have not joined yet.
@@ -90,7 +91,7 @@ pub struct Draft {
     plan: Plan,
     #[n(1)]
     entries: Vec<Entry>,
-    /// Present once all members have joined.
+    /// The encrypted lookup key; present once all members have joined.
     #[n(2)]
     sealed: Option<SealedKey>,
     /// An entry that awaits its member's signatures.
@@ -139,8 +140,8 @@ impl Entry {
         Ok(())
     }
 
-    /// Returns the key in `dir` that takes the part of the member's `root` or `admin` key for the
-    /// lookup key.
+    /// Returns the key in `dir` that signs (`root`) or decrypts (`admin`) the lookup key. If the
+    /// member's keys are held elsewhere, this is the identity key of its first node.
     fn local_key(&self, purpose: &str, dir: &Path) -> anyhow::Result<SigningKey> {
         if let Some(node) = self.founder.nodes.first() {
             let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
@@ -152,7 +153,7 @@ impl Entry {
     }
 }
 
-/// What a member has joined.
+/// A member's local record of the draft that it joined, stored in `founding.cbor`.
 #[derive(Encode, Decode)]
 struct Record {
     #[n(0)]
@@ -164,7 +165,7 @@ struct Record {
 }
 
 impl Record {
-    fn note(&mut self, entries: &[Entry], own: &Entry) {
+    fn remember(&mut self, entries: &[Entry], own: &Entry) {
         for entry in entries.iter().chain([own]) {
             self.seen.retain(|it| it.id() != entry.id());
             self.seen.push(entry.clone());
@@ -197,7 +198,7 @@ impl Draft {
             let digest = entry.digest(&terms);
             ensure!(
                 verify_signature(&founder.member.root_key, digest.as_bytes(), &entry.signature)
-                    && entry.recipient.is_of(&founder.admin_key, &terms),
+                    && entry.recipient.is_signed_by(&founder.admin_key, &terms),
                 "the draft was modified after member {id:?} signed it: do not join"
             );
             ensure!(
@@ -227,7 +228,8 @@ impl Draft {
         Ok((entry.id(), nodes.collect()))
     }
 
-    /// Signs that entry with the root key and the admin key, and writes the draft to `file`.
+    /// Signs the unsigned entry with the root key and the admin key, and writes the draft to
+    /// `file`.
     pub fn sign(&mut self, file: &Path, keys: [&MemberKey; 2]) -> anyhow::Result<()> {
         self.unsigned()?;
         let mut entry = self.unsigned.take().expect("it was checked");
@@ -250,11 +252,16 @@ impl Draft {
     /// Adds a member to the draft in `file`, with keys in the network directory `dir`. Once all
     /// members have joined, creates the member's nodes. Repeating the call changes nothing that
     /// exists.
-    pub fn join(&mut self, file: &Path, joining: &Joining, dir: &Path) -> anyhow::Result<Joined> {
-        let member = self.member(joining)?;
+    pub fn join(
+        &mut self,
+        file: &Path,
+        options: &JoinOptions,
+        dir: &Path,
+    ) -> anyhow::Result<JoinStatus> {
+        let member = self.member(options)?;
         let id = member.id.as_str();
         let mut slots = self.plan.nodes_of(&member.id)?;
-        let has_sockets = joining.listen.is_some() || joining.api.is_some();
+        let has_sockets = options.listen.is_some() || options.api.is_some();
         ensure!(
             !has_sockets || slots.len() == 1,
             "--listen and --api apply to one node, but {id} has {}: edit each node.toml after the founding",
@@ -267,19 +274,19 @@ impl Draft {
             );
         }
         let mut record = self.record(id, dir)?;
-        let own = self.own_entry(&member, &joining.keys, &record, dir)?;
-        for node in own.founder.nodes.iter().filter(|_| joining.admin_only) {
+        let own = self.own_entry(&member, &options.keys, &record, dir)?;
+        for node in own.founder.nodes.iter().filter(|_| options.admin_only) {
             directory::set_admin_only(dir, node.id)?;
         }
         if let Some(slot) = slots.pop().filter(|_| has_sockets) {
-            directory::set_sockets(dir, slot, joining.listen, joining.api)?;
+            directory::set_sockets(dir, slot, options.listen, options.api)?;
         }
         let mut is_changed = entry_of(&self.entries, id).is_none();
         if !own.is_signed() {
-            record.note(&self.entries, &own);
+            record.remember(&self.entries, &own);
             handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
             self.unsigned = Some(own);
-            return handover::write(file, KIND, &*self).map(|()| Joined::Unsigned);
+            return handover::write(file, KIND, &*self).map(|()| JoinStatus::Unsigned);
         }
         if is_changed {
             self.entries.push(own.clone());
@@ -303,12 +310,12 @@ impl Draft {
             lookup_key =
                 Some(sealed.open(&own.local_key("admin", dir)?, senders, &genesis.hash())?);
         }
-        record.note(&self.entries, &own);
+        record.remember(&self.entries, &own);
         handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
         if is_changed {
             handover::write(file, KIND, &*self)?;
         }
-        let Some(lookup_key) = lookup_key else { return Ok(Joined::Awaiting(awaiting)) };
+        let Some(lookup_key) = lookup_key else { return Ok(JoinStatus::Awaiting(awaiting)) };
         let channel = genesis.hash();
         directory::write_modules(dir, &self.plan.modules)?;
         fs::create_dir_all(dir.join("nodes"))?;
@@ -318,13 +325,13 @@ impl Draft {
         }
         let nodes = own.founder.nodes.iter().map(|node| node.id).collect();
         let fingerprint = fingerprint(&lookup_key);
-        Ok(Joined::Ready(Ready { network: genesis.name, channel, fingerprint, nodes }))
+        Ok(JoinStatus::Ready(Ready { network: genesis.name, channel, fingerprint, nodes }))
     }
 
-    fn member(&self, joining: &Joining) -> anyhow::Result<Member> {
+    fn member(&self, options: &JoinOptions) -> anyhow::Result<Member> {
         let members = &self.outline().members;
         let known = members.iter().map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
-        let Some(id) = &joining.member else {
+        let Some(id) = &options.member else {
             bail!("--member is required to join a draft; the members are {known}");
         };
         let member = members.iter().find(|it| it.id == *id).cloned();
@@ -371,8 +378,8 @@ impl Draft {
         Ok(record)
     }
 
-    /// Returns the member's entry, with its signatures if the draft has them or the keys are at
-    /// hand.
+    /// Returns the member's entry. The entry is signed if the draft already has its signatures, or
+    /// if the secret keys are on this machine.
     fn own_entry(
         &self,
         member: &Member,
@@ -380,7 +387,7 @@ impl Draft {
         record: &Record,
         dir: &Path,
     ) -> anyhow::Result<Entry> {
-        let given = keys.given()?;
+        let supplied = keys.supplied()?;
         let known = entry_of(&self.entries, &member.id).or(entry_of(&record.seen, &member.id));
         let mut own = match known {
             Some(own) => own.clone(),
@@ -388,7 +395,7 @@ impl Draft {
                 // The record comes first: it marks the directory as belonging to this draft.
                 fs::create_dir_all(dir)?;
                 handover::write(&dir.join(RECORD_FILE), RECORD_KIND, record)?;
-                self.create_entry(member, given.as_ref(), keys, dir)?
+                self.create_entry(member, supplied.as_ref(), keys, dir)?
             }
         };
         for node in &own.founder.nodes {
@@ -397,9 +404,9 @@ impl Draft {
                 keys.key_source.as_ref(),
             )?;
         }
-        if let Some(given) = &given {
-            check_keys(given.public(), own.member_keys())?;
-            if let Some(keys) = given.secret().filter(|_| !own.is_signed()) {
+        if let Some(supplied) = &supplied {
+            check_keys(supplied.public(), own.member_keys())?;
+            if let Some(keys) = supplied.secret().filter(|_| !own.is_signed()) {
                 own.sign(keys, &record.terms)?;
             }
         }
@@ -409,17 +416,17 @@ impl Draft {
     fn create_entry(
         &self,
         member: &Member,
-        given: Option<&Given>,
+        supplied: Option<&SuppliedKeys>,
         keys: &KeyOptions,
         dir: &Path,
     ) -> anyhow::Result<Entry> {
         let founder = self.plan.create_founder(
             member,
-            given.map(Given::public),
+            supplied.map(SuppliedKeys::public),
             keys.key_source.as_ref(),
             dir,
         )?;
-        if given.is_some() {
+        if supplied.is_some() {
             let node =
                 founder.nodes.first().context("--root-key needs a member that has a node")?;
             let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;

@@ -51,14 +51,14 @@ pub fn genesis_file(network: &Path) -> PathBuf {
     copies.find(|file| file.exists()).unwrap_or(shared)
 }
 
-/// Directory of a channel at a node: that of `main` is the node's own.
+/// Returns the directory of a node's channel. The channel `main` uses the node's own directory.
 pub fn channel_dir(network: &Path, node: NodeId, channel: &str) -> PathBuf {
     let node = node_dir(network, node);
     if channel == MAIN_CHANNEL { node } else { node.join(CHANNELS_DIRECTORY).join(channel) }
 }
 
-/// The nodes whose directories are in `network`, by id: those of genesis, and those that replaced
-/// one; not those that were retired, as far as the directories tell.
+/// Returns the nodes that have a directory in `network`, sorted by id. Includes nodes that joined
+/// after the genesis, and omits nodes that any local directory lists as retired.
 pub fn local_nodes(network: &Path) -> anyhow::Result<Vec<Node>> {
     let genesis = read_genesis(&genesis_file(network))?;
     let mut nodes: BTreeMap<NodeId, Node> =
@@ -83,11 +83,11 @@ pub fn token_file(network: &Path, node: NodeId, account: &str) -> PathBuf {
     node_dir(network, node).join("tokens").join(account)
 }
 
-/// Makes the network of `config_file` in the new directory `dir`, with the modules
+/// Creates the network of `config_file` in the new directory `dir`, with the modules
 /// `<contract>.wasm` and manifests `<contract>.toml` from `contracts`.
 ///
-/// The directory is made beside its final place and renamed at the end, so that a network is
-/// there whole or not at all.
+/// The directory is built under a temporary name and then renamed, so a failure leaves no partial
+/// network.
 pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<Genesis> {
     let plan = Plan::read(config_file, contracts)?;
     if dir.exists() {
@@ -228,7 +228,7 @@ pub(super) mod tests {
         contracts
     }
 
-    /// The development network.
+    /// Creates the development network below `root`.
     pub(in crate::setup) fn development_network(root: &Path) -> PathBuf {
         let contracts = contracts(root);
         let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../network-configs/dev.toml");

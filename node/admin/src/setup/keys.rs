@@ -15,7 +15,7 @@ use precinto_server::{network_config::NodeEntry, node_config::NodeConfig, secret
 const NODE_KEYS: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
 
 /// Reads a member's plaintext key file, and creates it first if it is missing.
-pub(super) fn key_at(file: &Path) -> anyhow::Result<SigningKey> {
+pub(super) fn read_or_create_key(file: &Path) -> anyhow::Result<SigningKey> {
     Ok(SigningKey::from_seed(&*Secrets::default().read_or_create(file)?))
 }
 
@@ -53,7 +53,8 @@ impl NodeKeys {
         NodeKeys::at(config)
     }
 
-    /// Derived from a secret key: unique to the node, and the same when a command is repeated.
+    /// Derives the storage id from a secret key, so that the id is unique to the node and stays the
+    /// same when a command is repeated.
     fn storage_id(&self) -> [u8; 16] {
         let hash = tagged("precinto/storage-id", &[self.identity.seed().as_slice()]);
         std::array::from_fn(|index| hash.0[index])

@@ -19,37 +19,37 @@ use precinto_server::{
 use precinto_storage::{ChannelDirectory, StorageError};
 use tokio::time::{Instant, sleep};
 
-/// How long a node may take to close a channel: it hands leadership over, and ends what clients and
-/// peers have asked.
-const CLOSED_WITHIN: Duration = Duration::from_secs(30);
+/// Maximum wait for a node to close a channel. The node first transfers leadership, and finishes
+/// the pending requests of clients and peers.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Pause between two looks.
-const PAUSE: Duration = Duration::from_millis(250);
+/// Pause between two checks of whether the storage is closed.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Lets the node whose directory is `dir` leave the channel `name`; says where the channel's
-/// directory is then, unless it was to be deleted.
+/// Removes the channel `name` from the node in `dir`. Returns the path to which the channel's
+/// directory was moved, or `None` if the directory was deleted or missing.
 ///
 /// # Errors
-/// If the node is in no such channel, or does not let go of it.
+/// If the node is not in that channel, or does not close it in time.
 pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Option<PathBuf>> {
     let node = NodeConfig::read(&dir.join(NODE_FILE))?;
-    let place = node.channels.join(name);
-    if is_channel_name(name) && !place.exists() && joined::forget(&node, name)? {
+    let channel_dir = node.channels.join(name);
+    if is_channel_name(name) && !channel_dir.exists() && joined::forget(&node, name)? {
         return Ok(None);
     }
     ensure!(
-        is_channel_name(name) && place.exists(),
+        is_channel_name(name) && channel_dir.exists(),
         "node {} is not in an additional channel named {name:?}",
         node.node
     );
-    // No channel has a name with a dot.
-    let left = place.with_extension("left");
+    // This name cannot collide with a channel, because channel names have no dots.
+    let left = channel_dir.with_extension("left");
     ensure!(!left.exists(), "{} already exists: move it elsewhere first", left.display());
-    fs::write(place.join(LEAVING_FILE), "")
-        .with_context(|| format!("cannot write to {}", place.display()))?;
-    closed(&ChannelFiles::read(&place)?).await?;
+    fs::write(channel_dir.join(LEAVING_FILE), "")
+        .with_context(|| format!("cannot write to {}", channel_dir.display()))?;
+    wait_until_closed(&ChannelFiles::read(&channel_dir)?).await?;
     joined::forget(&node, name)?;
-    fs::rename(&place, &left)?;
+    fs::rename(&channel_dir, &left)?;
     if delete {
         fs::remove_dir_all(&left)?;
         return Ok(None);
@@ -59,10 +59,10 @@ pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Optio
 }
 
 /// Waits until no process has the channel's storage open.
-async fn closed(channel: &ChannelFiles) -> anyhow::Result<()> {
+async fn wait_until_closed(channel: &ChannelFiles) -> anyhow::Result<()> {
     let directory = ChannelDirectory::new(&channel.config.data);
     let genesis = channel.genesis.hash();
-    let deadline = Instant::now() + CLOSED_WITHIN;
+    let deadline = Instant::now() + CLOSE_TIMEOUT;
     while let Err(StorageError::InUse { path }) = directory.open(channel.config.node, &genesis) {
         if Instant::now() > deadline {
             bail!(
@@ -71,7 +71,7 @@ async fn closed(channel: &ChannelFiles) -> anyhow::Result<()> {
                 path.display()
             );
         }
-        sleep(PAUSE).await;
+        sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }

@@ -5,16 +5,16 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use precinto_server::key_source::KeySource;
 
-use crate::member_key::{MemberKey, Named};
+use crate::member_key::{KeyArgument, MemberKey};
 
-/// Where the keys of a new member and its node are.
+/// The options that locate the keys of a new member and its node.
 #[derive(Debug, Default, clap::Args)]
 pub struct KeyOptions {
     /// Your member's root key from `precinto key create`: its public file, or the key itself;
     /// default: a new plaintext file in --dir
     #[arg(long, value_name = "KEY", requires = "admin_key")]
     pub root_key: Option<PathBuf>,
-    /// Your member's admin key, in the same way
+    /// Your member's admin key: its public file, or the key itself
     #[arg(long, value_name = "KEY", requires = "root_key")]
     pub admin_key: Option<PathBuf>,
     /// Encrypt the node's keys with the key from "variable NAME" or "program PATH ARGUMENT..."
@@ -23,28 +23,28 @@ pub struct KeyOptions {
 }
 
 /// A member's root key and admin key, each of which may be on another machine.
-pub(super) struct Given(pub(super) [Named; 2]);
+pub(super) struct SuppliedKeys(pub(super) [KeyArgument; 2]);
 
 impl KeyOptions {
-    pub(super) fn given(&self) -> anyhow::Result<Option<Given>> {
+    pub(super) fn supplied(&self) -> anyhow::Result<Option<SuppliedKeys>> {
         let Some((root, admin)) = self.root_key.as_ref().zip(self.admin_key.as_ref()) else {
             return Ok(None);
         };
-        let given = Given([Named::open(root)?, Named::open(admin)?]);
-        let [root, admin] = given.public();
+        let supplied = SuppliedKeys([KeyArgument::open(root)?, KeyArgument::open(admin)?]);
+        let [root, admin] = supplied.public();
         ensure!(root != admin, "--root-key and --admin-key must be different keys");
-        Ok(Some(given))
+        Ok(Some(supplied))
     }
 }
 
-impl Given {
+impl SuppliedKeys {
     pub(super) fn public(&self) -> [[u8; 32]; 2] {
-        self.0.each_ref().map(Named::public)
+        self.0.each_ref().map(KeyArgument::public)
     }
 
     /// Returns both keys, if they can sign on this machine.
     pub(super) fn secret(&self) -> Option<[&MemberKey; 2]> {
-        let [Named::Secret(root), Named::Secret(admin)] = &self.0 else { return None };
+        let [KeyArgument::Secret(root), KeyArgument::Secret(admin)] = &self.0 else { return None };
         Some([root, admin])
     }
 }

@@ -21,7 +21,7 @@ use precinto_server::{
 
 use super::{
     directory::{self, member_key},
-    keys::key_at,
+    keys::read_or_create_key,
 };
 
 /// A network before its members have keys.
@@ -147,19 +147,20 @@ impl Plan {
         self.outline.nodes.iter().filter(|node| node.member == member).map(entry).collect()
     }
 
-    /// Creates the keys of a member and of its nodes in the network directory `dir`; keeps those
-    /// that exist. `given` are the public root and admin keys of a member that has its own.
+    /// Creates the missing keys of a member and of its nodes in the network directory `dir`. If the
+    /// member already holds root and admin keys, `supplied` has their public keys.
     pub(super) fn create_founder(
         &self,
         member: &Member,
-        given: Option<[[u8; 32]; 2]>,
+        supplied: Option<[[u8; 32]; 2]>,
         source: Option<&KeySource>,
         dir: &Path,
     ) -> anyhow::Result<Founder> {
         let create = |purpose| {
-            key_at(&member_key(dir, &member.id, purpose)).map(|it| it.public().to_bytes())
+            read_or_create_key(&member_key(dir, &member.id, purpose))
+                .map(|it| it.public().to_bytes())
         };
-        let [root_key, admin_key] = match given {
+        let [root_key, admin_key] = match supplied {
             Some(keys) => keys,
             None => [create("root")?, create("admin")?],
         };
@@ -174,8 +175,9 @@ impl Plan {
     pub(super) fn admits(&self, founder: &Founder) -> bool {
         let slot = |it: &Node| (it.id, it.member.clone(), it.role, it.addresses.clone());
         let planned = self.outline.nodes.iter().filter(|it| it.member == founder.member.id);
-        let is_it = |it: &Member| Member { root_key: it.root_key, ..founder.member.clone() } == *it;
-        self.outline.members.iter().any(is_it)
+        let matches_founder =
+            |it: &Member| Member { root_key: it.root_key, ..founder.member.clone() } == *it;
+        self.outline.members.iter().any(matches_founder)
             && planned.map(slot).eq(founder.nodes.iter().map(slot))
     }
 

@@ -21,13 +21,13 @@ use zeroize::Zeroizing;
 
 use super::{backup::contents::list, handover};
 
-/// Stores every secret of the node in `dir` as `source` requires, by default the node's own
-/// `key_source`. Returns the files that changed. The setting changes last, so the same command
-/// completes an interrupted one.
+/// Stores every secret of the node in `dir` under the key source `source`, which defaults to the
+/// node's `key_source`. Returns the files that changed. The setting is updated last, so an
+/// interrupted run can be repeated.
 ///
 /// # Errors
-/// If a file cannot be decrypted, or the source is to change at a running node. Nothing has changed
-/// then.
+/// If a file cannot be decrypted, or the key source would change while the node is running. Nothing
+/// has changed then.
 pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<PathBuf>> {
     ensure!(
         node_of(dir).is_none(),
@@ -71,8 +71,8 @@ fn lock(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
         .map(Some)
 }
 
-/// Rewrites the files that are not stored as `after` requires, and returns them. Writes nothing
-/// unless it can read all.
+/// Rewrites the files that are not stored as `after` requires, and returns them. Writes nothing if
+/// any file is unreadable.
 pub(super) fn reencrypt(
     files: impl IntoIterator<Item = PathBuf>,
     before: &Secrets,
@@ -100,7 +100,7 @@ fn rewrite(file: &Path, text: &str) -> anyhow::Result<()> {
         .with_context(|| format!("cannot return {} to its owner", file.display()))
 }
 
-/// Returns the text of a `node.toml` with another `key_source`, and with its comments.
+/// Replaces `key_source` in the text of a `node.toml`, and preserves the comments.
 fn with_source(text: &str, source: &KeySource) -> anyhow::Result<String> {
     let mut expected: toml::Table = text.parse()?;
     expected.insert("key_source".into(), source.setting());

@@ -26,16 +26,16 @@ use super::{
     directory::{self, member_key},
     envelope::Recipient,
     handover,
-    keys::{check_addresses, key_at},
-    offline::{Given, KeyOptions, check_keys},
+    keys::{check_addresses, read_or_create_key},
+    offline::{KeyOptions, SuppliedKeys, check_keys},
 };
-use crate::member_key::{MemberKey, Named};
+use crate::member_key::{KeyArgument, MemberKey};
 
 const KIND: &str = "request to join";
 
-/// The member and node that ask to join.
+/// The options that describe the joining member and node.
 #[derive(Debug, clap::Args)]
-pub struct Asking {
+pub struct RequestOptions {
     /// The network's genesis.cbor, obtained from a member
     #[arg(long, value_name = "FILE")]
     pub genesis: PathBuf,
@@ -77,9 +77,9 @@ fn role(text: &str) -> Result<NodeRole, &'static str> {
     }
 }
 
-impl Asking {
-    /// Checks what the genesis alone can tell; the proposal checks the request against the current
-    /// configuration. Returns the new member, if there is one, without its root key.
+impl RequestOptions {
+    /// Checks the options against the genesis; the proposal later checks the request against the
+    /// current configuration. Returns the new member, if there is one, without its root key.
     fn check(&self, genesis: &Genesis) -> anyhow::Result<Option<Member>> {
         let id = &self.member;
         let node = self.node;
@@ -104,8 +104,8 @@ impl Asking {
         let member = Member { id: id.clone(), name, country, root_key: [0; 32] };
         let mut after = before.clone();
         after.members.push(member.clone());
-        // These problems name the member. Others may differ from before merely in the count of
-        // members.
+        // Report only the problems that name the new member. The other problems existed before,
+        // although the number of members in their text may have changed.
         let own = format!("member {id}:");
         let problems: Vec<_> =
             after.problems().into_iter().filter(|it| it.starts_with(&own)).collect();
@@ -131,14 +131,14 @@ pub struct Request {
 impl Request {
     /// Creates the keys in the network directory `dir` and writes the new request `file`. A
     /// repeated request for a node that has not joined yet uses the same keys.
-    pub fn create(asking: &Asking, dir: &Path, file: &Path) -> anyhow::Result<Request> {
+    pub fn create(options: &RequestOptions, dir: &Path, file: &Path) -> anyhow::Result<Request> {
         ensure!(!file.exists(), "{} already exists", file.display());
-        let genesis = read_genesis(&asking.genesis)?;
+        let genesis = read_genesis(&options.genesis)?;
         let channel = genesis.hash();
-        let member = asking.check(&genesis)?;
-        let given = asking.keys.given()?;
+        let member = options.check(&genesis)?;
+        let supplied = options.keys.supplied()?;
         ensure!(
-            member.is_some() || given.is_none(),
+            member.is_some() || supplied.is_none(),
             "--root-key and --admin-key apply only to a new member"
         );
         if dir.join(GENESIS_FILE).exists() {
@@ -150,21 +150,21 @@ impl Request {
         } else {
             directory::check_unused(dir, GENESIS_FILE)?;
         }
-        let p2p = asking.listen.or_else(|| default_listen(&asking.address[0]));
+        let p2p = options.listen.or_else(|| default_listen(&options.address[0]));
         let entry = NodeEntry {
-            id: asking.node,
-            member: asking.member.clone(),
-            role: asking.role,
-            addresses: asking.address.clone(),
+            id: options.node,
+            member: options.member.clone(),
+            role: options.role,
+            addresses: options.address.clone(),
             p2p: p2p.context("--listen is required")?,
-            api: asking.api,
+            api: options.api,
         };
         directory::write_genesis(dir, &genesis)?;
-        let keys = directory::prepare_node(dir, &entry, asking.keys.key_source.as_ref())?;
+        let keys = directory::prepare_node(dir, &entry, options.keys.key_source.as_ref())?;
         let request = keys.registration(entry.id, 0, entry.addresses, &channel);
         let node = NewNode { member: entry.member, role: entry.role, request };
         let applicant =
-            member.map(|member| applicant(member, given, &node, &channel, dir)).transpose()?;
+            member.map(|member| applicant(member, supplied, &node, &channel, dir)).transpose()?;
         let recipient = Recipient::new(&keys.identity, &channel);
         let request = Request { channel, node, recipient, applicant };
         handover::write(file, KIND, &request)?;
@@ -194,7 +194,7 @@ impl Request {
         Ok(request)
     }
 
-    /// Whether the request awaits those signatures.
+    /// Whether the request awaits the signatures of its member's root and admin keys.
     pub fn is_unsigned(&self) -> bool {
         self.applicant.as_ref().is_some_and(|it| it.root_signature == [0; 64])
     }
@@ -220,7 +220,7 @@ impl Request {
             ensure!(is_same, "{}: the member did not sign this node", invalid());
         }
         ensure!(
-            recipient.is_of(&node.request.successor.identity_key, channel),
+            recipient.is_signed_by(&node.request.successor.identity_key, channel),
             "{}: the node did not sign the encryption key",
             invalid()
         );
@@ -243,16 +243,18 @@ impl Request {
 
 fn applicant(
     member: Member,
-    given: Option<Given>,
+    supplied: Option<SuppliedKeys>,
     node: &NewNode,
     channel: &Hash,
     dir: &Path,
 ) -> anyhow::Result<Applicant> {
-    let create =
-        |purpose| key_at(&member_key(dir, &member.id, purpose)).map(|it| Named::Secret(it.into()));
-    let keys = match given {
-        Some(given) => given,
-        None => Given([create("root")?, create("admin")?]),
+    let create = |purpose| {
+        read_or_create_key(&member_key(dir, &member.id, purpose))
+            .map(|it| KeyArgument::Secret(it.into()))
+    };
+    let keys = match supplied {
+        Some(supplied) => supplied,
+        None => SuppliedKeys([create("root")?, create("admin")?]),
     };
     let [root_key, admin_key] = keys.public();
     let mut applicant = Applicant {

@@ -1,15 +1,16 @@
-//! A node that takes the place of another one: created from a backup or from the old directory,
-//! registered by its member.
+//! A node that replaces another node. It is created from a backup or from the old directory, and
+//! then registered by its member.
 //!
 //! ```text
-//! <dir>/node.toml             as the old one's, with the new id and addresses
-//!       keys/                 new keys; the channel's lookup key; the vault key of a backup
-//!       data/                 an empty ledger under a new storage id; in archive/, a backup's ledger as a source of blocks
-//!       genesis.cbor  code/   the directory stands by itself
-//!       replace-node.cbor     what the member's admin signs to register it
-//!       nodes.cbor            written then: whom it may connect to
-//!       epoch                 written with it, if the channel has had a recovery
-//!       channels/<name>/      the same for each additional channel of a backup
+//! <dir>/node.toml            the old configuration, with the new id and addresses
+//!       keys/                new keys; the channel's lookup key; the vault key of a backup
+//!       data/                an empty ledger under a new storage id
+//!       data/archive/        a backup's ledger, as a source of blocks
+//!       genesis.cbor  code/  copies that make the directory self-contained
+//!       replace-node.cbor    the registration, which the member's admin signs
+//!       nodes.cbor           the allowed peers; written at registration
+//!       epoch                written at registration, if the channel has had a recovery
+//!       channels/<name>/     the same for each additional channel of a backup
 //! ```
 
 use std::{
@@ -51,7 +52,7 @@ use super::{
 /// [`precinto_protocol::governance::ReplaceNode`].
 pub const REQUEST_FILE: &str = "replace-node.cbor";
 
-/// A node to be made.
+/// The options of a replacement node.
 #[derive(Clone, Debug, clap::Args)]
 pub struct NewNode {
     /// Number of the new node; must be higher than every node number that the channel has ever had
@@ -83,7 +84,7 @@ pub struct Successor {
     pub channels: Vec<(String, PathBuf)>,
     /// Accounts that are enabled after a restore; `None` without a restored accounts file.
     pub enabled: Option<Vec<String>>,
-    /// What the operator must know or still do.
+    /// Warnings and remaining steps for the operator.
     pub warnings: Vec<String>,
 }
 
@@ -105,30 +106,37 @@ pub fn restore(
     new: &NewNode,
     dir: &Path,
 ) -> anyhow::Result<Successor> {
-    let mut successor = build(dir, |place| {
-        let saved = backup::unpack(file, identity, Some(place), |it| check_number(new, it.node))?;
+    let mut successor = build(dir, |staging_dir| {
+        let saved =
+            backup::unpack(file, identity, Some(staging_dir), |it| check_number(new, it.node))?;
         let mut successor = Successor::new(saved.node, dir);
         successor.backup_ms = saved.created_ms;
         let addresses = match (new.address.is_empty(), new.p2p, saved.channels.first()) {
             (true, None, Some(main)) => main.addresses.clone(),
             _ => new.address.clone(),
         };
-        let settings = layered(&place.join(NODE_FILE))?;
+        let settings = layered(&staging_dir.join(NODE_FILE))?;
         let source =
             settings.text("key_source").unwrap_or_default().parse().map_err(anyhow::Error::msg)?;
-        let old = Old { node: saved.node, secrets: Secrets::new(source) };
-        let config = succeed(place, &old, &NewNode { address: addresses, ..new.clone() }, "code")?;
+        let old = OldNode { node: saved.node, secrets: Secrets::new(source) };
+        let config = create_successor(
+            staging_dir,
+            &old,
+            &NewNode { address: addresses, ..new.clone() },
+            "code",
+        )?;
         // A backup of format 1 has no trail.
         Succession { old_node: saved.node, node: new.node, backup_ms: saved.created_ms }
             .note(&config.audit)?;
         let mut sources = vec![config.vault_key.source];
-        drop_keys(place)?;
+        remove_idempotency_keys(staging_dir)?;
         for channel in saved.channels.iter().skip(1) {
             let below = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
-            let config = succeed_in_channel(&place.join(&below), &old, new, &channel.addresses)
-                .with_context(|| format!("failed to restore channel {}", channel.name))?;
+            let config =
+                create_channel_successor(&staging_dir.join(&below), &old, new, &channel.addresses)
+                    .with_context(|| format!("failed to restore channel {}", channel.name))?;
             sources.push(config.vault_key.source);
-            drop_keys(&place.join(&below))?;
+            remove_idempotency_keys(&staging_dir.join(&below))?;
             successor.channels.push((channel.name.clone(), dir.join(below)));
         }
         for (channel, source) in saved.channels.iter().zip(sources) {
@@ -147,7 +155,7 @@ pub fn restore(
                     .into(),
             );
         }
-        accounts(place, &saved, disable, new.node, &mut successor)?;
+        accounts(staging_dir, &saved, disable, new.node, &mut successor)?;
         Ok(successor)
     })?;
     if let Err(error) = complete_network(dir, new.node) {
@@ -157,7 +165,7 @@ pub fn restore(
 }
 
 /// Removes the idempotency keys that a backup of release 0.4 has.
-fn drop_keys(dir: &Path) -> std::io::Result<()> {
+fn remove_idempotency_keys(dir: &Path) -> std::io::Result<()> {
     let journal = dir.join(backup::contents::KEY_JOURNAL);
     if journal.try_exists()? { fs::remove_dir_all(journal) } else { Ok(()) }
 }
@@ -175,20 +183,25 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     contents.modules(&old.config)?;
     contents.tokens(from)?;
     let channels = contents.channels(&old.config)?;
-    let mut successor = build(dir, |place| {
-        contents.copy_to(place)?;
-        let before = Old { node: old.config.node, secrets: old.config.secrets.clone() };
-        // The file of an additional channel lacks these settings, and the new directory may have no
-        // node above it yet.
+    let mut successor = build(dir, |staging_dir| {
+        contents.copy_to(staging_dir)?;
+        let before = OldNode { node: old.config.node, secrets: old.config.secrets.clone() };
+        // The `node.toml` of an additional channel lacks these settings, and the new directory may
+        // not have a parent node to inherit them from yet.
         let api = new.api.or(Some(old.config.api));
         let key_source = new
             .key_source
             .clone()
             .or(before.secrets.encrypts().then(|| before.secrets.source().clone()));
-        succeed(place, &before, &NewNode { api, key_source, ..new.clone() }, "code")?;
+        create_successor(
+            staging_dir,
+            &before,
+            &NewNode { api, key_source, ..new.clone() },
+            "code",
+        )?;
         if node_of(from).is_none() {
             let succession = Succession { old_node: before.node, node: new.node, backup_ms: None };
-            succession.note(&place.join(AUDIT_DIRECTORY))?;
+            succession.note(&staging_dir.join(AUDIT_DIRECTORY))?;
         }
         Ok(Successor::new(old.config.node, dir))
     })?;
@@ -245,15 +258,20 @@ pub(crate) fn build<T>(
 }
 
 /// The node that is replaced.
-struct Old {
+struct OldNode {
     node: NodeId,
     secrets: Secrets,
 }
 
-/// Turns the old node's files in `place` into the new node: configuration, keys, empty storage and
-/// registration.
-fn succeed(place: &Path, old: &Old, new: &NewNode, code: &str) -> anyhow::Result<NodeConfig> {
-    let file = place.join(NODE_FILE);
+/// Turns the old node's files in `staging_dir` into the new node: configuration, keys, empty
+/// storage and registration.
+fn create_successor(
+    staging_dir: &Path,
+    old: &OldNode,
+    new: &NewNode,
+    code: &str,
+) -> anyhow::Result<NodeConfig> {
+    let file = staging_dir.join(NODE_FILE);
     let text = files::read_small_text(&file).context("cannot read the old node.toml")?;
     let mut table: Table = text.parse().context("the old node.toml is invalid")?;
     let node = i64::try_from(new.node).context("--node: too large")?;
@@ -268,7 +286,7 @@ fn succeed(place: &Path, old: &Old, new: &NewNode, code: &str) -> anyhow::Result
             table.insert(name.into(), Value::String(address.to_string()));
         }
     }
-    if let Some(source) = new.key_source.as_ref().filter(|_| node_of(place).is_none()) {
+    if let Some(source) = new.key_source.as_ref().filter(|_| node_of(staging_dir).is_none()) {
         Secrets::checked(source)?;
         table.insert("key_source".into(), source.setting());
     }
@@ -286,40 +304,40 @@ fn succeed(place: &Path, old: &Old, new: &NewNode, code: &str) -> anyhow::Result
     let request = NodeKeys::at(&config)?.registration(new.node, old.node, addresses, &genesis);
     let storage_id = request.successor.storage_id;
     boot::create_storage(&config.data, StorageIdentity { storage_id, node: new.node, genesis })?;
-    fs::write(place.join(REQUEST_FILE), cbor::encode(&request))?;
+    fs::write(staging_dir.join(REQUEST_FILE), cbor::encode(&request))?;
     Ok(config)
 }
 
-/// Does the same for an additional channel, which follows the node to other hosts and keeps its own
-/// ports.
-fn succeed_in_channel(
-    place: &Path,
-    old: &Old,
+/// Calls [`create_successor`] for an additional channel. The channel uses the new node's hosts, and
+/// keeps its own ports.
+fn create_channel_successor(
+    staging_dir: &Path,
+    old: &OldNode,
     new: &NewNode,
     registered: &[String],
 ) -> anyhow::Result<NodeConfig> {
-    let listened = NodeConfig::read(&place.join(NODE_FILE))?.p2p.port();
-    let p2p = new.p2p.map(|it| SocketAddr::new(it.ip(), listened));
+    let listen_port = NodeConfig::read(&staging_dir.join(NODE_FILE))?.p2p.port();
+    let p2p = new.p2p.map(|it| SocketAddr::new(it.ip(), listen_port));
     let address = if new.address.is_empty() && p2p.is_none() {
         registered.to_vec()
     } else {
         let port = registered.first().and_then(|it| it.rsplit_once(':')?.1.parse::<u16>().ok());
         let hosts: BTreeSet<&str> =
             new.address.iter().filter_map(|it| Some(it.rsplit_once(':')?.0)).collect();
-        hosts.iter().map(|host| format!("{host}:{}", port.unwrap_or(listened))).collect()
+        hosts.iter().map(|host| format!("{host}:{}", port.unwrap_or(listen_port))).collect()
     };
-    succeed(place, old, &NewNode { p2p, address, ..new.clone() }, "../../code")
+    create_successor(staging_dir, old, &NewNode { p2p, address, ..new.clone() }, "../../code")
 }
 
 /// Disables accounts and issues the files of `tokens/` again.
 fn accounts(
-    place: &Path,
+    staging_dir: &Path,
     saved: &Description,
     disable: &[String],
     node: NodeId,
     successor: &mut Successor,
 ) -> anyhow::Result<()> {
-    let users = place.join(USERS_FILE);
+    let users = staging_dir.join(USERS_FILE);
     if !users.exists() {
         ensure!(disable.is_empty(), "--disable: the backup has no accounts");
         return Ok(());
@@ -332,8 +350,8 @@ fn accounts(
     let restored = restore_accounts(&users, disable, &digests, &format!("restored-{node}"))
         .context("failed to restore the accounts")?;
     for (account, token) in &restored.tokens {
-        private_directory(&place.join(TOKENS))?;
-        keyfile::write_new(&place.join(TOKENS).join(account), token)?;
+        private_directory(&staging_dir.join(TOKENS))?;
+        keyfile::write_new(&staging_dir.join(TOKENS).join(account), token)?;
     }
     successor.warnings.extend(restored.warnings);
     successor.enabled = Some(restored.enabled);

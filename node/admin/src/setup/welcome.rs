@@ -21,7 +21,7 @@ use precinto_server::{
 use super::{
     directory,
     envelope::{SealedKey, fingerprint},
-    founding::{Joining, Ready},
+    founding::{JoinOptions, Ready},
     handover::{self, Handover},
     init::node_dir,
     keys::NodeKeys,
@@ -56,7 +56,8 @@ struct Welcome {
     /// peers.
     #[n(3)]
     modules: Vec<ByteVec>,
-    /// Signed by the sponsor's node for [`context`].
+    /// The encrypted lookup key. The sponsor's node signs it together with the hash from
+    /// [`context`].
     #[n(4)]
     sealed: SealedKey,
 }
@@ -78,14 +79,15 @@ pub fn create(
     let config = own.config;
     let genesis = own.genesis;
     let channel = genesis.hash();
-    let asked = request.node.node();
-    let node = asked.id;
+    let requested = request.node.node();
+    let node = requested.id;
     ensure!(request.channel == channel, "the request is for another network: {}", request.channel);
     let registered = registry.nodes.iter().find(|it| it.id == node).with_context(|| {
         format!("node {node} is not registered: a proposal with this request must be enacted first")
     })?;
     ensure!(
-        (&registered.member, registered.identity_key) == (&asked.member, asked.identity_key),
+        (&registered.member, registered.identity_key)
+            == (&requested.member, requested.identity_key),
         "node {node} is registered with another member or other keys than those of this request"
     );
     ensure!(registered.is_active(), "node {node} is retired");
@@ -119,12 +121,12 @@ pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
 }
 
 /// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
-pub fn join(file: &Path, joining: &Joining, dir: &Path) -> anyhow::Result<Ready> {
+pub fn join(file: &Path, joining: &JoinOptions, dir: &Path) -> anyhow::Result<Ready> {
     let member = joining.member.as_deref();
     let Welcome { channel, node: id, registry, modules, sealed } = handover::read(file, KIND)?;
-    let place = node_dir(dir, id);
+    let node_path = node_dir(dir, id);
     ensure!(
-        place.join("keys").exists(),
+        node_path.join("keys").exists(),
         "{} has no request for node {id}: use the --dir of `precinto network request`",
         dir.display()
     );
@@ -140,9 +142,9 @@ pub fn join(file: &Path, joining: &Joining, dir: &Path) -> anyhow::Result<Ready>
     let lookup_key = sealed.open(&keys.identity, senders, &context(&channel, &registry))?;
     directory::check_modules(&genesis.contracts, &modules)?;
     directory::check_modules(&registry.contracts, &modules)?;
-    if !place.join(NODE_FILE).exists() {
+    if !node_path.join(NODE_FILE).exists() {
         directory::write_modules(dir, &modules)?;
-        directory::write_contacts(&place, &registry.nodes, registry.epoch)?;
+        directory::write_contacts(&node_path, &registry.nodes, registry.epoch)?;
     }
     if joining.admin_only {
         directory::set_admin_only(dir, id)?;
@@ -167,7 +169,7 @@ mod tests {
             local_nodes,
             tests::{init_text, small_network},
         },
-        request::Asking,
+        request::RequestOptions,
     };
 
     #[test]
@@ -179,7 +181,7 @@ mod tests {
         for (node, member, dir) in [(4, "d", "d"), (5, "a", "network"), (6, "a", "second")] {
             let dir = root.path().join(dir);
             let is_new = member == "d";
-            let [asked, answer] = ["request", "welcome"].map(|it| dir.with_extension(it));
+            let [requested, welcome_file] = ["request", "welcome"].map(|it| dir.with_extension(it));
             // The new member's root and admin keys are on another machine.
             let keys = [1, 2].map(|seed| MemberKey::from(SigningKey::from_seed(&[seed; 32])));
             let [root_key, admin_key] = [0, 1].map(|at| {
@@ -187,7 +189,7 @@ mod tests {
                 fs::write(&file, public_text(&keys[at].public())).unwrap();
                 is_new.then_some(file)
             });
-            let asking = Asking {
+            let options = RequestOptions {
                 genesis: network.join(GENESIS_FILE),
                 member: member.into(),
                 name: is_new.then(|| "Customs d".into()),
@@ -199,13 +201,18 @@ mod tests {
                 api: ([127, 0, 0, 1], 8700).into(),
                 keys: KeyOptions { root_key, admin_key, key_source: None },
             };
-            Request::create(&asking, &dir, &asked).unwrap();
+            Request::create(&options, &dir, &requested).unwrap();
             if is_new {
-                assert!(Request::read(&asked).err().unwrap().to_string().contains("network sign"));
-                Request::read_unsigned(&asked).unwrap().sign(&asked, keys.each_ref()).unwrap();
+                assert!(
+                    Request::read(&requested).err().unwrap().to_string().contains("network sign")
+                );
+                Request::read_unsigned(&requested)
+                    .unwrap()
+                    .sign(&requested, keys.each_ref())
+                    .unwrap();
                 assert!(!dir.join("members").exists());
             }
-            let mut request = Request::read(&asked).unwrap();
+            let mut request = Request::read(&requested).unwrap();
             assert_eq!(matches!(request.action(), Action::AddMember(_)), is_new);
             let is_local = || local_nodes(&dir).unwrap().iter().any(|it| it.id == node);
             assert!(!is_local());
@@ -215,19 +222,21 @@ mod tests {
                 contracts: genesis.contracts.clone(),
                 epoch: 2,
             };
-            let early = create(&request, &sponsor, registry(None), &answer).unwrap_err();
+            let early = create(&request, &sponsor, registry(None), &welcome_file).unwrap_err();
             assert!(early.to_string().contains("not registered"));
             let registered = registry(Some(request.node.node()));
-            let sent = create(&request, &sponsor, registered, &answer).unwrap();
-            assert_eq!(join(&answer, &Joining::default(), &dir).unwrap(), sent);
-            let joining = Joining { member: Some(member.into()), ..Joining::default() };
-            assert_eq!(join(&answer, &joining, &dir).unwrap(), sent);
+            let sent = create(&request, &sponsor, registered, &welcome_file).unwrap();
+            assert_eq!(join(&welcome_file, &JoinOptions::default(), &dir).unwrap(), sent);
+            let joining = JoinOptions { member: Some(member.into()), ..JoinOptions::default() };
+            assert_eq!(join(&welcome_file, &joining, &dir).unwrap(), sent);
             assert!(is_local());
             assert_eq!(fs::read_to_string(node_dir(&dir, node).join("epoch")).unwrap(), "2\n");
 
             request.recipient = Recipient::new(&SigningKey::from_seed(&[1; 32]), &request.channel);
-            handover::write(&asked, "request to join", &request).unwrap();
-            assert!(Request::read(&asked).err().unwrap().to_string().contains("encryption key"));
+            handover::write(&requested, "request to join", &request).unwrap();
+            assert!(
+                Request::read(&requested).err().unwrap().to_string().contains("encryption key")
+            );
         }
     }
 }

@@ -27,7 +27,7 @@ use crate::{
     target::Target,
 };
 
-/// What to do about agreements. Changes need the role `supervisor`.
+/// The subcommands of `precinto agreement`. Changes need the role `supervisor`.
 #[derive(Debug, Subcommand)]
 pub enum AgreementCommand {
     /// Propose an agreement; proposing also signs it for your member
@@ -136,7 +136,7 @@ pub struct Propose {
     two_persons: bool,
 }
 
-/// Does what was asked.
+/// Runs an `agreement` subcommand.
 pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let (id, change) = match command {
@@ -153,7 +153,7 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
         }
     };
     let done = client.change_agreement(&id, change, Some(WAIT)).received().await?;
-    conclude(&client, &id, &done, json).await
+    report_change(&client, &id, &done, json).await
 }
 
 impl Propose {
@@ -164,21 +164,22 @@ impl Propose {
         }
         let id = self.id.clone();
         let shares_photos = self.photos;
-        // The Rust client's type is frozen, and cannot gain the field.
-        let mut form = serde_json::to_value(self.agreement())?;
-        for share in form["terms"]["shares"].as_array_mut().into_iter().flatten() {
+        // Add `photos` to the JSON, because the Rust client's type is frozen and cannot gain that
+        // field.
+        let mut body = serde_json::to_value(self.agreement())?;
+        for share in body["terms"]["shares"].as_array_mut().into_iter().flatten() {
             if shares_photos && share["type"] == RecordType::ControlResult.name() {
                 share["photos"] = true.into();
             }
         }
         let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
         let done =
-            client.call(Request::Signed(&form), &["v1", "agreements"], &wait).received().await?;
-        conclude(client, &id, &done, json).await
+            client.call(Request::Signed(&body), &["v1", "agreements"], &wait).received().await?;
+        report_change(client, &id, &done, json).await
     }
 
-    /// Refuses a limit that none of the shared types has: all of their records would be given,
-    /// against what was meant.
+    /// Refuses a filter option that applies to none of the shared record types. The agreement would
+    /// otherwise share more records than the user intended.
     fn check_limits(&self) -> Result<(), Failure> {
         use RecordType::{Aeo, ControlResult, ReferenceData};
         let limits: [(_, _, &[RecordType]); 5] = [
@@ -203,7 +204,7 @@ impl Propose {
     }
 
     fn agreement(self) -> NewAgreement {
-        // What a type of record does not have cannot limit it.
+        // Each filter is set only for the record types to which it applies.
         let of = |has: bool, limit: Vec<String>| if has { limit } else { Vec::new() };
         let is_aeo = |it: &RecordType| *it == RecordType::Aeo;
         let share = |record_type: &RecordType| Share {
@@ -239,16 +240,16 @@ impl Propose {
     }
 }
 
-/// Which of `fields` are withheld of a type: those that it has, and those that no shared type has,
-/// which the node refuses.
+/// Returns the `fields` to withhold from records of the type `of`. These are the fields that this
+/// type has. Fields that no shared type has are included too, so that the node refuses them.
 fn withheld(fields: &[String], shared: &[RecordType], of: RecordType) -> Vec<String> {
     let has = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
     let known = |field: &str| shared.iter().any(|it| has(*it, field));
     fields.iter().filter(|it| has(of, it) || !known(it)).cloned().collect()
 }
 
-/// Shows the agreement as it is now.
-async fn conclude(
+/// Reports the result of a change: the transaction as JSON, or the updated agreement as text.
+async fn report_change(
     client: &Client,
     id: &str,
     done: &Received<TransactionAnswer>,
@@ -272,7 +273,7 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     let mut table = Table::new(["AGREEMENT", &id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
     for (share, added) in terms.shares.iter().zip(&added.terms.shares) {
-        row("shared", in_words(share, added));
+        row("shared", describe_share(share, added));
     }
     if terms.shares.is_empty() {
         row("shared", NO_RECORDS.into());
@@ -290,7 +291,7 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     if let Some(replaced) = terms.replaces {
         row("replaces", replaced);
         for change in added.changes.iter().flatten() {
-            row(&format!("  {}", change.effect), change_in_words(change));
+            row(&format!("  {}", change.effect), describe_change(change));
         }
     }
     if terms.two_persons {
@@ -298,13 +299,13 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     }
     row("status", status(&added).into());
     for party in &parties {
-        row(&format!("party {}", party.member), stands(party));
+        row(&format!("party {}", party.member), party_status(party));
     }
     output::table(&table);
     Ok(())
 }
 
-/// Returns the node's status of an agreement among all its parties, in words.
+/// Describes the agreement's overall status, as the node reports it.
 fn status(agreement: &additions::Agreement) -> &str {
     match agreement.among_all.as_deref().unwrap_or("-") {
         "in-force" => "in force",
@@ -316,8 +317,8 @@ fn status(agreement: &additions::Agreement) -> &str {
     }
 }
 
-/// How a party stands to an agreement.
-fn stands(party: &Party) -> String {
+/// Describes a party's status in an agreement.
+fn party_status(party: &Party) -> String {
     match party {
         Party { left_ms: Some(at), .. } => format!("left {} UTC", output::time(*at)),
         Party { suspended_ms: Some(at), .. } => {
@@ -334,7 +335,7 @@ fn stands(party: &Party) -> String {
     }
 }
 
-fn change_in_words(change: &TermChange) -> String {
+fn describe_change(change: &TermChange) -> String {
     let TermChange { term, record_type, values, staying, except, before, after, .. } = change;
     let mut words = term.replace('_', " ");
     words.extend(record_type.as_ref().map(|it| format!(" of {it}")));
@@ -352,7 +353,7 @@ fn change_in_words(change: &TermChange) -> String {
 }
 
 /// Describes the terms for one record type. `added` has the newer fields of `share`.
-fn in_words(share: &Share, added: &additions::Share) -> String {
+fn describe_share(share: &Share, added: &additions::Share) -> String {
     let mut words = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
@@ -423,9 +424,9 @@ async fn check(
     let grants = answer.value.grants.into_iter().zip(added.grants);
     for (Grant { record_type, reason, agreement, share }, added) in grants {
         let records =
-            share.map_or(record_type, |it| in_words(&it, &added.share.unwrap_or_default()));
-        let given = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
-        table.row([records, given, agreement.unwrap_or_else(|| "-".into())]);
+            share.map_or(record_type, |it| describe_share(&it, &added.share.unwrap_or_default()));
+        let verdict = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
+        table.row([records, verdict, agreement.unwrap_or_else(|| "-".into())]);
     }
     output::table(&table);
     Ok(())

@@ -9,7 +9,7 @@ use crate::{
     target::Target,
 };
 
-/// What to do with blocks.
+/// The subcommands of `precinto block`.
 #[derive(Debug, Subcommand)]
 pub enum BlockCommand {
     /// Show a block and the outcome of its transactions

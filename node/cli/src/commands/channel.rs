@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use precinto_admin::setup::{
-    channel::{Draft, Joined, Joining},
+    channel::{Draft, JoinOptions, JoinStatus},
     leaving::leave,
 };
 use precinto_protocol::identity::MemberId;
@@ -18,7 +18,7 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// What to do with channels.
+/// The subcommands of `precinto channel`.
 #[derive(Debug, Subcommand)]
 pub enum ChannelCommand {
     /// List the channels of the target node
@@ -48,7 +48,7 @@ pub enum ChannelCommand {
         node_dir: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        joining: Joining,
+        options: JoinOptions,
     },
     /// Leave a channel; a running node closes the channel immediately and continues to serve its
     /// other channels
@@ -64,7 +64,7 @@ pub enum ChannelCommand {
     },
 }
 
-/// Does it.
+/// Runs a `channel` subcommand.
 pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     match command {
         ChannelCommand::List => list(&Target::from_args(target)?, json).await,
@@ -85,11 +85,11 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
             );
             Ok(())
         }
-        ChannelCommand::Join { draft: file, node_dir, joining } => {
+        ChannelCommand::Join { draft: file, node_dir, options } => {
             let mut draft = Draft::read(&file)?;
-            let joined = draft.join(&node_dir, &joining, &file)?;
+            let joined = draft.join(&node_dir, &options, &file)?;
             warn(&draft);
-            tell(&joined, &draft, &file.display(), json);
+            print_join_status(&joined, &draft, &file.display(), json);
             Ok(())
         }
         ChannelCommand::Leave { name, node_dir, delete } => {
@@ -123,7 +123,7 @@ fn warn(draft: &Draft) {
     }
 }
 
-fn tell(joined: &Joined, draft: &Draft, file: &dyn std::fmt::Display, json: bool) {
+fn print_join_status(joined: &JoinStatus, draft: &Draft, file: &dyn std::fmt::Display, json: bool) {
     let genesis = draft.genesis();
     let caution = match draft.is_secret() {
         true => " securely: the file contains the channel's secret lookup key",
@@ -131,10 +131,10 @@ fn tell(joined: &Joined, draft: &Draft, file: &dyn std::fmt::Display, json: bool
     };
     let name = &genesis.name;
     match joined {
-        Joined::Awaiting(members) if json => {
+        JoinStatus::Awaiting(members) if json => {
             output::json(&json!({ "name": name, "awaiting": members }))
         }
-        Joined::Open { channel, fingerprint } if json => {
+        JoinStatus::Open { channel, fingerprint } if json => {
             output::json(&json!({
                 "name": name,
                 "awaiting": [],
@@ -142,12 +142,12 @@ fn tell(joined: &Joined, draft: &Draft, file: &dyn std::fmt::Display, json: bool
                 "lookup_key_fingerprint": fingerprint.to_hex(),
             }));
         }
-        Joined::Awaiting(members) => output::line(format_args!(
+        JoinStatus::Awaiting(members) => output::line(format_args!(
             "Added the node to the draft of channel {name}. Waiting for nodes of these members: {}.\n\
              Send {file} to these members{caution}.",
             members.join(", ")
         )),
-        Joined::Open { channel: hash, fingerprint } => {
+        JoinStatus::Open { channel: hash, fingerprint } => {
             let members: Vec<&str> = genesis.members.iter().map(|it| it.id.as_str()).collect();
             output::line(format_args!(
                 "Created channel {name} of {} on this node. Genesis hash:\n\n  {hash}\n\n\
@@ -162,15 +162,15 @@ fn tell(joined: &Joined, draft: &Draft, file: &dyn std::fmt::Display, json: bool
 }
 
 async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
-    let further = target.client()?.channels().received().await?;
+    let additional = target.client()?.channels().received().await?;
     if json {
-        output::json(&further);
+        output::json(&additional);
         return Ok(());
     }
     let main = target.in_channel(MAIN_CHANNEL).client()?.status().await?;
     let mut table = Table::new(["CHANNEL", "GENESIS"]);
     table.row([MAIN_CHANNEL.to_owned(), main.channel.to_string()]);
-    for it in further.value.channels {
+    for it in additional.value.channels {
         let problem = it.problem.map(|problem| format!("failed to start: {problem}"));
         table.row([it.name, it.channel.or(problem).unwrap_or_default()]);
     }

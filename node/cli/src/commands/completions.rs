@@ -5,7 +5,7 @@ use clap_complete::{generate, shells};
 
 use crate::{Cli, output};
 
-/// A shell that completes what one types.
+/// A shell for which a completion script can be generated.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum Shell {
     /// Add to ~/.bashrc: source <(precinto completions bash)
@@ -16,7 +16,7 @@ pub enum Shell {
     Fish,
 }
 
-/// Prints the script that teaches a shell our commands.
+/// Prints the completion script for a shell.
 pub fn print(shell: Shell) {
     let mut command = Cli::command();
     let mut script = Vec::new();

@@ -11,7 +11,7 @@ use crate::{
     target::Target,
 };
 
-/// What to do with events.
+/// The subcommands of `precinto events`.
 #[derive(Debug, Subcommand)]
 pub enum EventsCommand {
     /// Print events as they are committed, until Ctrl-C
@@ -43,11 +43,12 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
     let mut events = client.events(EventFilter { from, contract, topic, received });
     loop {
         let next = async { events.next().await.transpose() }.received();
-        // The node ends the stream during an outage, and each new connection has the mark.
+        // The node ends the stream during an outage, and each new connection reports that the node
+        // is cut off.
         let received = on_cut_off(warn_of_outage, next).await?;
         match &received.value {
             None => return Ok(()),
-            // One line each, for `| while read`.
+            // One event per line, so that a shell loop can read the output.
             Some(_) if json => output::json_line(&received),
             Some(event) => output::line(format_args!("{}", describe(event))),
         }
@@ -61,7 +62,7 @@ fn warn_of_outage(mark: CutOff) {
     ));
 }
 
-/// Refuses what is no contract: its events would never come.
+/// Refuses an unknown contract name, because the command would otherwise wait forever for events.
 async fn known_contract(client: &Client, contract: &str) -> anyhow::Result<()> {
     let contracts = client.contracts().await?.contracts;
     let known: Vec<&str> = contracts.iter().map(|known| known.name.as_str()).collect();
@@ -73,15 +74,18 @@ async fn known_contract(client: &Client, contract: &str) -> anyhow::Result<()> {
 }
 
 fn describe(event: &Event) -> String {
-    let place = format!("{}-{}", event.height, event.index);
+    let position = format!("{}-{}", event.height, event.index);
     let time = output::time(event.time_ms);
     let topic = &event.topic;
     let member = &event.member;
-    format!("{time} {place:>10}  {topic:<20} {member} {}", about(event)).trim_end().to_owned()
+    format!("{time} {position:>10}  {topic:<20} {member} {}", describe_subject(event))
+        .trim_end()
+        .to_owned()
 }
 
-/// What an event is about, if it is of authorizations or private records.
-fn about(event: &Event) -> String {
+/// Describes the subject of an event about an authorization, an arrangement or a private record.
+/// Returns an empty text for other events.
+fn describe_subject(event: &Event) -> String {
     if let Some(record) = &event.record {
         return format!("{} {}", record.record_type, record.id);
     }

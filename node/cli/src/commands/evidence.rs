@@ -10,7 +10,7 @@ use crate::{
     target::Target,
 };
 
-/// All of it, or one file.
+/// Arguments of `precinto evidence`.
 #[derive(Debug, Args)]
 pub struct EvidenceArgs {
     /// Write the evidence with this number to a file, which `precinto verify` can check and explain
@@ -21,7 +21,7 @@ pub struct EvidenceArgs {
     out: Option<PathBuf>,
 }
 
-/// Lists or saves it.
+/// Lists all evidence, or saves one entry to a file.
 pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     if let Some(number) = args.number {

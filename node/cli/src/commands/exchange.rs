@@ -8,20 +8,20 @@ use crate::{
     target::Target,
 };
 
-/// The caveat during a recovery of own records.
+/// The notice that is shown while the node recovers its member's records.
 pub(crate) const RECOVERING: &str = "This node is still looking for copies of its own records, so holders and erasures may be incomplete";
 
-/// What to ask about the exchange.
+/// The subcommands of `precinto exchange`.
 #[derive(Debug, Subcommand)]
 pub enum ExchangeCommand {
     /// Show the delivered, pending, received, missing and lost records, by partner and agreement
     Status,
-    /// Show how far each partner has reported who reads your member's records at that partner
-    /// (access reports)
+    /// Show the time up to which each partner has sent access reports, which list the reads of your
+    /// member's records
     Reading,
 }
 
-/// Does what was asked.
+/// Runs an `exchange` subcommand.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let answer = DELIVERIES.when_loaded(&client, || client.exchange_report().received()).await?;
@@ -36,7 +36,7 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
             }
             print_losses(&answer);
         }
-        ExchangeCommand::Reading => print_reading(&answer.status.partners),
+        ExchangeCommand::Reading => print_access_reports(&answer.status.partners),
     }
     Ok(())
 }
@@ -106,7 +106,7 @@ fn print_status(partners: &[Partner]) {
     output::table(&table);
 }
 
-fn print_reading(partners: &[Partner]) {
+fn print_access_reports(partners: &[Partner]) {
     let mut table = Table::new(["MEMBER", "REPORTED UNTIL (UTC)", "MISSING REPORTS"]);
     for it in partners {
         table.row([it.member.clone(), time(it.told_ms), it.untold.to_string()]);

@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::Args;
-use precinto_admin::fsck::{Report, Stopped, Timed};
+use precinto_admin::fsck::{CheckResult, Report, StoppedNode};
 use precinto_storage::{
     StorageError,
     verify::{Finding, Severity},
@@ -19,7 +19,7 @@ use crate::{
     output::{self, Table},
 };
 
-/// How to check.
+/// Arguments of `precinto fsck`.
 #[derive(Debug, Args)]
 pub struct FsckArgs {
     /// Node directory (contains node.toml); the node must be stopped
@@ -36,13 +36,13 @@ pub struct FsckArgs {
     yes: bool,
 }
 
-/// Checks, and repairs if asked to. Ends with 0 if there is nothing (left) to find, 1 if there is,
-/// 2 if it could not be checked.
+/// Checks the node's data, and repairs it with `--repair`. The exit code is 0 if no damage remains,
+/// 1 if damage remains, and 2 if the data could not be checked.
 pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
-    let node = Stopped::new(&args.node_dir).map_err(not_checked)?;
+    let node = StoppedNode::new(&args.node_dir).map_err(not_checked)?;
     let report = node.examine(args.replay).map_err(not_checked)?;
     let worst = report.worst();
-    // Machines get one report: that of the end.
+    // With `--json`, only the final report is printed.
     if !(json && args.repair && worst.is_some()) {
         print(&report, None, json);
     }
@@ -73,15 +73,16 @@ fn all_checked(report: &Report) -> anyhow::Result<()> {
     Err(Failure::usage("not-checked", format!("failed to check the vault: {reason}"), hint).into())
 }
 
-/// Repairs what is safe to repair, if it is agreed to; gives where the damaged ledger is now.
-fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Option<PathBuf>> {
+/// Asks for confirmation, and repairs the damage if that is safe. If the ledger was rebuilt,
+/// returns the path to which the damaged ledger was moved.
+fn repair(args: &FsckArgs, node: &StoppedNode, worst: Severity) -> anyhow::Result<Option<PathBuf>> {
     if worst == Severity::Promise {
-        return Err(refused(
+        return Err(not_repairable(
             args,
             "the Raft log or the record of what this node signed is damaged".into(),
         ));
     }
-    agree(args, worst)?;
+    confirm(args, worst)?;
     if worst == Severity::Vault {
         let hint = "no record was changed. Restore the vault from a backup. If the vault still opens, you can instead file \
                     the missing records and attach the missing files again";
@@ -92,7 +93,7 @@ fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Op
         Severity::Derived => node.reindex().map(|()| None),
         _ => node.repair().map(Some),
     };
-    repaired.map_err(|error| refused(args, format!("{error:#}")))
+    repaired.map_err(|error| not_repairable(args, format!("{error:#}")))
 }
 
 fn not_checked(error: anyhow::Error) -> anyhow::Error {
@@ -107,8 +108,8 @@ fn not_checked(error: anyhow::Error) -> anyhow::Error {
     Failure::usage(code, format!("{error:#}"), hint).into()
 }
 
-/// A node that cannot be repaired is replaced.
-fn refused(args: &FsckArgs, reason: String) -> anyhow::Error {
+/// Builds the error for a node that cannot be repaired, with the commands that replace the node.
+fn not_repairable(args: &FsckArgs, reason: String) -> anyhow::Error {
     let dir = args.node_dir.display();
     let hint = format!(
         "nothing was changed. Do not run this node again under its number. Replace it with a new node, \
@@ -119,7 +120,7 @@ fn refused(args: &FsckArgs, reason: String) -> anyhow::Error {
     Failure::failed("not-repairable", reason, hint).into()
 }
 
-fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
+fn confirm(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
     if args.yes {
         return Ok(());
     }
@@ -146,7 +147,7 @@ fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
         .into())
 }
 
-/// A check, for machines.
+/// A check in the JSON output.
 #[derive(Serialize)]
 struct CheckView<'a> {
     name: &'a str,
@@ -157,7 +158,7 @@ struct CheckView<'a> {
     unchecked: Option<&'a str>,
 }
 
-/// A finding, for machines.
+/// A finding in the JSON output.
 #[derive(Serialize)]
 struct FindingView<'a> {
     check: &'a str,
@@ -169,7 +170,7 @@ struct FindingView<'a> {
     hint: &'a str,
 }
 
-/// Everything, for machines.
+/// The JSON output.
 #[derive(Serialize)]
 struct ReportView<'a> {
     node: u64,
@@ -184,7 +185,7 @@ struct ReportView<'a> {
 }
 
 impl CheckView<'_> {
-    fn of(check: &Timed) -> CheckView<'_> {
+    fn of(check: &CheckResult) -> CheckView<'_> {
         CheckView {
             name: check.name,
             rows: check.rows,
@@ -196,7 +197,7 @@ impl CheckView<'_> {
 }
 
 impl FindingView<'_> {
-    fn of<'a>(check: &Timed, finding: &'a Finding) -> FindingView<'a> {
+    fn of<'a>(check: &CheckResult, finding: &'a Finding) -> FindingView<'a> {
         FindingView {
             check: check.name,
             code: finding.problem.code(),
@@ -221,8 +222,8 @@ fn print(report: &Report, set_aside: Option<PathBuf>, json: bool) {
     output::json(&ReportView {
         node: report.node,
         clean: report.worst().is_none() && report.vault_unchecked.is_none(),
-        begins_at: report.heights.0,
-        height: report.heights.1,
+        begins_at: report.first_height,
+        height: report.last_height,
         halted: report.halted.as_deref(),
         checks: report.checks.iter().map(CheckView::of).collect(),
         findings: findings(report),
@@ -269,7 +270,7 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
             output::line(format_args!("{severity}: {hint}"));
         }
     }
-    let height = report.heights.1.map(|height| format!(", up to block {height}"));
+    let height = report.last_height.map(|height| format!(", up to block {height}"));
     let node = report.node;
     let height = height.unwrap_or_default();
     let verdict = match (report.worst(), &report.vault_unchecked) {
@@ -278,7 +279,7 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
         (None, None) => "intact",
     };
     output::line(format_args!("\nNode {node}{height}: {verdict}"));
-    if let Some(begin) = report.heights.0.filter(|begin| *begin > 0) {
+    if let Some(begin) = report.first_height.filter(|begin| *begin > 0) {
         output::line(format_args!(
             "The ledger starts from a snapshot at block {begin}; this node has not fetched the earlier history yet"
         ));

@@ -29,13 +29,13 @@ use crate::{
     target::Target,
 };
 
-/// Identities of one page of a query: the most that the contract gives.
-const PAGE: u32 = 100;
+/// Number of identities per query; the contract's maximum.
+const PAGE_SIZE: u32 = 100;
 
-/// Hexadecimal characters of a key's id that name it, at least.
+/// Minimum length of an abbreviated key id, in hexadecimal characters.
 const MIN_PREFIX: usize = 8;
 
-/// What to do with the keys of a member.
+/// The subcommands of `precinto identity`.
 #[derive(Debug, Subcommand)]
 pub enum IdentityCommand {
     /// List a member's keys, with their roles and validity
@@ -58,7 +58,7 @@ pub enum IdentityCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         key: NewKey,
         /// Role of the key; may be repeated
-        #[arg(long = "role", required = true, value_parser = Named(&ENROLLED, Role::name))]
+        #[arg(long = "role", required = true, value_parser = Named(&ASSIGNABLE_ROLES, Role::name))]
         roles: Vec<Role>,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -99,8 +99,8 @@ pub enum IdentityCommand {
     },
 }
 
-/// Roles that a member gives to its keys; those of nodes change by governance.
-const ENROLLED: [Role; 7] = [
+/// The roles that a member can assign to its keys. Keys of nodes are managed through governance.
+const ASSIGNABLE_ROLES: [Role; 7] = [
     Role::Admin,
     Role::Officer,
     Role::Supervisor,
@@ -110,7 +110,7 @@ const ENROLLED: [Role; 7] = [
     Role::Auditor,
 ];
 
-/// A key that is to sign.
+/// Options that specify the key to enrol.
 #[derive(Debug, Args)]
 pub struct NewKey {
     /// Generate the new key, in this file or under this PKCS#11 URI; an admin's file gets a
@@ -129,7 +129,7 @@ pub struct NewKey {
     proof: Option<String>,
 }
 
-/// Who signs the change, and how long it lasts.
+/// The admin key that signs a change, and the validity period of a new key.
 #[derive(Debug, Args)]
 pub struct Admin {
     /// Key file or PKCS#11 URI of an admin of the member; default: the admin key that
@@ -141,9 +141,9 @@ pub struct Admin {
     valid_days: u32,
 }
 
-/// A key as it is shown.
+/// A key's fields in the output.
 #[derive(Serialize)]
-struct Shown {
+struct IdentityView {
     key_id: String,
     member: String,
     roles: Vec<&'static str>,
@@ -153,7 +153,7 @@ struct Shown {
     status: &'static str,
 }
 
-/// Does what was asked.
+/// Runs an `identity` subcommand.
 pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     match command {
@@ -169,7 +169,7 @@ pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyho
         }
         IdentityCommand::Prove { key } => {
             let status = client.status().await?;
-            let proven = Proven::of(&MemberKey::open(&key)?, &status)?;
+            let proven = ProvenKey::of(&MemberKey::open(&key)?, &status)?;
             prove(&proven, json);
             Ok(())
         }
@@ -195,12 +195,17 @@ async fn change(
             let valid_until_ms = until_ms(admin.valid_days);
             let admin = admin.key(target, &own)?;
             let with_passphrase = admin.is_protected() && roles.contains(&Role::Admin);
-            let Proven { public_key, possession } = key.source(with_passphrase)?.proven(&status)?;
+            let ProvenKey { public_key, possession } =
+                key.source(with_passphrase)?.proven(&status)?;
             let options: String = roles.iter().map(|it| format!(" --role {it}")).collect();
             let enrol = Enrol { public_key, roles, valid_from_ms, valid_until_ms, possession };
             let method = (governance::CONTRACT, "enrol");
             report(&statement::submit(client, &admin, method, cbor::encode(&enrol)).await?, json)?;
-            reach::name_others(target, &format!("identity enrol --key FILE{options}")).await
+            reach::print_other_channel_commands(
+                target,
+                &format!("identity enrol --key FILE{options}"),
+            )
+            .await
         }
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
             let old = find(client, &own, &old).await?;
@@ -238,49 +243,50 @@ fn report(answer: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()
     Ok(())
 }
 
-/// A public key, and the signature by which its holder shows that she holds it.
+/// A public key with its proof of possession.
 #[derive(Clone, Copy)]
-struct Proven {
+struct ProvenKey {
     public_key: [u8; 32],
     possession: [u8; 64],
 }
 
-impl Proven {
-    /// `key`, for the member whose node has this status.
-    fn of(key: &MemberKey, status: &NodeStatus) -> anyhow::Result<Proven> {
+impl ProvenKey {
+    /// Signs the proof of possession of `key`, for the channel and the member in `status`.
+    fn of(key: &MemberKey, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
         let public_key = key.public();
-        let said = governance::key_possession(&status.channel, &status.member, &public_key);
-        Ok(Proven { public_key, possession: key.sign(said.as_bytes())? })
+        let challenge = governance::key_possession(&status.channel, &status.member, &public_key);
+        Ok(ProvenKey { public_key, possession: key.sign(challenge.as_bytes())? })
     }
 }
 
-/// A new key: one that can prove its possession in any channel, or one with a proof for the target
-/// channel.
+/// A new key. A local key can sign a proof of possession for any channel. A remote key comes with a
+/// proof for the target channel only.
 enum Source {
-    Here(MemberKey),
-    Elsewhere(Proven),
+    Local(MemberKey),
+    Remote(ProvenKey),
 }
 
 impl Source {
-    fn proven(&self, status: &NodeStatus) -> anyhow::Result<Proven> {
+    fn proven(&self, status: &NodeStatus) -> anyhow::Result<ProvenKey> {
         match self {
-            Source::Here(key) => Proven::of(key, status),
-            Source::Elsewhere(proven) => Ok(*proven),
+            Source::Local(key) => ProvenKey::of(key, status),
+            Source::Remote(proven) => Ok(*proven),
         }
     }
 }
 
 impl NewKey {
-    /// The key; made now, into its file, if that was asked for.
+    /// Returns the key that the options specify. With `--new-key`, generates and stores the key
+    /// first.
     fn source(&self, with_passphrase: bool) -> anyhow::Result<Source> {
         if let Some(name) = &self.new_key {
             let key = MemberKey::generate(name)?;
-            return key.store(name, with_passphrase).map(|()| Source::Here(key));
+            return key.store(name, with_passphrase).map(|()| Source::Local(key));
         }
         if let Some(name) = &self.key {
-            return MemberKey::open(name).map(Source::Here);
+            return MemberKey::open(name).map(Source::Local);
         }
-        Ok(Source::Elsewhere(Proven {
+        Ok(Source::Remote(ProvenKey {
             public_key: bytes(self.public_key.as_deref(), "public key")?,
             possession: bytes(self.proof.as_deref(), "proof")?,
         }))
@@ -298,7 +304,7 @@ fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; 
     Ok(bytes)
 }
 
-fn prove(proven: &Proven, json: bool) {
+fn prove(proven: &ProvenKey, json: bool) {
     let key = hex::encode(proven.public_key);
     let proof = hex::encode(proven.possession);
     if json {
@@ -328,12 +334,12 @@ async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Resul
     }
 }
 
-/// All keys of a member, by id.
+/// Returns all keys of a member, sorted by id.
 pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identity>> {
     let mut all = Vec::new();
     let mut after = None;
     loop {
-        let query = IdentitiesQuery { member: member.to_owned(), after, limit: PAGE };
+        let query = IdentitiesQuery { member: member.to_owned(), after, limit: PAGE_SIZE };
         let args = cbor::encode(&query);
         let local = Consistency::Local;
         let answer = client.query(governance::CONTRACT, "identities", &args, local).await?;
@@ -346,7 +352,7 @@ pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<
     }
 }
 
-/// The key of this id, or whose id alone begins so.
+/// Finds a member's key by its id, or by a unique prefix of its id.
 async fn find(client: &Client, member: &str, key: &str) -> anyhow::Result<Identity> {
     let failure = |what: &str| {
         let hint = format!("run `precinto identity list --member {member}` to see all keys");
@@ -368,19 +374,19 @@ async fn list(client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
     let identities = identities(client, member).await?;
     let as_of = client.status().await?.as_of;
     if json {
-        let shown: Vec<Shown> = identities.iter().map(shown).collect();
-        output::json(&serde_json::json!({ "member": member, "identities": shown }));
+        let views: Vec<IdentityView> = identities.iter().map(to_view).collect();
+        output::json(&serde_json::json!({ "member": member, "identities": views }));
         return Ok(());
     }
     let mut table = Table::new(["KEY", "ROLES", "FROM (UTC)", "UNTIL (UTC)", "STATUS"]);
     for identity in &identities {
-        let shown = shown(identity);
+        let view = to_view(identity);
         table.row([
-            shown.key_id,
-            shown.roles.join("+"),
+            view.key_id,
+            view.roles.join("+"),
             output::time(identity.valid_from_ms),
             output::time(identity.valid_until_ms),
-            stands(identity, as_of.time_ms),
+            describe_validity(identity, as_of.time_ms),
         ]);
     }
     output::table(&table);
@@ -389,18 +395,18 @@ async fn list(client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
 }
 
 fn show(identity: &Identity, now_ms: u64, json: bool) {
-    let shown = shown(identity);
+    let view = to_view(identity);
     if json {
-        return output::json(&shown);
+        return output::json(&view);
     }
-    let mut table = Table::new(["KEY", &shown.key_id]);
+    let mut table = Table::new(["KEY", &view.key_id]);
     let rows = [
-        ("member", shown.member),
-        ("roles", shown.roles.join("+")),
-        ("public key", shown.public_key),
+        ("member", view.member),
+        ("roles", view.roles.join("+")),
+        ("public key", view.public_key),
         ("from (UTC)", output::time(identity.valid_from_ms)),
         ("until (UTC)", output::time(identity.valid_until_ms)),
-        ("status", stands(identity, now_ms)),
+        ("status", describe_validity(identity, now_ms)),
     ];
     for (name, value) in rows {
         table.row([name.to_owned(), value]);
@@ -408,8 +414,8 @@ fn show(identity: &Identity, now_ms: u64, json: bool) {
     output::table(&table);
 }
 
-fn shown(identity: &Identity) -> Shown {
-    Shown {
+fn to_view(identity: &Identity) -> IdentityView {
+    IdentityView {
         key_id: KeyId::of(&identity.public_key).to_string(),
         member: identity.member.clone(),
         roles: identity.roles.iter().map(|role| role.name()).collect(),
@@ -423,8 +429,8 @@ fn shown(identity: &Identity) -> Shown {
     }
 }
 
-/// How a key stands at a time, in words.
-fn stands(identity: &Identity, now_ms: u64) -> String {
+/// Describes a key's validity at `now_ms`.
+fn describe_validity(identity: &Identity, now_ms: u64) -> String {
     let days = |from: u64, to: u64| to.saturating_sub(from) / DAY_MS;
     match &identity.status {
         IdentityStatus::Revoked { at_ms, .. } => {
@@ -446,7 +452,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn validity_is_told_in_days() {
+    fn validity_is_described_in_days() {
         let mut identity = Identity {
             public_key: [1; 32],
             member: "uy-dna".into(),
@@ -455,10 +461,10 @@ mod tests {
             valid_until_ms: 20 * DAY_MS,
             status: IdentityStatus::Active,
         };
-        assert_eq!(stands(&identity, 8 * DAY_MS), "begins in 2 days");
-        assert_eq!(stands(&identity, 10 * DAY_MS), "valid, 10 days left");
-        assert_eq!(stands(&identity, 20 * DAY_MS), "expired 0 days ago");
+        assert_eq!(describe_validity(&identity, 8 * DAY_MS), "begins in 2 days");
+        assert_eq!(describe_validity(&identity, 10 * DAY_MS), "valid, 10 days left");
+        assert_eq!(describe_validity(&identity, 20 * DAY_MS), "expired 0 days ago");
         identity.status = IdentityStatus::Revoked { at_ms: 7 * DAY_MS };
-        assert_eq!(stands(&identity, 10 * DAY_MS), "revoked 3 days ago");
+        assert_eq!(describe_validity(&identity, 10 * DAY_MS), "revoked 3 days ago");
     }
 }

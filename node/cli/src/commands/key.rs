@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use clap::Subcommand;
 use precinto_admin::{
-    member_key::{self, MemberKey, Named},
+    member_key::{self, KeyArgument, MemberKey},
     root::check_absent,
 };
 use precinto_protocol::identity::KeyId;
@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::output;
 
-/// What to do with a key.
+/// The subcommands of `precinto key`.
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
     /// Create a root or admin key in a file or in a hardware token, and print its public file
@@ -52,13 +52,13 @@ pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
                 (_, true) => "in a file with a passphrase",
                 _ => "in a PLAINTEXT file",
             };
-            output::notice(format_args!("The key is {place}: {}", member_key::shown(&name)));
+            output::notice(format_args!("The key is {place}: {}", member_key::display_name(&name)));
             if let Some(from) = from {
                 output::notice(format_args!("Delete {}, which is unchanged", from.display()));
             }
             key.public()
         }
-        KeyCommand::Show { key } => Named::open(&key)?.public(),
+        KeyCommand::Show { key } => KeyArgument::open(&key)?.public(),
     };
     let text = member_key::public_text(&public);
     let key_id = KeyId::of(&public).to_string();

@@ -19,7 +19,7 @@ use crate::{output, target::Target};
 /// Longest line that is read as a password, in bytes.
 const MAX_LINE_BYTES: u64 = 64 * 1024;
 
-/// Who logs in.
+/// Arguments of `precinto login`.
 #[derive(Debug, clap::Args)]
 pub struct LoginArgs {
     /// Name of the account
@@ -29,8 +29,8 @@ pub struct LoginArgs {
     password_stdin: bool,
 }
 
-/// Where the session at a node is kept: `$XDG_STATE_HOME/precinto/sessions`, or the same below
-/// `~/.local/state`.
+/// Returns the file with the session token for the node at `url`. It is in
+/// `$XDG_STATE_HOME/precinto/sessions`, where `XDG_STATE_HOME` defaults to `~/.local/state`.
 pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
     let state = match std::env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty()) {
         Some(path) => PathBuf::from(path),
@@ -44,7 +44,7 @@ pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
     Ok(state.join("precinto/sessions").join(&name[..32]))
 }
 
-/// Begins a session and keeps it.
+/// Logs in, and stores the session token.
 pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Result<()> {
     let url = target.url();
     let client = target.trusting(Client::anonymous(url)?)?;
@@ -69,7 +69,7 @@ pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Res
     Ok(())
 }
 
-/// Ends the session that is kept.
+/// Ends the session, and deletes its stored token.
 pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
     let file = session_file(target.url())?;
     if !file.exists() {
@@ -79,7 +79,7 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
     let ended = target.trusting(Client::new(target.url(), &hex::encode(*token))?)?.log_out().await;
     fs::remove_file(&file)?;
     match ended {
-        // It had ended by itself.
+        // The session has already expired.
         Err(error) if error.code() == Some("unauthorized") => {}
         other => other?,
     }
@@ -107,7 +107,7 @@ pub fn password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<Stri
     Ok(Zeroizing::new(password.strip_suffix('\r').unwrap_or(password).to_owned()))
 }
 
-/// The same for a new password, which is asked for twice.
+/// Reads a new password like [`password`]. On a terminal, prompts twice to catch typing errors.
 pub fn new_password(prompt: &str, from_stdin: bool) -> anyhow::Result<Zeroizing<String>> {
     let first = password(prompt, from_stdin)?;
     if !from_stdin && *password("Repeat the password", false)? != *first {

@@ -6,7 +6,7 @@ pub mod founding;
 use std::{collections::BTreeMap, path::PathBuf};
 
 use clap::{Subcommand, builder::PossibleValuesParser};
-use precinto_admin::setup::{founding::Joining, init, request::Asking};
+use precinto_admin::setup::{founding::JoinOptions, init, request::RequestOptions};
 use precinto_client::{
     Client, NodeProblem,
     types::{
@@ -19,7 +19,7 @@ use serde_json::json;
 use super::channel::reach;
 use crate::{
     embedded::{self, Sources},
-    exit::{Failure, Negative},
+    exit::{ConditionNotMet, Failure},
     output::{
         self, Table,
         received::{Receive, Received},
@@ -36,7 +36,7 @@ pub enum NetworkCommand {
     /// Print a template of a network configuration file, or list the templates
     Template {
         /// Template to print
-        #[arg(value_parser = PossibleValuesParser::new(embedded::TEMPLATES.map(|it| it.0)))]
+        #[arg(value_parser = PossibleValuesParser::new(embedded::TEMPLATES.map(|it| it.name)))]
         name: Option<String>,
     },
     /// Create the draft of a network that its members found together, each with its own keys
@@ -55,14 +55,14 @@ pub enum NetworkCommand {
         file: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        joining: Joining,
+        options: JoinOptions,
     },
     /// Create keys in --dir, and a request to join a running network as a new member or with
     /// another node
     Request {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        asking: Asking,
+        options: RequestOptions,
         /// Request file to create; it contains no secret
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
@@ -106,8 +106,13 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
             let name = &genesis.name;
             let dir = target.dir.display();
             let channel = genesis.hash().to_hex();
-            let made = json!({ "network": name, "directory": dir.to_string(), "channel": channel });
-            output::result(json, &made, format_args!("Created network {name} in {dir}: {channel}"));
+            let created =
+                json!({ "network": name, "directory": dir.to_string(), "channel": channel });
+            output::result(
+                json,
+                &created,
+                format_args!("Created network {name} in {dir}: {channel}"),
+            );
             output::notice(format_args!(
                 "note: this machine now holds every member's keys. For production, use `precinto network draft`, so \
                  that each member creates its own"
@@ -118,11 +123,11 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
         NetworkCommand::Draft { sources, to } => {
             sources.with(|config, contracts| founding::draft(config, contracts, &to, json))
         }
-        NetworkCommand::Join { file, joining } => {
-            founding::join(&file, &joining, &target.dir, json)
+        NetworkCommand::Join { file, options } => {
+            founding::join(&file, &options, &target.dir, json)
         }
-        NetworkCommand::Request { asking, to } => {
-            founding::request(&asking, &target.dir, &to, json)
+        NetworkCommand::Request { options, to } => {
+            founding::request(&options, &target.dir, &to, json)
         }
         NetworkCommand::Sign { file, root_key, admin_key } => {
             founding::sign(&file, [&root_key, &admin_key], json)
@@ -141,7 +146,7 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
     }
 }
 
-/// When an answer was true.
+/// Prints the height and the time of the state from which a response was read.
 pub fn print_as_of(as_of: &AsOf) {
     let height = as_of.height;
     let time = output::time(as_of.time_ms);
@@ -187,7 +192,7 @@ pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Shows the asked node itself.
+/// Shows the status of the target node.
 pub async fn node(target: &Target, json: bool) -> anyhow::Result<()> {
     let state = NodeState::read(&target.client()?).await?;
     if json {
@@ -217,7 +222,7 @@ pub async fn node(target: &Target, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The status of a node, with what it knows of forks and convictions.
+/// The status of a node, with the forks and the proven misconduct that it has detected.
 #[derive(Serialize)]
 struct NodeState {
     #[serde(flatten)]
@@ -288,7 +293,7 @@ struct Overview {
     /// The height from which each node holds blocks; 0 means the whole history.
     history_from: BTreeMap<u64, u64>,
     channel_differences: Vec<ChannelDifference>,
-    /// Absent at a node of an earlier release.
+    /// Absent if the node runs an earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     problems: Option<Vec<NodeProblem>>,
 }
@@ -325,7 +330,7 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
         listed => Some(listed?),
     };
     let end = if check && problems.iter().flatten().next().is_some() {
-        Err(Negative.into())
+        Err(ConditionNotMet.into())
     } else {
         Ok(())
     };

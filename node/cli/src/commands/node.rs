@@ -42,13 +42,14 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// How long the voters that are left may take to elect a leader, on slow machines and links.
-const ELECTED_WITHIN: Duration = Duration::from_secs(15);
+/// Maximum wait for the remaining voters to elect a leader, which allows for slow machines and
+/// links.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Pause between two questions.
-const PAUSE: Duration = Duration::from_millis(250);
+/// Pause before a query is retried.
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// What to do with a node.
+/// The subcommands of `precinto node`.
 #[derive(Debug, Subcommand)]
 pub enum NodeCommand {
     /// Run a node from its directory, until Ctrl-C
@@ -137,7 +138,7 @@ pub enum NodeCommand {
     },
 }
 
-/// Does it.
+/// Runs a `node` subcommand.
 pub async fn run(
     command: NodeCommand,
     target: &TargetArgs,
@@ -171,7 +172,8 @@ pub async fn run(
                     "Rotated the vault key. Create a new backup: earlier backups still open with the old key"
                 ),
             );
-            reach::name_others(&Target::from_args(target)?, "node rotate-key").await
+            reach::print_other_channel_commands(&Target::from_args(target)?, "node rotate-key")
+                .await
         }
         NodeCommand::ProtectKeys { node_dir, key_source } => {
             let changed = protection::protect(&node_dir, key_source.as_ref())?;
@@ -217,7 +219,7 @@ pub async fn run(
             let client = Target::from_args(target)?.client()?;
             check_addresses(&address, nodes(&client).await?.iter().filter(|it| it.id != node))?;
             let args = cbor::encode(&MoveNode { node, addresses: address.clone() });
-            govern(&client, "move-node", args, &admin_key).await?;
+            submit_as_admin(&client, "move-node", args, &admin_key).await?;
             output::result(
                 json,
                 &json!({ "moved": node, "addresses": address }),
@@ -228,12 +230,12 @@ pub async fn run(
                 ),
             );
             let command = format!("node move {node} --address HOST:PORT --admin-key FILE");
-            reach::name_others(&Target::from_args(target)?, &command).await
+            reach::print_other_channel_commands(&Target::from_args(target)?, &command).await
         }
         NodeCommand::Promote { node, admin_key } => {
             let client = Target::from_args(target)?.client()?;
             let args = cbor::encode(&PromoteNode { node });
-            govern(&client, "promote-node", args, &admin_key).await?;
+            submit_as_admin(&client, "promote-node", args, &admin_key).await?;
             output::result(
                 json,
                 &json!({ "promoted": node }),
@@ -257,7 +259,8 @@ async fn replace(
     let args: ReplaceNode = cbor::decode(&bytes).with_context(|| {
         format!("{} is not a valid node replacement request", request.display())
     })?;
-    // Repeated after an interruption, all that is left to do is the list.
+    // If an interrupted run has already registered the successor, only its list of peers is still
+    // written.
     let new = args.successor.id;
     let old = args.successor.replaces;
     let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -265,7 +268,7 @@ async fn replace(
     if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
         check_addresses(&args.successor.addresses, before.iter().filter(|it| it.id != old))?;
         preflight(client, dir, old, force).await?;
-        govern(client, "replace-node", bytes, admin_key).await?;
+        submit_as_admin(client, "replace-node", bytes, admin_key).await?;
     }
     let after = nodes(client).await?;
     let epoch = client.status().await?.epoch;
@@ -297,7 +300,7 @@ async fn replace(
 /// warnings instead.
 async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> anyhow::Result<()> {
     let mut warnings = match client.preview_replacement(old).await {
-        // The contract refuses the call itself.
+        // No warning is needed, because the contract will refuse the call.
         Err(error) if error.code() == Some("unknown-node") => return Ok(()),
         Err(ClientError::Problem(problem)) if problem.status == 404 => {
             output::notice(format_args!(
@@ -307,7 +310,7 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
         }
         other => other?,
     };
-    warnings.extend(reach::unchecked(client, dir, old).await?);
+    warnings.extend(reach::unchecked_channel_warnings(client, dir, old).await?);
     if !force {
         proposal::refuse_warnings(&warnings)?;
     }
@@ -318,23 +321,25 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
     Ok(())
 }
 
-/// The registry's nodes, not older than the question. Where a voter was lost the others may still
-/// be electing a leader.
+/// Returns the registered nodes from a linearizable read. Retries, because the remaining voters may
+/// still be electing a leader after the loss of a voter.
 pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
     let args = cbor::encode(&());
     let fresh = Consistency::Linearizable;
-    let deadline = Instant::now() + ELECTED_WITHIN;
+    let deadline = Instant::now() + ELECTION_TIMEOUT;
     loop {
         match client.query(CONTRACT, "nodes", &args, fresh).await {
             Ok(answer) => return Ok(cbor::decode(&answer.result)?),
-            Err(error) if error.retryable() && Instant::now() < deadline => sleep(PAUSE).await,
+            Err(error) if error.retryable() && Instant::now() < deadline => {
+                sleep(RETRY_INTERVAL).await
+            }
             Err(error) => return Err(error.into()),
         }
     }
 }
 
 /// Submits a call of the governance contract that the admin signs.
-async fn govern(
+async fn submit_as_admin(
     client: &Client,
     method: &str,
     args: Vec<u8>,

@@ -29,7 +29,7 @@ use crate::{
     target::Target,
 };
 
-/// What to do with transactions.
+/// The subcommands of `precinto tx`.
 #[derive(Debug, Subcommand)]
 pub enum TxCommand {
     /// Show what the target node knows about a transaction
@@ -70,7 +70,7 @@ pub enum TxCommand {
     },
 }
 
-/// Does what was asked.
+/// Runs a `tx` subcommand.
 pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     match command {
@@ -110,7 +110,8 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
     }
 }
 
-/// A transaction with endorsements, several times over: more is no transaction.
+/// Maximum size of a transaction file. It is several times the size of the largest statement, which
+/// leaves space for endorsements.
 const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
 
 fn read(file: &Path) -> anyhow::Result<Transaction> {
@@ -123,10 +124,10 @@ fn read(file: &Path) -> anyhow::Result<Transaction> {
     })
 }
 
-/// Whether it is committed.
+/// Checks that a transaction is committed.
 ///
 /// # Errors
-/// If it is not, or not yet.
+/// If the transaction was rejected, has expired, or is not final yet.
 pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
     let id = answer.id;
     let status = answer.status;
@@ -147,10 +148,11 @@ pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
     }
 }
 
-/// Lets pass what is final; who has no more to say of it than that uses [`report`].
+/// Checks that a transaction is final, without printing anything. [`report`] also prints the
+/// result.
 ///
 /// # Errors
-/// If it is not final in time.
+/// If the transaction did not become final in time.
 pub fn check_final(done: &TransactionAnswer) -> anyhow::Result<()> {
     match done.height {
         Some(_) => Ok(()),
@@ -158,10 +160,10 @@ pub fn check_final(done: &TransactionAnswer) -> anyhow::Result<()> {
     }
 }
 
-/// Prints what became of a command that the node signed for an officer.
+/// Prints the result of a transaction that the node signed on behalf of the user.
 ///
 /// # Errors
-/// If it is not final in time.
+/// If the transaction did not become final in time.
 pub fn report(done: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
     if json {
         output::json(done);
@@ -177,13 +179,13 @@ pub fn report(done: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<
     }
 }
 
-/// A transaction that is not final in time.
+/// Builds the failure for a transaction that did not become final in time.
 pub fn pending(id: TransactionId, status: Status) -> Failure {
     let message = format!("transaction {id} is {status}");
     Failure::retry("not-final", message, format!("to keep waiting, run: precinto tx wait {id}"))
 }
 
-/// Prints what is known of a transaction.
+/// Prints a transaction's status and details.
 fn print(answer: &Received<TransactionAnswer>, json: bool) {
     if json {
         return output::json(answer);

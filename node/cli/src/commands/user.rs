@@ -20,10 +20,10 @@ use crate::{
     target::Target,
 };
 
-/// Size of a file with the copy of an account, several times over.
+/// Maximum size of an exported account. A real file is several times smaller.
 const MAX_COPY_BYTES: usize = 64 * 1024;
 
-/// What to do with accounts.
+/// The subcommands of `precinto user`.
 #[derive(Debug, Subcommand)]
 pub enum UserCommand {
     /// List all accounts
@@ -41,7 +41,7 @@ pub enum UserCommand {
         no_password: bool,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        from: PasswordFrom,
+        from: PasswordInput,
     },
     /// Replace the roles of an account
     SetRoles {
@@ -67,7 +67,7 @@ pub enum UserCommand {
         name: Option<String>,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        from: PasswordFrom,
+        from: PasswordInput,
     },
     /// Write a copy of an application's account, so that another node of your member accepts its
     /// tokens
@@ -90,7 +90,7 @@ pub enum UserCommand {
     Token(TokenCommand),
 }
 
-/// What to do with tokens.
+/// The subcommands of `precinto user token`.
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
     /// Create a token and print it; the token is shown only once
@@ -123,15 +123,15 @@ pub enum TokenCommand {
     },
 }
 
-/// Where a password comes from.
+/// The option that selects how passwords are read.
 #[derive(Debug, Args)]
-pub struct PasswordFrom {
+pub struct PasswordInput {
     /// Read passwords from standard input, one per line, instead of prompting for them
     #[arg(long)]
     password_stdin: bool,
 }
 
-/// Does what was asked.
+/// Runs a `user` subcommand.
 pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let restricts = matches!(
@@ -141,7 +141,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             | UserCommand::Import { .. }
             | UserCommand::Token(TokenCommand::Revoke { .. })
     );
-    // Read first, because the change may end this login.
+    // List the other nodes first, because the change may end the caller's own session.
     let others = if restricts { other_nodes(&client).await? } else { Vec::new() };
     let user = match command {
         UserCommand::List => {
@@ -189,23 +189,23 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             client.call(Request::Post(&copy), &["v1", "user-copies"], &()).received().await?
         }
         UserCommand::Token(TokenCommand::Add { user, name, roles, restore, monitoring, days }) => {
-            let made = match restore {
+            let created = match restore {
                 true => {
                     client.add_restore_token(&user, &name, days.unwrap_or(1)).received().await?
                 }
                 false if monitoring => {
-                    let form = serde_json::json!({ "name": name, "roles": [], "days": days, "monitoring": true });
+                    let body = serde_json::json!({ "name": name, "roles": [], "days": days, "monitoring": true });
                     client
-                        .call(Request::Post(&form), &["v1", "users", &user, "tokens"], &())
+                        .call(Request::Post(&body), &["v1", "users", &user, "tokens"], &())
                         .received()
                         .await?
                 }
                 false => client.add_user_token(&user, &name, &roles, days).received().await?,
             };
             if json {
-                output::json(&made);
+                output::json(&created);
             } else {
-                output::line(format_args!("{}", made.token));
+                output::line(format_args!("{}", created.token));
             }
             return Ok(());
         }

@@ -8,7 +8,7 @@ use crate::{
     target::Target,
 };
 
-/// Whom the node tells by itself what happens. Needs an account with the role `admin`.
+/// The subcommands of `precinto webhook`. They need an account with the role `admin`.
 #[derive(Debug, Subcommand)]
 pub enum WebhookCommand {
     /// Add a webhook to which the node posts events, and print the secret with which deliveries are
@@ -52,7 +52,7 @@ pub enum WebhookCommand {
     },
 }
 
-/// Does what was asked.
+/// Runs a `webhook` subcommand.
 pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     match command {

@@ -1,4 +1,5 @@
-//! The layout of `--help`: commands grouped by reader, examples, and the global options shown once.
+//! The layout of `--help`: commands grouped by audience, examples, and the global options shown
+//! once.
 //!
 //! `examples.txt` has all examples. Each is a comment and a command whose global options come last.
 //! `sdk/python/tests/test_manual.py` runs them in the file's order on the sample network.
@@ -14,7 +15,7 @@ use crate::{Cli, exit};
 
 const EXAMPLES: &str = include_str!("examples.txt");
 
-/// The top-level commands by reader, with daily work first.
+/// The top-level commands by audience, with the everyday commands first.
 const GROUPS: [(&str, &[&str]); 6] = [
     ("officers and inspectors", &["aeo", "record", "document", "table", "login", "logout"]),
     ("supervisors", &["agreement", "exchange"]),
@@ -30,7 +31,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("developers", &["webhook", "events", "tx", "block", "sample", "completions"]),
 ];
 
-const ELSEWHERE: &str = "\
+const OTHER_TOOLS: &str = "\
 Python tools (in the package precinto; each has --help):
   python -m precinto.records      Export control results as tables, and import Parquet files
   python -m precinto.annotations  Convert and compare annotations of X-ray images
@@ -44,8 +45,8 @@ Every node serves the manual at /manual/, such as http://127.0.0.1:8701/manual/ 
 const GLOBAL_OPTIONS: &str =
     "`precinto --help` lists the options of every command, such as --at, --url and --json.";
 
-/// Whether the help omits deprecated options. With `--json`, the reader is a program, and the help
-/// lists all that works.
+/// Whether the help omits deprecated options. With `--json`, a tool reads the help, so it lists
+/// every accepted option.
 pub(crate) fn hides_deprecated() -> bool {
     !std::env::args_os().any(|it| it == "--json")
 }
@@ -53,14 +54,14 @@ pub(crate) fn hides_deprecated() -> bool {
 /// Returns the parser of the command line, with its help.
 pub(crate) fn command() -> Command {
     let root = Cli::command();
-    // clap does not propagate a global option to a command that has one with that id, so these
-    // hidden copies replace it.
+    // Give each subcommand hidden copies of the global options. clap does not propagate a global
+    // option to a command that already has one with the same id.
     let global = root.get_arguments().filter(|arg| arg.is_global_set());
     let hidden: Vec<Arg> = global.map(|arg| arg.clone().hide(true)).collect();
     let template = template(&root);
     root.help_template(template)
-        .after_help(ELSEWHERE)
-        .after_long_help(format!("{}\n\n{ELSEWHERE}", exit::HELP))
+        .after_help(OTHER_TOOLS)
+        .after_long_help(format!("{}\n\n{OTHER_TOOLS}", exit::HELP))
         .mut_subcommands(|command| with_footer(command, "precinto").args(&hidden))
 }
 
@@ -98,8 +99,8 @@ fn template(root: &Command) -> String {
     page + "{options}{after-help}"
 }
 
-/// Ends the help of a command, and of those below it, with its examples and the pointer to the
-/// global options.
+/// Appends the examples and a reference to the global options to the help of a command and of its
+/// subcommands.
 fn with_footer(mut command: Command, parents: &str) -> Command {
     let name = format!("{parents} {}", command.get_name());
     let header = command.get_styles().get_header();

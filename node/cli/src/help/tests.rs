@@ -102,7 +102,7 @@ fn the_help_lists_every_python_tool() {
     let modules = std::fs::read_dir(package).unwrap().map(|it| it.unwrap());
     let tools = modules.filter(|it| it.path().join("__main__.py").exists());
     let mut tools: Vec<_> = tools.map(|it| it.file_name().into_string().unwrap()).collect();
-    let listed = ELSEWHERE.split("python -m precinto.").skip(1);
+    let listed = OTHER_TOOLS.split("python -m precinto.").skip(1);
     let mut listed: Vec<_> = listed.filter_map(|it| it.split(' ').next()).collect();
     tools.sort_unstable();
     listed.sort_unstable();

@@ -1,4 +1,4 @@
-//! The only CSV writer: no cell that it writes runs as a formula in a spreadsheet.
+//! The CLI's only CSV writer. It escapes cells that a spreadsheet would run as formulas.
 
 use std::io::{self, Write};
 

@@ -15,12 +15,13 @@ const COLUMNS: [&str; 6] = ["line", "field", "value", "reason", "hint", "positio
 
 pub(crate) enum ErrorFile {
     JsonLines(BufWriter<File>),
-    /// A table with this many of [`COLUMNS`].
+    /// A table, and the number of [`COLUMNS`] that it uses.
     Table(TableWriter<File>, usize),
 }
 
 impl ErrorFile {
-    /// Creates JSON Lines if `is_json`, or else a table in the format of the file's name.
+    /// Creates the file as JSON Lines if `is_json`, and otherwise as XLSX or CSV according to its
+    /// extension.
     pub(crate) fn create(
         path: &Path,
         is_json: bool,

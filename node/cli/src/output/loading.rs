@@ -12,12 +12,13 @@ use tokio::time::sleep;
 use crate::output::{self, progress::Progress};
 
 /// Longest wait for an index.
-const PATIENCE: Duration = Duration::from_secs(30 * 60);
+const LOAD_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// Pause before a request is repeated, and between two readings of the progress.
-const PAUSE: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Wait after which a log gets a notice. A terminal shows its bar at once.
+/// Delay before a notice is printed if standard error is not a terminal. A terminal shows a
+/// progress bar immediately.
 const NOTICE_AFTER: Duration = Duration::from_secs(10);
 
 /// The indexes that a command needs: the node's name for each, and the label of its bar.
@@ -51,8 +52,9 @@ impl Index {
         self.when_complete(client, request, |_| false).await
     }
 
-    /// Also repeats a request while its response `is_partial`. Returns a partial response if the
-    /// node is not loading, as when it has no leader.
+    /// Works like [`Index::when_loaded`], but also repeats the request while `is_partial` is true
+    /// for the response. Returns a partial response if the node is not loading, for example when it
+    /// has no leader.
     pub(crate) async fn when_complete<T, F: Future<Output = Result<T, ClientError>>>(
         self,
         client: &Client,
@@ -60,29 +62,29 @@ impl Index {
         is_partial: impl Fn(&T) -> bool,
     ) -> Result<T, ClientError> {
         let repeat = async {
-            // Loading may end between a response and the reading of the progress, which deserves
-            // one more request.
+            // Allow one extra retry, because loading may finish between a response and the progress
+            // check.
             let start = Instant::now();
-            let mut has_spare = true;
+            let mut has_extra_retry = true;
             loop {
                 let outcome = request().await;
                 let code = outcome.as_ref().err().and_then(ClientError::code);
-                let is_due = matches!(code, Some("rates-loading" | "evaluation-running"))
+                let should_retry = matches!(code, Some("rates-loading" | "evaluation-running"))
                     || ((matches!(code, Some("overloaded" | "request-timeout"))
                         || outcome.as_ref().is_ok_and(&is_partial))
                         && (self.progress(client).await.is_some()
-                            || std::mem::take(&mut has_spare)));
-                if !is_due || start.elapsed() > PATIENCE {
+                            || std::mem::take(&mut has_extra_retry)));
+                if !should_retry || start.elapsed() > LOAD_TIMEOUT {
                     return outcome;
                 }
-                sleep(PAUSE).await;
+                sleep(POLL_INTERVAL).await;
             }
         };
         self.shown(client, repeat).await
     }
 
-    /// Returns the label, the examined records and their total. The request itself reports a node
-    /// that does not respond.
+    /// Returns the bar's label, the number of loaded records and their total. Errors are ignored,
+    /// because the command's own request reports an unreachable node.
     async fn progress(self, client: &Client) -> Option<(&'static str, u64, u64)> {
         let loading = client.loading().await.ok()?;
         self.0.iter().find_map(|(name, label)| {
@@ -96,7 +98,7 @@ impl Index {
             sleep(NOTICE_AFTER).await;
         }
         loop {
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
             let Some((label, done, total)) = self.progress(client).await else { continue };
             if bar.is_none() && !stderr().is_terminal() {
                 output::notice(format_args!("{label} at the node ({done} of {total}); waiting"));
@@ -135,8 +137,8 @@ mod tests {
         Client::new(&url, "token").unwrap()
     }
 
-    /// Returns the last of the responses that a command requests. Those that are not `Ok` are error
-    /// codes.
+    /// Serves `responses` in order to a repeated request, and returns the final result. An `Err`
+    /// holds an error code.
     async fn last(index: &str, responses: &[Result<&'static str, &str>]) -> String {
         let client = loading(index).await;
         let responses = RefCell::new(responses.iter());

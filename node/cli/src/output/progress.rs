@@ -8,8 +8,8 @@ use serde_json::json;
 
 use crate::{job, output};
 
-/// Shortest pause between two reports to a node that have the same total and percentage.
-const REPORT_EVERY: Duration = Duration::from_millis(200);
+/// Minimum interval between reports to the node while the total and the percentage are unchanged.
+const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
 const COUNT: &str = "{prefix} {pos} ({per_sec:0})";
 const BAR: &str = "{prefix} [{bar:24}] {pos}/{len} ({per_sec:0}, {eta} left)";
@@ -31,13 +31,13 @@ struct Report {
 }
 
 impl Report {
-    /// Returns whether the node must get this report after `last`. Time alone cannot decide that:
-    /// the next report may be many minutes away.
+    /// Whether this report must be sent, given the `last` one sent. A changed total or percentage
+    /// is always sent, because the next update may be many minutes away.
     fn is_due(self, last: Report) -> bool {
         let percent = |it: Report| it.total.map(|total| (it.done * 100 / total.max(1)).min(100));
         self.total != last.total
             || percent(self) != percent(last)
-            || self.at - last.at >= REPORT_EVERY
+            || self.at - last.at >= REPORT_INTERVAL
     }
 }
 

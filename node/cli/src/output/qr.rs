@@ -9,19 +9,20 @@ use qrcode::{EcLevel, QrCode, QrResult, Version, bits::Bits, render::svg};
 
 use crate::{exit::Failure, output};
 
-/// What the text of a proof begins with.
+/// Prefix of a proof's text in a QR code.
 pub(crate) const PREFIX: &str = "PRECINTO:";
 
-/// Pixels of the image along a side, at least.
-const SIDE: u32 = 600;
+/// Minimum width and height of the image, in pixels.
+const MIN_SIDE_PIXELS: u32 = 600;
 
 /// Largest proof that fits in a QR code, in bytes.
 const MAX_BYTES: usize = 2_858;
 
-/// Writes as much of a proof as fits a QR code. The issuer's details go first, then the seals.
+/// Writes a proof as a QR code. If the proof is too large, first omits the issuer's details, and
+/// then the seals.
 ///
 /// # Errors
-/// If the short proof is also too large.
+/// If the shortened proof is still too large.
 pub fn write_proof(mut proof: ProofFile, file: &Path) -> anyhow::Result<()> {
     if proof.encode().len() > MAX_BYTES && !proof.details.is_empty() {
         proof = proof.without_details();
@@ -46,17 +47,18 @@ pub fn write_proof(mut proof: ProofFile, file: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Writes a proof as a QR code, an SVG image.
+/// Writes a proof as a QR code in an SVG image.
 ///
 /// # Errors
-/// If it is too large for one.
+/// If the proof does not fit into a QR code.
 fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
     let text = format!("{PREFIX}{}", base45::encode(proof));
     let code = (1..=40).find_map(|version| encode(&text, version).ok()).ok_or_else(|| {
         let message = format!("a proof of {} bytes does not fit in a QR code", proof.len());
         Failure::failed("too-large-for-qr", message, "send the proof file instead")
     })?;
-    let image = code.render::<svg::Color<'_>>().min_dimensions(SIDE, SIDE).build();
+    let image =
+        code.render::<svg::Color<'_>>().min_dimensions(MIN_SIDE_PIXELS, MIN_SIDE_PIXELS).build();
     std::fs::write(file, image).with_context(|| format!("cannot write {}", file.display()))
 }
 
@@ -68,23 +70,24 @@ fn encode(text: &str, version: i16) -> QrResult<QrCode> {
     QrCode::with_bits(bits, EcLevel::L)
 }
 
-/// The proof in a scanned text, if `bytes` are one. Line breaks separate the texts of several
-/// codes.
+/// Decodes scanned text into a proof; `None` if `bytes` are not such a text. Line breaks separate
+/// the texts of several codes.
 pub fn read(bytes: &[u8]) -> Option<Vec<u8>> {
     let text = std::str::from_utf8(bytes).ok()?.trim().strip_prefix(PREFIX)?;
     base45::decode(text.replace(['\r', '\n'], "")).ok()
 }
 
-/// Returns the content of a scanned text, and any other file unchanged.
+/// Decodes a file that holds the text of scanned QR codes. Returns any other file unchanged.
 ///
 /// # Errors
 /// If a code is missing, repeated, misread or out of order.
-pub fn unscanned(file: Vec<u8>) -> Result<Vec<u8>, Failure> {
+pub fn decode_if_scanned(file: Vec<u8>) -> Result<Vec<u8>, Failure> {
     let text = file.trim_ascii();
     let is_base45 = |byte: &u8| {
         byte.is_ascii_digit() || byte.is_ascii_uppercase() || b" $%*+-./:\r\n".contains(byte)
     };
-    // Only the first code has the prefix. Without that code, the alphabet identifies the text.
+    // Only the first QR code has the prefix. If that code is missing, recognize the text by its
+    // Base45 alphabet.
     let is_scanned =
         text.starts_with(PREFIX.as_bytes()) || (!text.is_empty() && text.iter().all(is_base45));
     let is_broken = |content: &[u8]| {
@@ -126,10 +129,12 @@ mod tests {
         let text = format!("{PREFIX}{}", base45::encode(&proof));
         let parts: Vec<&[u8]> = text.as_bytes().chunks(text.len().div_ceil(3)).collect();
         let scan = |order: &[usize]| {
-            unscanned(order.iter().map(|at| parts[*at]).collect::<Vec<_>>().join(&b"\r\n"[..]))
+            decode_if_scanned(
+                order.iter().map(|at| parts[*at]).collect::<Vec<_>>().join(&b"\r\n"[..]),
+            )
         };
         assert_eq!(scan(&[0, 1, 2]).unwrap(), proof);
-        assert_eq!(unscanned(proof.clone()).unwrap(), proof);
+        assert_eq!(decode_if_scanned(proof.clone()).unwrap(), proof);
         for order in [&[0][..], &[0, 1], &[0, 2], &[1, 2], &[0, 2, 1], &[1, 0, 2], &[0, 1, 2, 2]] {
             assert!(
                 scan(order).unwrap_err().to_string().contains("a QR code is missing"),

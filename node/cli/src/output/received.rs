@@ -30,7 +30,8 @@ pub trait Receive<T>: Future<Output = Result<T, ClientError>> + Sized {
 impl<T, F: Future<Output = Result<T, ClientError>>> Receive<T> for F {}
 
 impl<T> Received<T> {
-    /// Returns the part that the JSON has as `field`.
+    /// Extracts one field of the response. `field` is its name in the JSON, and `of` returns its
+    /// typed value.
     pub fn part<U>(&self, field: &str, of: impl FnOnce(&T) -> U) -> Received<U> {
         Received { value: of(&self.value), json: self.json[field].clone() }
     }
@@ -57,7 +58,8 @@ impl<T> Received<Vec<T>> {
         Received { value: Vec::new(), json: Value::Array(Vec::new()) }
     }
 
-    /// Appends the items that a page has as `field`, and returns the rest of the page.
+    /// Moves the items of a page into this list, and returns the rest of the page. `field` is the
+    /// name of the items in the page's JSON.
     pub fn gather<P>(
         &mut self,
         mut page: Received<P>,

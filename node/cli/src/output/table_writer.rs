@@ -13,10 +13,10 @@ use rust_xlsxwriter::{Format, Workbook};
 
 use crate::{cut_off, exit::Failure, output::csv_writer::CsvWriter};
 
-/// Rows of a sheet below the headings.
+/// Maximum number of rows of a sheet, without the headings.
 const MAX_ROWS: u32 = 1_048_575;
 const MAX_COLUMNS: usize = 16_384;
-/// UTF-16 code units of a cell.
+/// Maximum length of a cell, in UTF-16 code units.
 const MAX_CELL: usize = 32_767;
 
 /// Whether a file has the name of a workbook.
@@ -28,7 +28,7 @@ pub(crate) fn is_xlsx(file: &Path) -> bool {
 pub(crate) struct Destination(Option<(Temporary, PathBuf)>);
 
 impl Destination {
-    /// Returns the destination and the stream that leads to it.
+    /// Opens the destination, and returns it with its writer.
     pub(crate) fn open(
         file: Option<&Path>,
         xlsx: bool,
@@ -60,7 +60,7 @@ impl Destination {
         Ok((Destination(Some((directory, file.into()))), Box::new(out)))
     }
 
-    /// Gives the complete file its name, and lets only its owner read it.
+    /// Moves the finished file to its final path, readable only by its owner.
     pub(crate) fn publish_privately(self) -> anyhow::Result<()> {
         if let Some((directory, _)) = &self.0 {
             fs::set_permissions(directory.path().join("table"), fs::Permissions::from_mode(0o600))?;
@@ -68,7 +68,7 @@ impl Destination {
         self.publish()
     }
 
-    /// Gives the complete file its name.
+    /// Moves the finished file to its final path.
     pub(crate) fn publish(self) -> anyhow::Result<()> {
         let Some((directory, file)) = self.0 else { return Ok(()) };
         let table = Temporary::adopt(directory.path().join("table"));
@@ -123,7 +123,7 @@ impl<W: Write + Send> TableWriter<W> {
         }
     }
 
-    /// Adds a sheet of names and values to a workbook. CSV has no place for it.
+    /// Adds a sheet of names and values to a workbook. Fails for CSV, which has no sheets.
     pub(crate) fn add_sheet(
         &mut self,
         name: &str,
@@ -170,8 +170,8 @@ impl<W: Write + Send> Encoder<W> {
     }
 }
 
-/// A workbook with one sheet. Its rows wait in a temporary file without a name, which ends with the
-/// process.
+/// A workbook with one sheet. Its rows are buffered in an anonymous temporary file, which
+/// disappears when the process ends.
 pub(crate) struct Sheet {
     book: Workbook,
     columns: Vec<(String, bool)>,
@@ -197,7 +197,8 @@ impl Sheet {
         for (at, (heading, is_number)) in (0..).zip(&columns) {
             sheet.set_column_width(at, (heading.len() + 2).clamp(18, 60) as f64)?;
             if !is_number {
-                // Codes that a user adds then keep their zeros too.
+                // Format the whole column as text, so that codes which a user adds later keep their
+                // leading zeros.
                 sheet.set_column_format(at, &text)?;
             }
             sheet.write_string_with_format(0, at, heading, &bold)?;

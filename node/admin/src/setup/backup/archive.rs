@@ -38,8 +38,8 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// Parses age recipients, specified directly and in files with one recipient per line.
 ///
 /// # Errors
-/// If a recipient is invalid, or a file has none. The text is never repeated, because it may be a
-/// secret key.
+/// If a recipient is invalid, or a file has none. An error never quotes the text, because it may be
+/// a secret key.
 pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
     let parse = |text: &str, place: String| {
         recipient(text).ok_or_else(|| {
@@ -72,16 +72,16 @@ fn recipient(text: &str) -> Option<Recipient> {
     }
 }
 
-/// Reader that hashes and counts what passes.
-struct Hashing<R> {
+/// A reader that hashes and counts the bytes that it reads.
+struct HashingReader<R> {
     input: R,
     digest: Sha256,
     bytes: u64,
 }
 
-impl<R: Read> Hashing<R> {
-    fn new(input: R) -> Hashing<R> {
-        Hashing { input, digest: Sha256::new(), bytes: 0 }
+impl<R: Read> HashingReader<R> {
+    fn new(input: R) -> HashingReader<R> {
+        HashingReader { input, digest: Sha256::new(), bytes: 0 }
     }
 
     /// Returns the entry's line of the manifest.
@@ -91,7 +91,7 @@ impl<R: Read> Hashing<R> {
     }
 }
 
-impl<R: Read> Read for Hashing<R> {
+impl<R: Read> Read for HashingReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.input.read(buffer)?;
         self.digest.update(&buffer[..count]);
@@ -131,7 +131,7 @@ fn write_entries(
         header.set_mode(0o600);
         header.set_mtime(description.created_ms.unwrap_or(0) / 1000);
         header.set_size(size);
-        let mut content = Hashing::new(content.take(size));
+        let mut content = HashingReader::new(content.take(size));
         tar.append_data(&mut header, name, &mut content).with_context(|| name.to_owned())?;
         content.line(name, size)
     };
@@ -186,7 +186,7 @@ fn read_entries(
         *first.path_bytes() == *DESCRIPTION.as_bytes() && size <= MAX_DESCRIPTION_BYTES,
         "the file does not begin with the description of a backup"
     );
-    let mut first = Hashing::new(first);
+    let mut first = HashingReader::new(first);
     let mut json = Vec::new();
     first.read_to_end(&mut json).context(DAMAGED)?;
     // The manifest is recomputed and only its digest is kept, so memory does not grow with the
@@ -199,7 +199,7 @@ fn read_entries(
         let name = String::from_utf8(entry.path_bytes().into_owned()).context(DAMAGED)?;
         ensure!(entry.header().entry_type().is_file(), "{name:?} is not a regular file");
         let size = entry.size();
-        let mut content = Hashing::new(entry);
+        let mut content = HashingReader::new(entry);
         if name == MANIFEST {
             io::copy(&mut content, &mut io::sink()).context(DAMAGED)?;
             let matches = content.digest.finalize() == expected.finalize();
@@ -221,7 +221,7 @@ fn read_entries(
         expected.update(content.line(&name, size)?);
     }
     ensure!(entries.next().is_none(), "{DAMAGED}: data follows its digests");
-    // age detects a missing end only when the end is read.
+    // age detects truncation only if the stream is read to its end.
     io::copy(tar.into_inner(), &mut io::sink()).context(DAMAGED)?;
     Ok(description)
 }

@@ -34,8 +34,8 @@ use crate::setup::successor::REQUEST_FILE;
 /// Directory of the plaintext tokens.
 pub(in crate::setup) const TOKENS: &str = "tokens";
 
-/// Directory of the idempotency keys. A copy would claim to have the keys of the writes after the
-/// backup.
+/// Directory of the idempotency keys. Backups omit it, because a restored journal would appear
+/// complete while it lacks the keys of later writes.
 pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
 
 /// Entries of a node's directory that are added separately, or that belong to the old node alone.
@@ -60,7 +60,7 @@ const RESERVED: [&str; 18] = [
     vault_copy::REQUEST_FILE,
 ];
 
-/// Settings of `node.toml` that name further files.
+/// The table and key of each setting of `node.toml` that names a file.
 const FILE_SETTINGS: [(&str, &str); 4] = [
     ("tls", "certificate"),
     ("tls", "key"),
@@ -83,7 +83,7 @@ pub(in crate::setup) struct Item {
 
 pub(super) enum Source {
     File(PathBuf),
-    /// A file that grows, up to its last whole line.
+    /// A file that may still grow. It is copied up to its last complete line.
     Lines(PathBuf),
     Bytes(Zeroizing<Vec<u8>>),
 }
@@ -98,13 +98,13 @@ impl Item {
         let file = File::open(path).with_context(|| unreadable(path))?;
         let mut size = file.metadata()?.len();
         if matches!(self.source, Source::Lines(_)) {
-            size = whole_lines(&file, size).with_context(|| unreadable(path))?;
+            size = end_of_last_line(&file, size).with_context(|| unreadable(path))?;
         }
         Ok((size, Box::new(io::BufReader::with_capacity(64 * 1024, file))))
     }
 }
 
-fn whole_lines(file: &File, mut end: u64) -> io::Result<u64> {
+fn end_of_last_line(file: &File, mut end: u64) -> io::Result<u64> {
     while end > 0 {
         let start = end.saturating_sub(4096);
         let mut block = vec![0; (end - start) as usize];
@@ -192,11 +192,12 @@ impl Contents {
         if id_keys.exists() {
             self.add_secret_file(format!("{prefix}keys/{ID_KEYS_FILE}"), &id_keys, secrets)?;
         }
-        // A directory has many spellings, and a link may lead into one that must stay out.
+        // Compare canonical paths: several paths can name one directory, and a link may point into
+        // an excluded directory.
         let root = dir.canonicalize().with_context(|| unreadable(dir))?;
         let tokens = dir.join(TOKENS);
-        let aside = [&config.data, &config.keys, &config.code, &config.vault, &tokens];
-        let aside: Vec<PathBuf> = aside
+        let excluded = [&config.data, &config.keys, &config.code, &config.vault, &tokens];
+        let excluded: Vec<PathBuf> = excluded
             .iter()
             .filter_map(|it| it.canonicalize().ok())
             .filter(|it| !root.starts_with(it))
@@ -213,7 +214,7 @@ impl Contents {
                 self.skip(&path, "it is a broken link, or was removed meanwhile");
                 continue;
             };
-            if aside.iter().any(|it| real.starts_with(it)) {
+            if excluded.iter().any(|it| real.starts_with(it)) {
                 if path.is_symlink() {
                     self.skip(&path, "it links to the node's data, keys, modules, vault or tokens");
                 }

@@ -30,7 +30,7 @@ pub struct SavedLedger {
 }
 
 impl Contents {
-    /// Adds the unchanging ledger database in `directory` as the channel's archive.
+    /// Adds the frozen ledger database in `directory` as the channel's archive.
     pub(super) fn ledger(
         &mut self,
         name: &str,
@@ -47,13 +47,13 @@ impl Contents {
                 "the node has not fetched the history of channel {name} yet: keep earlier backups, and repeat this one later"
             ));
         }
-        let place = format!("{prefix}data/{}", archive::DIRECTORY);
+        let target_dir = format!("{prefix}data/{}", archive::DIRECTORY);
         let (pointer, ledger) = archive::layout();
         for (file, path) in database_files(directory)? {
             bytes += fs::metadata(&path)?.len();
-            self.add(format!("{place}/{ledger}/{file}"), Source::File(path));
+            self.add(format!("{target_dir}/{ledger}/{file}"), Source::File(path));
         }
-        self.add(format!("{place}/{pointer}"), Source::Bytes(ledger.into_bytes().into()));
+        self.add(format!("{target_dir}/{pointer}"), Source::Bytes(ledger.into_bytes().into()));
         Ok(SavedLedger { bytes, height, history_from })
     }
 }
@@ -70,23 +70,27 @@ pub fn extract_archive(
     dir: &Path,
 ) -> anyhow::Result<Description> {
     let name = file.display();
-    let unfit = format!(
+    let no_ledger = format!(
         "{name} is not a backup with a ledger: create one with `precinto node backup --ledger`"
     );
     let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
-    ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{unfit}");
-    successor::build(dir, |place| {
+    ensure!(matches!(kind, Kind::Archive | Kind::Encrypted), "{no_ledger}");
+    successor::build(dir, |target_dir| {
         let accept = |saved: &Description| {
-            ensure!(saved.channels.iter().any(|it| it.ledger.is_some()), "{unfit}");
+            ensure!(saved.channels.iter().any(|it| it.ledger.is_some()), "{no_ledger}");
             Ok(())
         };
-        let to = |name: &str| is_archived(name).then_some(place);
+        let to = |name: &str| is_archived(name).then_some(target_dir);
         let saved = super::archive::read(file, kind == Kind::Encrypted, identity, &to, accept)
             .with_context(|| format!("failed to read the backup {name}"))?;
-        complete(place, saved.node, "code")?;
+        complete(target_dir, saved.node, "code")?;
         for channel in saved.channels.iter().skip(1) {
-            complete(&place.join(CHANNELS_DIRECTORY).join(&channel.name), saved.node, "../../code")
-                .with_context(|| format!("failed to extract channel {}", channel.name))?;
+            complete(
+                &target_dir.join(CHANNELS_DIRECTORY).join(&channel.name),
+                saved.node,
+                "../../code",
+            )
+            .with_context(|| format!("failed to extract channel {}", channel.name))?;
         }
         Ok(saved)
     })
@@ -99,10 +103,10 @@ fn is_archived(name: &str) -> bool {
 }
 
 /// Turns the extracted files of one channel into a directory that opens like a stopped node's.
-fn complete(place: &Path, node: NodeId, code: &str) -> anyhow::Result<()> {
-    let genesis = read_genesis(&place.join(GENESIS_FILE))?.hash();
+fn complete(target_dir: &Path, node: NodeId, code: &str) -> anyhow::Result<()> {
+    let genesis = read_genesis(&target_dir.join(GENESIS_FILE))?.hash();
     let identity = StorageIdentity { storage_id: [0; 16], node, genesis };
-    ChannelDirectory::new(place.join("data")).create_from_archive(identity)?;
+    ChannelDirectory::new(target_dir.join("data")).create_from_archive(identity)?;
     let settings = format!(
         r#"# A ledger archive. No node can run from this directory.
 node = {node}
@@ -114,5 +118,5 @@ p2p = "127.0.0.1:7701"
 api = "127.0.0.1:8701"
 "#
     );
-    Ok(fs::write(place.join(NODE_FILE), settings)?)
+    Ok(fs::write(target_dir.join(NODE_FILE), settings)?)
 }

@@ -1,13 +1,13 @@
-//! The names of the backups in a directory, and the choice of those that a new backup replaces.
+//! File names of backups, and the selection of the old backups that a new backup replaces.
 //!
-//! Earlier backups are encrypted, so their names must tell what they lack:
-//! `node-N-TIME[.lacking-DIGEST].backup`.
+//! Old backups are encrypted and cannot be inspected, so a backup's name records whether data is
+//! missing: `node-N-TIME[.lacking-DIGEST].backup`.
 
 use std::collections::BTreeSet;
 
 use precinto_protocol::{aeo::Date, identity::NodeId};
 
-/// The parts of a backup's name. The order is that of time.
+/// The parts of a backup's file name. Names sort by time.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Name {
     /// `YYYYMMDDTHHMMSSZ`.
@@ -44,8 +44,9 @@ impl Name {
         &self.stamp[..8]
     }
 
-    /// Returns the backups of `nodes` that this one replaces, if the newest one of each of `days`
-    /// days is to stay. A backup that lacks something replaces only those that lack the same.
+    /// Returns the backups of `nodes` that this backup replaces. The newest backup of each day is
+    /// retained, for the last `days` days that have a backup. An incomplete backup replaces only
+    /// backups that lack the same data.
     pub(super) fn replaces(
         &self,
         mut others: Vec<Name>,

@@ -23,20 +23,20 @@ use crate::setup::{
 const IMAGE: &[u8] = b"an image";
 
 /// A stopped node with a file in its vault, and a place for its backup.
-struct Scene {
+struct Fixture {
     root: TempDir,
     old: PathBuf,
     file: PathBuf,
 }
 
-impl Scene {
-    fn new() -> Scene {
+impl Fixture {
+    fn new() -> Fixture {
         let root = tempfile::tempdir().unwrap();
         let old = node_dir(&development_network(root.path()), 1);
         let config = NodeConfig::read(&old.join(NODE_FILE)).unwrap();
         let vault = config.vault_key.open(&config.vault).unwrap();
         vault.add_chunk(&sha256(&[IMAGE]), IMAGE.len() as u64, 0, IMAGE).unwrap();
-        Scene { file: root.path().join("backup"), old, root }
+        Fixture { file: root.path().join("backup"), old, root }
     }
 
     fn to(&self) -> PathBuf {
@@ -80,24 +80,24 @@ fn text(file: PathBuf) -> String {
 
 #[test]
 fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
-    let scene = Scene::new();
-    let old = &scene.old;
-    let new = scene.to();
+    let fixture = Fixture::new();
+    let old = &fixture.old;
+    let new = fixture.to();
     fs::create_dir(old.join("audit")).unwrap();
     fs::write(old.join("audit/trail-1.jsonl"), "{}\n{\"half").unwrap();
-    fs::write(scene.root.path().join("chain.pem"), "chain").unwrap();
-    symlink(scene.root.path().join("chain.pem"), old.join("chain.pem")).unwrap();
+    fs::write(fixture.root.path().join("chain.pem"), "chain").unwrap();
+    symlink(fixture.root.path().join("chain.pem"), old.join("chain.pem")).unwrap();
     // The node listens on all interfaces, so only its registered address can be advertised.
     let settings = text(old.join(NODE_FILE)).replace("127.0.0.1:7701", "0.0.0.0:7701");
     fs::write(old.join(NODE_FILE), settings).unwrap();
-    create(old, &scene.file, &[], false).unwrap();
-    assert_eq!(fs::metadata(&scene.file).unwrap().permissions().mode() & 0o777, 0o600);
-    assert!(create(old, &scene.file, &[], false).is_err(), "a backup is never overwritten");
-    scene.refused(None, &["nobody"], "does not exist");
-    let too_low = successor::restore(&scene.file, None, &[], &new_node(1), &new);
+    create(old, &fixture.file, &[], false).unwrap();
+    assert_eq!(fs::metadata(&fixture.file).unwrap().permissions().mode() & 0o777, 0o600);
+    assert!(create(old, &fixture.file, &[], false).is_err(), "a backup is never overwritten");
+    fixture.refused(None, &["nobody"], "does not exist");
+    let too_low = successor::restore(&fixture.file, None, &[], &new_node(1), &new);
     assert!(format!("{:#}", too_low.unwrap_err()).contains("must be greater"));
 
-    let enabled = scene.restore(None, &["analyst"]).unwrap().enabled.unwrap();
+    let enabled = fixture.restore(None, &["analyst"]).unwrap().enabled.unwrap();
     assert!(enabled.contains(&"officer".to_owned()) && !enabled.contains(&"analyst".to_owned()));
     assert!(!new.join("tokens/analyst").exists());
     let tokens = [old, &new].map(|dir| text(dir.join("tokens/officer")));
@@ -109,7 +109,7 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
     let config = NodeConfig::read(&new.join(NODE_FILE)).unwrap();
     let vault = config.vault_key.open(&config.vault).unwrap();
     assert_eq!(vault.chunk(&sha256(&[IMAGE]), 0).unwrap().unwrap(), IMAGE);
-    local_nodes(&scene.root.path().join("elsewhere")).expect("the network has its genesis");
+    local_nodes(&fixture.root.path().join("elsewhere")).expect("the network has its genesis");
 
     let request: ReplaceNode = cbor::decode(&fs::read(new.join(REQUEST_FILE)).unwrap()).unwrap();
     let genesis = ChannelFiles::read(&new).unwrap().genesis;
@@ -121,21 +121,21 @@ fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
         assert!(PublicKey::from_bytes(key).unwrap().verify(message.as_bytes(), signature));
         assert!(![before.identity_key, before.network_key, before.attestation_key].contains(key));
     }
-    assert!(scene.restore(None, &[]).is_err(), "the directory is taken");
+    assert!(fixture.restore(None, &[]).is_err(), "the directory is taken");
 }
 
 #[test]
 fn a_backup_has_no_token_signing_key_or_earlier_backup() {
-    let scene = Scene::new();
-    let old = &scene.old;
+    let fixture = Fixture::new();
+    let old = &fixture.old;
     create(old, &old.join("earlier"), &[], false).unwrap();
     symlink(old.join("tokens/admin"), old.join("token")).unwrap();
     symlink(old.join("keys/network.key"), old.join("key")).unwrap();
     fs::create_dir_all(old.join("saved/idempotency")).unwrap();
     fs::write(old.join("saved/idempotency/current"), "1\n").unwrap();
-    let (_, warnings) = create(old, &scene.file, &[], false).unwrap();
+    let (_, warnings) = create(old, &fixture.file, &[], false).unwrap();
     assert_eq!(warnings.len(), 3, "{warnings:?}");
-    let archive = fs::read(&scene.file).unwrap();
+    let archive = fs::read(&fixture.file).unwrap();
     let archive = String::from_utf8_lossy(&archive);
     assert!(archive.contains(&text(old.join("keys/vault.key"))));
     assert!(!archive.contains("node/earlier") && !archive.contains("saved/idempotency"));
@@ -147,47 +147,47 @@ fn a_backup_has_no_token_signing_key_or_earlier_backup() {
 
 #[test]
 fn damage_truncation_and_a_wrong_identity_are_refused() {
-    let scene = Scene::new();
-    let (identity, recipient) = scene.identity("own");
-    let (stranger, _) = scene.identity("other");
+    let fixture = Fixture::new();
+    let (identity, recipient) = fixture.identity("own");
+    let (stranger, _) = fixture.identity("other");
     for recipients in [Vec::new(), vec![recipient]] {
-        let _ = fs::remove_file(&scene.file);
-        create(&scene.old, &scene.file, &recipients, false).unwrap();
-        let whole = fs::read(&scene.file).unwrap();
-        let key = text(scene.old.join("keys/vault.key"));
+        let _ = fs::remove_file(&fixture.file);
+        create(&fixture.old, &fixture.file, &recipients, false).unwrap();
+        let whole = fs::read(&fixture.file).unwrap();
+        let key = text(fixture.old.join("keys/vault.key"));
         let found = whole.windows(key.len()).position(|it| it == key.as_bytes());
         assert_eq!(found.is_some(), recipients.is_empty());
         let mut flipped = whole.clone();
         flipped[found.unwrap_or(whole.len() / 2)] ^= 1;
         for bytes in [&flipped[..], &whole[..whole.len() / 2], &whole[..whole.len() - 1536]] {
-            fs::write(&scene.file, bytes).unwrap();
-            scene.refused(Some(&identity), &[], "failed to read the backup");
+            fs::write(&fixture.file, bytes).unwrap();
+            fixture.refused(Some(&identity), &[], "failed to read the backup");
         }
-        fs::write(&scene.file, whole).unwrap();
-        assert_eq!(scene.check(Some(&identity), &[]).0.channels[0].vault_files, 1);
+        fs::write(&fixture.file, whole).unwrap();
+        assert_eq!(fixture.check(Some(&identity), &[]).0.channels[0].vault_files, 1);
     }
-    scene.refused(None, &[], "--identity");
-    scene.refused(Some(&stranger), &[], "does not decrypt");
-    scene.restore(Some(&identity), &[]).unwrap();
+    fixture.refused(None, &[], "--identity");
+    fixture.refused(Some(&stranger), &[], "does not decrypt");
+    fixture.restore(Some(&identity), &[]).unwrap();
 }
 
 #[test]
 fn a_check_passes_only_if_it_has_read_the_vault() {
-    let scene = Scene::new();
+    let fixture = Fixture::new();
     let verdict = |keys: &VaultKeys| {
-        let _ = fs::remove_file(&scene.file);
-        create(&scene.old, &scene.file, &[], false).unwrap();
-        scene.check(None, keys).1.remove(0)
+        let _ = fs::remove_file(&fixture.file);
+        create(&fixture.old, &fixture.file, &[], false).unwrap();
+        fixture.check(None, keys).1.remove(0)
     };
     let readable = VaultCheck::Readable { documents: 0 };
     assert_eq!(verdict(&[]), readable);
-    let right = precinto_server::keyfile::read(&scene.old.join("keys/vault.key")).unwrap();
+    let right = precinto_server::keyfile::read(&fixture.old.join("keys/vault.key")).unwrap();
     let keys = [[7; 32].into(), right];
-    let ran = scene.root.path().join("ran");
-    let settings = text(scene.old.join(NODE_FILE));
+    let ran = fixture.root.path().join("ran");
+    let settings = text(fixture.old.join(NODE_FILE));
     for source in ["variable PRECINTO_UNSET".into(), format!("program touch {}", ran.display())] {
         fs::write(
-            scene.old.join(NODE_FILE),
+            fixture.old.join(NODE_FILE),
             settings.replace("\n[vault]", &format!("\n[vault]\nkey = {source:?}")),
         )
         .unwrap();
@@ -195,13 +195,13 @@ fn a_check_passes_only_if_it_has_read_the_vault() {
         assert!(matches!(verdict(&keys[..1]), VaultCheck::Unreadable { .. }));
         assert_eq!(verdict(&keys), readable);
     }
-    fs::write(scene.old.join("vault/files").join(sha256(&[IMAGE]).to_hex()), "damaged").unwrap();
+    fs::write(fixture.old.join("vault/files").join(sha256(&[IMAGE]).to_hex()), "damaged").unwrap();
     assert!(matches!(verdict(&keys), VaultCheck::Unreadable { .. }));
 }
 
 #[test]
 fn only_regular_files_below_the_node_are_restored() {
-    let scene = Scene::new();
+    let fixture = Fixture::new();
     let description = br#"{"format":2,"node":1,"created_ms":1,"channels":[],"tokens":{}}"#;
     for (name, kind, cause) in [
         ("node/../../escaped", tar::EntryType::Regular, "outside"),
@@ -219,8 +219,8 @@ fn only_regular_files_below_the_node_are_restored() {
             header.set_cksum();
             archive.append(&header, bytes).unwrap();
         }
-        fs::write(&scene.file, archive.into_inner().unwrap()).unwrap();
-        scene.refused(None, &[], cause);
+        fs::write(&fixture.file, archive.into_inner().unwrap()).unwrap();
+        fixture.refused(None, &[], cause);
     }
 }
 
@@ -234,7 +234,7 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
     assert!(extract.status().unwrap().success());
     let file = root.path().join("node-1.backup");
     let to = root.path().join("new");
-    assert!(Kind::of(&file).unwrap() == Kind::First);
+    assert!(Kind::of(&file).unwrap() == Kind::Format1);
     let refused = crate::export::export(&file, &to, &Default::default()).unwrap_err();
     assert!(refused.to_string().contains("holds no private records"), "{refused}");
     let restored = successor::restore(&file, None, &[], &new_node(9), &to).unwrap();
@@ -245,13 +245,13 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
 
 #[test]
 fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
-    let scene = Scene::new();
-    let old = &scene.old;
-    let to = scene.to();
+    let fixture = Fixture::new();
+    let old = &fixture.old;
+    let to = fixture.to();
     fs::remove_dir_all(old.join("data")).unwrap();
     let mut new = NewNode { p2p: Some("0.0.0.0:7705".parse().unwrap()), ..new_node(5) };
     assert!(successor::prepare(old, &new, &to).unwrap_err().to_string().contains("--address"));
-    assert!(!scene.root.path().join("elsewhere").exists());
+    assert!(!fixture.root.path().join("elsewhere").exists());
     new.address.push("node.example:7705".into());
     assert!(successor::prepare(old, &new, &to).unwrap().warnings[0].contains("copy vault/"));
     assert_eq!(text(to.join("tokens/admin")), text(old.join("tokens/admin")));
@@ -259,22 +259,22 @@ fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
 
 #[test]
 fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
-    let scene = Scene::new();
-    let plain = scene.root.path().join("plain");
-    let archive = scene.root.path().join("archive");
-    create(&scene.old, &plain, &[], false).unwrap();
+    let fixture = Fixture::new();
+    let plain = fixture.root.path().join("plain");
+    let archive = fixture.root.path().join("archive");
+    create(&fixture.old, &plain, &[], false).unwrap();
     let refused = extract_archive(&plain, None, &archive).unwrap_err();
     assert!(format!("{refused:#}").contains("--ledger") && !archive.exists());
 
-    create(&scene.old, &scene.file, &[], true).unwrap();
-    assert!(scene.check(None, &[]).0.channels[0].ledger.is_some());
-    extract_archive(&scene.file, None, &archive).unwrap();
+    create(&fixture.old, &fixture.file, &[], true).unwrap();
+    assert!(fixture.check(None, &[]).0.channels[0].ledger.is_some());
+    extract_archive(&fixture.file, None, &archive).unwrap();
     let mut names: Vec<_> =
         fs::read_dir(&archive).unwrap().map(|it| it.unwrap().file_name()).collect();
     names.sort();
     assert_eq!(names, ["code", "data", "genesis.cbor", "node.toml"]);
-    scene.restore(None, &[]).unwrap();
-    let [old, archived, restored] = [&scene.old, &archive, &scene.to()].map(|dir| {
+    fixture.restore(None, &[]).unwrap();
+    let [old, archived, restored] = [&fixture.old, &archive, &fixture.to()].map(|dir| {
         let files = ChannelFiles::read(dir).unwrap();
         let data = precinto_storage::ChannelDirectory::new(&files.config.data);
         (
@@ -289,9 +289,9 @@ fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
 #[test]
 #[expect(deprecated, reason = "the age-keygen of Debian 12 creates only X25519 keys")]
 fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
-    let scene = Scene::new();
-    let place = scene.root.path().join("backups");
-    let data = scene.old.join("data");
+    let fixture = Fixture::new();
+    let place = fixture.root.path().join("backups");
+    let data = fixture.old.join("data");
     fs::create_dir(&place).unwrap();
     let old = [
         "node-1-20200101T000000Z.backup",
@@ -302,26 +302,26 @@ fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
     let run = |recipient: Recipient| {
         old.iter().for_each(|it| fs::write(place.join(it), "").unwrap());
         let target = Target::Directory(&place, Some(2));
-        let result = Routine {
+        let result = BackupJob {
             target,
             recipients: vec![recipient],
             with_ledger: true,
-            check_in: Some(scene.root.path()),
+            check_in: Some(fixture.root.path()),
         }
-        .run(&scene.old);
+        .run(&fixture.old);
         (result, old.map(|it| place.join(it).exists()))
     };
-    let (identity, modern) = scene.identity("own");
+    let (identity, modern) = fixture.identity("own");
     let (result, left) = run(modern);
     let (file, saved, _) = result.unwrap();
     assert_eq!(
         (left, precinto_server::last_backup::read(&data)),
         ([false, true, true, true], saved.created_ms)
     );
-    fs::rename(file, &scene.file).unwrap();
-    assert_eq!(scene.check(Some(&identity), &[]).1, [VaultCheck::Readable { documents: 0 }]);
+    fs::rename(file, &fixture.file).unwrap();
+    assert_eq!(fixture.check(Some(&identity), &[]).1, [VaultCheck::Readable { documents: 0 }]);
 
-    let image = scene.old.join("vault/files").join(sha256(&[IMAGE]).to_hex());
+    let image = fixture.old.join("vault/files").join(sha256(&[IMAGE]).to_hex());
     let mut bytes = fs::read(&image).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     fs::write(image, bytes).unwrap();
@@ -334,57 +334,57 @@ fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
     assert_eq!((left, precinto_server::last_backup::read(&data)), ([true; 4], saved.created_ms));
 }
 
-/// Returns a source that prints 32 times this byte.
-fn source(scene: &Scene, name: &str, byte: &str) -> KeySource {
-    let file = scene.root.path().join(name);
+/// Returns a key source whose key is `byte`, repeated 32 times.
+fn source(fixture: &Fixture, name: &str, byte: &str) -> KeySource {
+    let file = fixture.root.path().join(name);
     fs::write(&file, byte.repeat(32)).unwrap();
     format!("program cat {}", file.display()).parse().unwrap()
 }
 
 #[test]
 fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
-    let scene = Scene::new();
+    let fixture = Fixture::new();
     let config = |dir: &Path| NodeConfig::read(&dir.join(NODE_FILE)).unwrap();
-    let settings = text(scene.old.join(NODE_FILE))
+    let settings = text(fixture.old.join(NODE_FILE))
         .replace("\n[tls]", "\n[tls]\ncertificate = \"a.pem\"\nkey = \"b.pem\"");
-    fs::write(scene.old.join(NODE_FILE), settings).unwrap();
-    fs::write(scene.old.join("b.pem"), "the key of TLS").unwrap();
-    let files = config(&scene.old).secret_files();
+    fs::write(fixture.old.join(NODE_FILE), settings).unwrap();
+    fs::write(fixture.old.join("b.pem"), "the key of TLS").unwrap();
+    let files = config(&fixture.old).secret_files();
     let plain = Vec::from_iter(files.iter().cloned().map(text));
     assert_eq!(files.len(), 6);
 
     let random = "program openssl rand -hex 32".parse().unwrap();
     assert!(
-        protect(&scene.old, Some(&random))
+        protect(&fixture.old, Some(&random))
             .unwrap_err()
             .to_string()
             .contains("another key each time")
     );
-    let first = source(&scene, "first", "01");
-    assert_eq!(protect(&scene.old, Some(&first)).unwrap(), files);
-    assert!(protect(&scene.old, None).unwrap().is_empty());
+    let first = source(&fixture, "first", "01");
+    assert_eq!(protect(&fixture.old, Some(&first)).unwrap(), files);
+    assert!(protect(&fixture.old, None).unwrap().is_empty());
     // A renewal leaves a plaintext key, which the backup encrypts.
-    fs::write(scene.old.join("b.pem"), "the key of TLS").unwrap();
-    create(&scene.old, &scene.file, &[], false).unwrap();
-    assert_eq!(protect(&scene.old, None).unwrap(), files[5..]);
-    for file in files.iter().chain([&scene.file]) {
+    fs::write(fixture.old.join("b.pem"), "the key of TLS").unwrap();
+    create(&fixture.old, &fixture.file, &[], false).unwrap();
+    assert_eq!(protect(&fixture.old, None).unwrap(), files[5..]);
+    for file in files.iter().chain([&fixture.file]) {
         let stored = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
         assert!(plain.iter().all(|it| !stored.contains(it)), "{file:?}");
     }
-    assert!(matches!(scene.check(None, &[]).1[0], VaultCheck::NotChecked { .. }));
-    assert!(matches!(scene.check(None, &[[2; 32].into()]).1[0], VaultCheck::Unreadable { .. }));
-    assert!(matches!(scene.check(None, &[[1; 32].into()]).1[0], VaultCheck::Readable { .. }));
+    assert!(matches!(fixture.check(None, &[]).1[0], VaultCheck::NotChecked { .. }));
+    assert!(matches!(fixture.check(None, &[[2; 32].into()]).1[0], VaultCheck::Unreadable { .. }));
+    assert!(matches!(fixture.check(None, &[[1; 32].into()]).1[0], VaultCheck::Readable { .. }));
 
-    protect(&scene.old, Some(&source(&scene, "second", "02"))).unwrap();
-    protect(&scene.old, Some(&KeySource::File)).unwrap();
+    protect(&fixture.old, Some(&source(&fixture, "second", "02"))).unwrap();
+    protect(&fixture.old, Some(&KeySource::File)).unwrap();
     assert_eq!(Vec::from_iter(files.iter().cloned().map(text)), plain);
 
-    source(&scene, "first", "03");
-    scene.refused(None, &[], "another key");
-    fs::remove_file(scene.root.path().join("first")).unwrap();
-    let new = NewNode { key_source: Some(source(&scene, "moved", "01")), ..new_node(5) };
-    successor::restore(&scene.file, None, &[], &new, &scene.to()).unwrap();
-    let restored = config(&scene.to());
+    source(&fixture, "first", "03");
+    fixture.refused(None, &[], "another key");
+    fs::remove_file(fixture.root.path().join("first")).unwrap();
+    let new = NewNode { key_source: Some(source(&fixture, "moved", "01")), ..new_node(5) };
+    successor::restore(&fixture.file, None, &[], &new, &fixture.to()).unwrap();
+    let restored = config(&fixture.to());
     assert!(
         restored
             .secret_files()
@@ -397,39 +397,41 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
 
 #[test]
 fn no_weaker_backup_replaces_the_one_that_counts() {
-    let scene = Scene::new();
-    let place = scene.root.path().join("backups");
+    let fixture = Fixture::new();
+    let place = fixture.root.path().join("backups");
     fs::create_dir(&place).unwrap();
     let old = ["node-1-20200101T000000Z.backup", "node-1-20210101T000000Z.backup"]
         .map(|it| place.join(it));
     old.iter().for_each(|it| fs::write(it, "").unwrap());
     let run = || {
         let target = Target::Directory(&place, Some(1));
-        Routine { target, recipients: Vec::new(), with_ledger: false, check_in: None }
-            .run(&scene.old)
+        BackupJob { target, recipients: Vec::new(), with_ledger: false, check_in: None }
+            .run(&fixture.old)
     };
-    // A second after the name of the later backup.
-    precinto_server::last_backup::record(&scene.old.join("data"), 1_609_459_201_000).unwrap();
+    // One second after the time in the later backup's name.
+    precinto_server::last_backup::record(&fixture.old.join("data"), 1_609_459_201_000).unwrap();
     fs::remove_file(run().unwrap().0).unwrap();
     assert_eq!(old.each_ref().map(|it| it.exists()), [false, true]);
 
-    fs::create_dir(scene.old.join("data/joined")).unwrap();
-    fs::write(scene.old.join("data/joined/lost"), "").unwrap();
+    fs::create_dir(fixture.old.join("data/joined")).unwrap();
+    fs::write(fixture.old.join("data/joined/lost"), "").unwrap();
     assert!(run().unwrap_err().to_string().contains("channels/lost is missing"));
 }
 
 #[test]
-fn a_backup_leaves_the_node_its_room_and_counts_only_with_a_check_and_the_ledger() {
-    let scene = Scene::new();
-    for (with_ledger, check_in) in [(true, None), (false, Some(scene.root.path()))] {
-        let target = Target::File(&scene.file);
-        Routine { target, recipients: Vec::new(), with_ledger, check_in }.run(&scene.old).unwrap();
-        assert_eq!(precinto_server::last_backup::read(&scene.old.join("data")), None);
-        fs::remove_file(&scene.file).unwrap();
+fn a_backup_respects_the_disk_reserve_and_counts_only_with_a_check_and_the_ledger() {
+    let fixture = Fixture::new();
+    for (with_ledger, check_in) in [(true, None), (false, Some(fixture.root.path()))] {
+        let target = Target::File(&fixture.file);
+        BackupJob { target, recipients: Vec::new(), with_ledger, check_in }
+            .run(&fixture.old)
+            .unwrap();
+        assert_eq!(precinto_server::last_backup::read(&fixture.old.join("data")), None);
+        fs::remove_file(&fixture.file).unwrap();
     }
-    let settings =
-        text(scene.old.join(NODE_FILE)).replace("\n[disk]", "\n[disk]\nreserve_mib = 999999999999");
-    fs::write(scene.old.join(NODE_FILE), settings).unwrap();
-    let error = create(&scene.old, &scene.file, &[], false).unwrap_err().to_string();
-    assert!(error.contains("is on the node's disk") && !scene.file.exists(), "{error}");
+    let settings = text(fixture.old.join(NODE_FILE))
+        .replace("\n[disk]", "\n[disk]\nreserve_mib = 999999999999");
+    fs::write(fixture.old.join(NODE_FILE), settings).unwrap();
+    let error = create(&fixture.old, &fixture.file, &[], false).unwrap_err().to_string();
+    assert!(error.contains("is on the node's disk") && !fixture.file.exists(), "{error}");
 }

@@ -16,20 +16,21 @@ use precinto_server::{
 use serde::Serialize;
 use zeroize::Zeroizing;
 
-use super::{Description, Kind, SavedChannel, archive, first};
+use super::{Description, Kind, SavedChannel, archive, format1};
 
-/// Keys that the operator specified. Each is tried on each vault, and on its encrypted key file.
+/// Keys that the operator specified. Each is tried as a vault's key, and as the key that decrypts
+/// the vault's key file.
 pub type VaultKeys = [Zeroizing<[u8; 32]>];
 
-/// Defects of one vault that a check describes.
-const MAX_NAMED: usize = 5;
+/// Maximum number of defects that a check describes for one vault.
+const MAX_DESCRIBED_DEFECTS: usize = 5;
 
 /// The vault's key is held outside the backup, and was not supplied.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "its key comes from {0}: pass the key of the backup's time with --key-source SOURCE or --vault-key FILE"
 )]
-struct KeyElsewhere(KeySource);
+struct ExternalKeyMissing(KeySource);
 
 /// Whether the private records of one channel of a backup can be read.
 #[derive(Debug, PartialEq, Eq, Serialize)]
@@ -63,12 +64,14 @@ pub fn check(
     keys: &VaultKeys,
     scratch: &Path,
 ) -> anyhow::Result<(Description, Vec<VaultCheck>)> {
-    let extracted = Extracted::new(file, identity, scratch, false)?;
+    let extracted = ExtractedBackup::new(file, identity, scratch, false)?;
     let check = |(saved, place): (&SavedChannel, PathBuf)| {
         let vault = open_extracted(saved, &place, keys);
         match vault.and_then(|it| it.as_ref().map_or(Ok(0), read_all)) {
             Ok(documents) => VaultCheck::Readable { documents },
-            Err(it) if it.is::<KeyElsewhere>() => VaultCheck::NotChecked { detail: it.to_string() },
+            Err(it) if it.is::<ExternalKeyMissing>() => {
+                VaultCheck::NotChecked { detail: it.to_string() }
+            }
             Err(error) => VaultCheck::Unreadable { detail: format!("{error:#}") },
         }
     };
@@ -78,28 +81,28 @@ pub fn check(
 
 fn read_all(vault: &Vault) -> anyhow::Result<usize> {
     let mut count = 0;
-    let mut named = Vec::new();
+    let mut descriptions = Vec::new();
     vault.check(|defect| {
         count += 1;
-        named.extend((count <= MAX_NAMED).then_some(defect.detail));
+        descriptions.extend((count <= MAX_DESCRIBED_DEFECTS).then_some(defect.detail));
     });
-    ensure!(count == 0, "defects in the vault: {count} ({})", named.join("; "));
+    ensure!(count == 0, "defects in the vault: {count} ({})", descriptions.join("; "));
     Ok(vault.commitments().count())
 }
 
 /// The vaults of an intact backup with their keys, in the layout of a node's directory.
-pub(crate) struct Extracted {
+pub(crate) struct ExtractedBackup {
     pub(crate) description: Description,
     directory: Temporary,
 }
 
-impl Extracted {
+impl ExtractedBackup {
     pub(crate) fn new(
         file: &Path,
         identity: Option<&Path>,
         scratch: &Path,
         with_ledgers: bool,
-    ) -> anyhow::Result<Extracted> {
+    ) -> anyhow::Result<ExtractedBackup> {
         let name = file.display();
         let place = scratch.display();
         let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
@@ -116,11 +119,11 @@ impl Extracted {
             is_needed.then_some(directory.path())
         };
         let description = match kind {
-            Kind::First | Kind::Other => first::unpack(file, None, |_| Ok(()))?,
+            Kind::Format1 | Kind::Other => format1::unpack(file, None, |_| Ok(()))?,
             kind => archive::read(file, kind == Kind::Encrypted, identity, &to, |_| Ok(()))
                 .with_context(|| format!("failed to read the backup {name} into {place}"))?,
         };
-        Ok(Extracted { description, directory })
+        Ok(ExtractedBackup { description, directory })
     }
 
     /// Returns each channel with its directory.
@@ -162,28 +165,29 @@ pub(crate) fn open_extracted(
     };
     let file = place.join("keys/vault.key");
     let stored = file.exists().then(|| keyfile::read_text(&file)).transpose()?;
-    // The outside source supplies either the key of the key file, or the vault key itself.
+    // The external key source supplies either the key that decrypts `vault.key`, or the vault key
+    // itself.
     let source = source_of(if stored.is_some() { "key_source" } else { "vault.key" })?;
-    let mut outside = keys.to_vec();
+    let mut external_keys = keys.to_vec();
     if matches!(&source, KeySource::Variable(name) if std::env::var_os(name).is_some()) {
-        outside.extend(source.fetch()?);
+        external_keys.extend(source.fetch()?);
     }
     let candidates = match &stored {
         Some(stored) => {
-            let file_keys = outside.iter().map(|it| Some(FileKey::new(it))).chain([None]);
+            let file_keys = external_keys.iter().map(|it| Some(FileKey::new(it))).chain([None]);
             let texts = file_keys.filter_map(|it| FileKey::read(it.as_ref(), stored).ok());
             texts.map(|it| keyfile::parse(&it)).collect::<anyhow::Result<_>>()?
         }
-        None => outside.clone(),
+        None => external_keys.clone(),
     };
     if let Some(vault) = open_with(&directory, &candidates)? {
         return Ok(Some(vault));
     }
     ensure!(keys.is_empty(), "no key of --vault-key or --key-source opens the vault");
-    ensure!(outside.is_empty(), "the key from {source} does not open the vault");
+    ensure!(external_keys.is_empty(), "the key from {source} does not open the vault");
     ensure!(
         source != KeySource::File,
         "the vault key is missing from the backup, or does not open the vault"
     );
-    Err(KeyElsewhere(source).into())
+    Err(ExternalKeyMissing(source).into())
 }

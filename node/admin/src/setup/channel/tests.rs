@@ -1,16 +1,16 @@
 use super::*;
 use crate::setup::init::{node_dir, tests::development_network};
 
-fn joining(network: &Path, member: &str, port: u16) -> Joining {
-    Joining {
+fn joining(network: &Path, member: &str, port: u16) -> JoinOptions {
+    JoinOptions {
         p2p: Some(([127, 0, 0, 1], port).into()),
         address: Vec::new(),
         admin_key: Some(network.join("members").join(member).join("admin.key")),
     }
 }
 
-fn again() -> Joining {
-    Joining { p2p: None, address: Vec::new(), admin_key: None }
+fn again() -> JoinOptions {
+    JoinOptions { p2p: None, address: Vec::new(), admin_key: None }
 }
 
 fn draft(network: &Path) -> Draft {
@@ -19,7 +19,7 @@ fn draft(network: &Path) -> Draft {
     Draft::new("drugs", &members, 1, &main).unwrap()
 }
 
-fn refusal(joined: anyhow::Result<Joined>) -> String {
+fn refusal(joined: anyhow::Result<JoinStatus>) -> String {
     format!("{:#}", joined.unwrap_err())
 }
 
@@ -34,13 +34,13 @@ fn a_draft_goes_round_until_every_member_has_the_same_channel() {
     let mut first = Draft::read(&file).unwrap();
     assert!(refusal(first.join(&uruguay, &again(), &file)).contains("--p2p"));
     let waits = first.join(&uruguay, &joining(&network, "uy-dna", 7801), &file).unwrap();
-    assert_eq!(waits, Joined::Awaiting(vec!["br-rfb".into()]));
+    assert_eq!(waits, JoinStatus::Awaiting(vec!["br-rfb".into()]));
     let stranger = first.join(&peru, &joining(&network, "pe-sunat", 7803), &file);
     assert!(refusal(stranger).contains("pe-sunat is not a member of channel drugs"));
 
     let mut second = Draft::read(&file).unwrap();
     let open = second.join(&brazil, &joining(&network, "br-rfb", 7802), &file).unwrap();
-    let Joined::Open { channel, fingerprint: expected } = open else { panic!("{open:?}") };
+    let JoinStatus::Open { channel, fingerprint: expected } = open else { panic!("{open:?}") };
     assert_eq!(channel, second.genesis().hash());
     assert_eq!(Draft::read(&file).unwrap().join(&uruguay, &again(), &file).unwrap(), open);
     for dir in [&uruguay, &brazil] {
@@ -71,7 +71,7 @@ fn a_draft_that_was_changed_on_its_way_is_refused() {
 }
 
 #[test]
-fn names_and_members_that_cannot_be_are_told() {
+fn invalid_names_and_unknown_members_are_reported() {
     let root = tempfile::tempdir().unwrap();
     let network = development_network(root.path());
     let main = ChannelFiles::read(&node_dir(&network, 1)).unwrap().configuration().unwrap();
@@ -91,15 +91,15 @@ fn a_draft_of_format_1_keeps_its_format_and_its_key() {
     let network = development_network(root.path());
     let file = root.path().join("drugs.draft");
     let genesis = draft(&network).genesis;
-    let first = FirstFormat { version: 1, nodes_each: 1, genesis, lookup_key: [5; 32] };
+    let first = Format1Draft { version: 1, nodes_each: 1, genesis, lookup_key: [5; 32] };
     fs::write(&file, cbor::encode(&first)).unwrap();
-    let join = |node: u64, joining: Joining| {
+    let join = |node: u64, joining: JoinOptions| {
         Draft::read(&file).unwrap().join(&node_dir(&network, node), &joining, &file).unwrap()
     };
     join(1, joining(&network, "uy-dna", 7801));
     let open = join(2, joining(&network, "br-rfb", 7802));
-    let channel = cbor::decode::<FirstFormat>(&fs::read(&file).unwrap()).unwrap().genesis.hash();
-    assert_eq!(open, Joined::Open { channel, fingerprint: fingerprint(&[5; 32]) });
+    let channel = cbor::decode::<Format1Draft>(&fs::read(&file).unwrap()).unwrap().genesis.hash();
+    assert_eq!(open, JoinStatus::Open { channel, fingerprint: fingerprint(&[5; 32]) });
     assert_eq!(join(1, again()), open);
 }
 
@@ -124,5 +124,5 @@ fn inherited_problems_are_warnings_and_addresses_are_checked() {
     own.address = vec!["127.0.0.1:7702".into()];
     assert!(refusal(draft.join(&dir, &own, &file)).contains("in use by node 2"));
     own.address = vec!["uy.example:7801".into()];
-    assert!(matches!(draft.join(&dir, &own, &file).unwrap(), Joined::Open { .. }));
+    assert!(matches!(draft.join(&dir, &own, &file).unwrap(), JoinStatus::Open { .. }));
 }

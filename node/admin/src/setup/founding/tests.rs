@@ -30,12 +30,12 @@ impl Ceremony {
         self.root.path().join(name)
     }
 
-    fn join_in(&self, member: &str, dir: &str) -> anyhow::Result<Joined> {
-        let joining = Joining { member: Some(member.into()), ..Joining::default() };
+    fn join_in(&self, member: &str, dir: &str) -> anyhow::Result<JoinStatus> {
+        let joining = JoinOptions { member: Some(member.into()), ..JoinOptions::default() };
         Draft::read(&self.file)?.join(&self.file, &joining, &self.dir(dir))
     }
 
-    fn join(&self, member: &str) -> Joined {
+    fn join(&self, member: &str) -> JoinStatus {
         self.join_in(member, member).unwrap()
     }
 
@@ -54,15 +54,15 @@ impl Ceremony {
 #[test]
 fn three_members_found_one_network_and_the_draft_holds_no_secret() {
     let it = Ceremony::new();
-    assert_eq!(it.join("a"), Joined::Awaiting(vec!["b".into(), "c".into()]));
+    assert_eq!(it.join("a"), JoinStatus::Awaiting(vec!["b".into(), "c".into()]));
     let once = fs::read(&it.file).unwrap();
     it.join("a");
     assert_eq!(fs::read(&it.file).unwrap(), once);
     it.join("b");
-    let Joined::Ready(last) = it.join("c") else { panic!("all members have joined") };
+    let JoinStatus::Ready(last) = it.join("c") else { panic!("all members have joined") };
     let draft = fs::read(&it.file).unwrap();
     for (node, member) in [(1, "a"), (2, "b"), (3, "c")] {
-        let Joined::Ready(ready) = it.join(member) else { panic!("the draft is complete") };
+        let JoinStatus::Ready(ready) = it.join(member) else { panic!("the draft is complete") };
         assert_eq!((ready.channel, ready.fingerprint), (last.channel, last.fingerprint));
         let dir = it.dir(member);
         assert_eq!(local_nodes(&dir).unwrap().iter().map(|n| n.id).collect::<Vec<_>>(), [node]);
@@ -121,7 +121,7 @@ fn a_modified_draft_is_refused() {
         d.sealed = Some(SealedKey::new(&[2; 32], recipients, &stranger, &channel).unwrap());
     });
     assert!(swapped.contains("no valid signature"));
-    assert!(matches!(it.join("a"), Joined::Ready(_)));
+    assert!(matches!(it.join("a"), JoinStatus::Ready(_)));
     let mut bytes = fs::read(&it.file).unwrap();
     bytes[500] ^= 1;
     fs::write(&it.file, bytes).unwrap();
@@ -144,15 +144,19 @@ fn a_wrong_member_or_directory_is_refused_without_changes() {
 
 impl Ceremony {
     /// Joins with only the public files of a root key and an admin key.
-    fn join_offline(&self, member: &str, keys: &[MemberKey; 2]) -> anyhow::Result<Joined> {
+    fn join_offline(&self, member: &str, keys: &[MemberKey; 2]) -> anyhow::Result<JoinStatus> {
         let [root_key, admin_key] = [0, 1].map(|at| {
             let file = self.dir(&format!("{at}.pub"));
             fs::write(&file, public_text(&keys[at].public())).unwrap();
             Some(file)
         });
         let keys = KeyOptions { root_key, admin_key, key_source: None };
-        let joining =
-            Joining { member: Some(member.into()), keys, admin_only: true, ..Joining::default() };
+        let joining = JoinOptions {
+            member: Some(member.into()),
+            keys,
+            admin_only: true,
+            ..JoinOptions::default()
+        };
         Draft::read(&self.file)?.join(&self.file, &joining, &self.dir(member))
     }
 
@@ -170,11 +174,12 @@ fn members_found_a_network_while_their_root_and_admin_keys_stay_elsewhere() {
     let it = Ceremony::new();
     let first = pair(1);
     let last = pair(3);
-    assert_eq!(it.join_offline("a", &first).unwrap(), Joined::Unsigned);
+    assert_eq!(it.join_offline("a", &first).unwrap(), JoinStatus::Unsigned);
     assert!(it.join_in("b", "b").unwrap_err().to_string().contains("signatures of a"));
     assert!(it.sign(&last).unwrap_err().to_string().contains("--root-key is not"));
     it.sign(&first).unwrap();
-    // Somebody on the way keeps the node's keys, and signs them with another root key.
+    // An attacker alters the draft in transit: the node's keys stay, but another root key signs
+    // them.
     let replaced = it.refusal(|draft| {
         let entry = &mut draft.entries[0];
         let stranger = pair(7);
@@ -189,7 +194,7 @@ fn members_found_a_network_while_their_root_and_admin_keys_stay_elsewhere() {
     assert!(it.join_in("a", "a").unwrap_err().to_string().contains("c, which signed last"));
 
     let ready = ["c", "a", "b"].map(|member| match it.join(member) {
-        Joined::Ready(ready) => (ready.channel, ready.fingerprint),
+        JoinStatus::Ready(ready) => (ready.channel, ready.fingerprint),
         other => panic!("{other:?}"),
     });
     assert_eq!(ready, [ready[0]; 3]);

@@ -9,7 +9,7 @@ use std::{
 use anyhow::Context;
 use clap::Args;
 use precinto_admin::audit::{
-    Auditor, Recovered, RunningNode, Source, StoppedNode, Summary, Unusable, Verdict,
+    Auditor, Recovered, RunningNode, Source, StoppedNode, Summary, UnusableSource, Verdict,
 };
 use precinto_protocol::{hash::Hash, keys::SigningKey};
 use precinto_server::{
@@ -31,7 +31,7 @@ const SUMMARY_FILE: &str = "summary.note";
 /// File with the summary of an audit without a key.
 const UNSIGNED_FILE: &str = "summary.json";
 
-/// Which ledger, and where to.
+/// Options of a ledger audit.
 #[derive(Debug, Args)]
 pub struct LedgerArgs {
     /// Source of the ledger: the address of a node (https://host:port; first log in there as an
@@ -61,8 +61,8 @@ pub struct LedgerArgs {
     check: Option<PathBuf>,
 }
 
-/// Audits a ledger, or checks a summary. Ends with 0 if nothing differs, 1 if something does, 3 if
-/// no majority of the members has signed the newest blocks yet.
+/// Audits a ledger, or checks a summary. The exit code is 0 without findings, 1 with findings, and
+/// 3 if no majority of the members has signed the newest blocks yet.
 pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     if let Some(file) = &args.check {
         let summary = Summary::read(file)?;
@@ -73,7 +73,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
     let from = args.from.expect(missing);
     let to = args.to.expect(missing);
     let genesis = read_genesis(&args.genesis.expect(missing))?;
-    // Before the work of hours.
+    // Read the key first, so that a bad key file is reported before an audit that may take hours.
     let key = args.key.as_deref().map(keyfile::read_signing_key).transpose()?;
     let source = source(&from, target, genesis.hash())?;
     let directory = to.clone();
@@ -86,7 +86,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
             progress.add(1);
         })
     };
-    let summary = spawn_blocking(audit).await?.map_err(explained)?;
+    let summary = spawn_blocking(audit).await?.map_err(explain_error)?;
     save(&summary, key.as_ref(), &to)?;
     print(&summary, json);
     match summary.verdict {
@@ -103,28 +103,29 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
     }
 }
 
-/// The node at this address, or the stopped one in this directory.
+/// Opens the source that `from` names: the URL of a running node, or the directory of a stopped
+/// node.
 fn source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<dyn Source>> {
     if !from.contains("://") {
         let config = NodeConfig::read(&Path::new(from).join(NODE_FILE))?;
-        return Ok(Arc::new(StoppedNode::open(config, &genesis).map_err(explained)?));
+        return Ok(Arc::new(StoppedNode::open(config, &genesis).map_err(explain_error)?));
     }
-    let client = Target::elsewhere(from, target)?.client()?;
+    let client = Target::remote(from, target)?.client()?;
     Ok(Arc::new(RunningNode { url: from.to_owned(), client, runtime: Handle::current() }))
 }
 
-/// Says what can be done about an audit that came to no end.
-pub(crate) fn explained(error: anyhow::Error) -> anyhow::Error {
+/// Adds an error code and a hint to the known errors of an audit.
+pub(crate) fn explain_error(error: anyhow::Error) -> anyhow::Error {
     let message = format!("{error:#}");
     if let Some(unusable) = error.downcast_ref() {
         return match unusable {
-            Unusable::OtherNetwork { .. } => Failure::usage(
+            UnusableSource::OtherNetwork { .. } => Failure::usage(
                 "other-network",
                 message,
                 "specify that network's genesis with --genesis",
             )
             .into(),
-            Unusable::BlocksElsewhere { .. } => {
+            UnusableSource::BlocksElsewhere { .. } => {
                 let hint = "this node started from a snapshot: let it run until it has fetched the history, or audit another node";
                 Failure::failed("history-not-held", message, hint).into()
             }

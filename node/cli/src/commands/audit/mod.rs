@@ -8,7 +8,7 @@ use clap::Args;
 
 use crate::target::{Target, TargetArgs};
 
-/// What to audit.
+/// Arguments of `precinto audit`.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 #[command(override_usage = "\
@@ -22,7 +22,7 @@ pub struct AuditArgs {
     trail: Option<trail::TrailCommand>,
 }
 
-/// Does what was asked.
+/// Runs a ledger audit or an audit trail subcommand.
 pub async fn run(args: AuditArgs, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     match args.trail {
         None => ledger::run(args.ledger, target, json).await,

@@ -16,10 +16,10 @@ use crate::{
     target::Target,
 };
 
-/// Lines asked for at once: the most that the interface gives.
-const PAGE: u32 = 100;
+/// Number of lines per request; the API's maximum.
+const PAGE_SIZE: u32 = 100;
 
-/// What to do with the audit trail.
+/// The subcommands that inspect the audit trail.
 #[derive(Debug, Subcommand)]
 pub enum TrailCommand {
     /// List the reads of records in the node's audit trail
@@ -34,7 +34,7 @@ pub enum TrailCommand {
     },
 }
 
-/// Which lines.
+/// Options that select entries of the audit trail.
 #[derive(Debug, Args)]
 pub struct Filter {
     /// Only entries of this account
@@ -48,7 +48,7 @@ pub struct Filter {
     to_ms: Option<u64>,
 }
 
-/// Shows a part of the trail.
+/// Runs an audit trail subcommand.
 pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let (kind, filter) = match command {
         TrailCommand::Reads(filter) => (AuditKind::Reads, filter),
@@ -57,7 +57,8 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     };
     let client = target.client()?;
     let Filter { of, from_ms, to_ms } = filter;
-    let mut filter = AuditFilter { account: of, from_ms, to_ms, after: None, limit: Some(PAGE) };
+    let mut filter =
+        AuditFilter { account: of, from_ms, to_ms, after: None, limit: Some(PAGE_SIZE) };
     let mut entries = Received::list();
     let head = loop {
         let page = client.audit(kind, &filter).received().await?;
@@ -98,7 +99,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     Ok(())
 }
 
-/// Checks files of a trail.
+/// Verifies the hash chain of audit trail files.
 pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let mut head: Option<Head> = None;
     let mut lines = 0;

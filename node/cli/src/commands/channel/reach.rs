@@ -1,5 +1,5 @@
-//! Reports which channels have a change. Each channel has its own ledger, and a node knows only its
-//! own channels.
+//! Reports the channels to which a change was, or was not, applied. Each channel has its own
+//! ledger, and a node knows only its own channels.
 
 use std::path::Path;
 
@@ -14,8 +14,8 @@ use precinto_server::node_config::MAIN_CHANNEL;
 
 use crate::{output, target::Target};
 
-/// Returns the channels in which a member-wide change acts: the target channel and, if that is
-/// `main`, the node's others.
+/// Returns the channels to which a member-wide change applies: the target channel and, if that is
+/// `main`, the node's additional channels.
 pub(crate) async fn channels(target: &Target) -> anyhow::Result<Vec<String>> {
     let mut names = vec![target.channel().to_owned()];
     if target.channel() == MAIN_CHANNEL {
@@ -24,8 +24,12 @@ pub(crate) async fn channels(target: &Target) -> anyhow::Result<Vec<String>> {
     Ok(names)
 }
 
-/// Names the command for each additional channel, after a change that acted in `main` alone.
-pub(crate) async fn name_others(target: &Target, command: &str) -> anyhow::Result<()> {
+/// After a change that applied only to `main`, prints the command that repeats it in each
+/// additional channel.
+pub(crate) async fn print_other_channel_commands(
+    target: &Target,
+    command: &str,
+) -> anyhow::Result<()> {
     for name in &channels(target).await?[1..] {
         output::notice(format_args!(
             "note: channel {name} is unchanged. For that channel, run: precinto --channel {name} {command}"
@@ -34,8 +38,9 @@ pub(crate) async fn name_others(target: &Target, command: &str) -> anyhow::Resul
     Ok(())
 }
 
-/// Names the nodes of `member` other than the target, whose channels a change may not have reached.
-pub(crate) async fn name_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
+/// Prints a note for each other node of `member`, because that node may serve channels that the
+/// change did not reach.
+pub(crate) async fn warn_of_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
     let own = client.status().await?.node;
     let nodes = client.nodes().await?.nodes;
     for it in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
@@ -91,10 +96,10 @@ pub(crate) fn all_succeeded(
     Err(last.context(format!("channel {channel}")))
 }
 
-/// Warns of channels that the replacement of node `old` may stop permanently, and that the target
-/// node cannot check. They are found in the directory of the successor, and in that of the old node
-/// beside it.
-pub(crate) async fn unchecked(
+/// Returns warnings about channels that may stop permanently when node `old` is replaced, and that
+/// the target node cannot check. Looks for those channels in the successor's directory, and in the
+/// old node's directory next to it.
+pub(crate) async fn unchecked_channel_warnings(
     client: &Client,
     successor: &Path,
     old: NodeId,

@@ -12,7 +12,7 @@ use crate::{exit::Found, output};
 
 /// The comparison of one module.
 #[derive(Serialize)]
-struct Checked<'a> {
+struct ModuleComparison<'a> {
     contract: &'a str,
     /// The hash in the proposal.
     code_hash: String,
@@ -32,7 +32,7 @@ pub(super) fn run(
     if json {
         output::json(&json!({ "proposal": proposal, "matches": matches, "modules": checked }));
     } else {
-        for Checked { contract, code_hash, differences, .. } in &checked {
+        for ModuleComparison { contract, code_hash, differences, .. } in &checked {
             if differences.is_empty() {
                 output::line(format_args!(
                     "{contract}: the build matches proposal {proposal} ({code_hash})"
@@ -46,7 +46,10 @@ pub(super) fn run(
     if matches { Ok(()) } else { Err(Found.into()) }
 }
 
-fn compare<'a>(proposed: &'a ProposalModule, directory: &Path) -> anyhow::Result<Checked<'a>> {
+fn compare<'a>(
+    proposed: &'a ProposalModule,
+    directory: &Path,
+) -> anyhow::Result<ModuleComparison<'a>> {
     let contract = proposed.contract.as_str();
     ensure!(!contract.contains('/'), "the proposal has the invalid contract name {contract:?}");
     let (built, _) = installation::read(&directory.join(format!("{contract}.wasm")), &[])
@@ -73,5 +76,10 @@ fn compare<'a>(proposed: &'a ProposalModule, directory: &Path) -> anyhow::Result
         differences
             .extend(extra.map(|method| format!("only the {side} has the method {method:?}")));
     }
-    Ok(Checked { contract, code_hash: proposed.code_hash.to_hex(), built_hash, differences })
+    Ok(ModuleComparison {
+        contract,
+        code_hash: proposed.code_hash.to_hex(),
+        built_hash,
+        differences,
+    })
 }

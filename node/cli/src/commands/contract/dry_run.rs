@@ -9,12 +9,12 @@ use serde::Serialize;
 use tokio::{runtime::Handle, task::spawn_blocking};
 
 use crate::{
-    commands::audit::ledger::explained,
+    commands::audit::ledger::explain_error,
     output::{self, Table, progress::Progress},
     target::Target,
 };
 
-/// Characters of a value in the table; `--json` has more.
+/// Maximum number of characters of a value in the table. `--json` prints longer values.
 const CELL_CHARS: usize = 48;
 
 #[derive(Serialize)]
@@ -54,7 +54,7 @@ pub(super) async fn run(
             Auditor::open(&directory, &genesis, source)?
                 .dry_run(&modules, blocks, &mut |_, _| progress.add(1))
         };
-        report.run = spawn_blocking(replay).await?.map_err(explained)?;
+        report.run = spawn_blocking(replay).await?.map_err(explain_error)?;
     }
     if json {
         output::json(&report);

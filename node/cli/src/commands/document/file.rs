@@ -7,10 +7,11 @@ use precinto_protocol::hash::{Hash, sha256};
 
 use crate::input;
 
-/// A file is read whole; this is more than a thousand scanned pages.
+/// Maximum size of a document, which is read into memory. It allows more than a thousand scanned
+/// pages.
 const MAX_FILE_BYTES: usize = 1024 * 1024 * 1024;
 
-/// A document.
+/// The argument that identifies a document.
 #[derive(Debug, Args)]
 pub struct FileArg {
     /// Document file, or its SHA-256 (64 hexadecimal characters)
@@ -19,13 +20,13 @@ pub struct FileArg {
 }
 
 impl FileArg {
-    /// The SHA-256.
+    /// Returns the document's SHA-256 hash.
     pub fn digest(&self) -> anyhow::Result<Hash> {
         digest(&self.document)
     }
 }
 
-/// The SHA-256 of a file, or the one that is written in its place.
+/// Returns the SHA-256 hash of a file. If `file` is itself a hexadecimal hash, returns that hash.
 ///
 /// # Errors
 /// If the file cannot be read.

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// `document move`.
+/// Arguments of `document move`.
 #[derive(Debug, Args)]
 pub struct Move {
     #[command(flatten)]
@@ -49,7 +49,7 @@ fn goods(text: &str) -> Result<Goods, String> {
 }
 
 impl Move {
-    /// Records it.
+    /// Records the movement.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let carnet = self.carnet.digest()?;
         let movement = self.movement.to_string();

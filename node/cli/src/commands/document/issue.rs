@@ -21,7 +21,7 @@ use crate::{
     output::received::{Receive, Received},
 };
 
-/// `document issue`.
+/// Arguments of `document issue`.
 #[derive(Debug, Args)]
 pub struct Issue {
     #[command(flatten)]
@@ -48,7 +48,7 @@ pub struct Issue {
 }
 
 impl Issue {
-    /// Issues it.
+    /// Issues the document.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let document = self.document.digest()?;
         let holder = match self.holder_key {

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// `document list`. All that is given must fit.
+/// Arguments of `document list`. A document must match all specified filters.
 #[derive(Debug, Args)]
 pub struct List {
     /// Document number or words to search for; finds only documents whose record
@@ -49,7 +49,7 @@ pub struct List {
 }
 
 impl List {
-    /// Lists them.
+    /// Lists the matching documents.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let filter = DocumentFilter {
             issuer: self.issuer,

@@ -63,7 +63,7 @@ pub enum DocumentCommand {
     },
 }
 
-/// Does what was asked.
+/// Runs a `document` subcommand.
 pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     let client = || Target::from_args(target)?.client();
     let done = match command {

@@ -27,10 +27,11 @@ use crate::{
     },
 };
 
-/// An offer has a few hundred bytes.
+/// Maximum size of an offer file. A real offer has a few hundred bytes.
 const MAX_OFFER_BYTES: usize = 4096;
 
-/// Keys of holders of titles. A trader needs no account: whoever has the key holds the title.
+/// The subcommands of `document key`. A trader needs no account, because possession of the key
+/// proves ownership of the title.
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
     /// Create a key and print its public key
@@ -45,7 +46,7 @@ pub enum KeyCommand {
     },
 }
 
-/// Makes a key, or shows one.
+/// Creates or reads a holder's key, and prints its public key.
 pub(super) fn key(command: &KeyCommand, json: bool) -> anyhow::Result<()> {
     let key = match command {
         KeyCommand::New { file } => {
@@ -64,7 +65,7 @@ pub(super) fn key(command: &KeyCommand, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A hand-over that its giver has signed, as a file.
+/// The content of an offer file: a transfer that the current holder has signed.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct SignedOffer {
@@ -72,9 +73,9 @@ struct SignedOffer {
     document: String,
     /// The next holder's public key.
     to: String,
-    /// Number of the hand-over: the offer is good until the title is handed over.
+    /// Sequence number of the transfer. The offer is valid until the title is next transferred.
     number: u32,
-    /// The present holder's signature.
+    /// The current holder's signature.
     signature: String,
 }
 
@@ -88,7 +89,7 @@ impl SignedOffer {
         }
     }
 
-    /// Signs it for the next holder, and submits it.
+    /// Adds the new holder's signature to the offer, and submits the transfer.
     async fn accept(
         self,
         client: &Client,
@@ -96,7 +97,7 @@ impl SignedOffer {
         key: &SigningKey,
     ) -> anyhow::Result<Received<TransactionAnswer>> {
         let SignedOffer { to, number, signature, .. } = self;
-        // An offer that is too old is refused with the reason.
+        // Sign with the offer's own number, so that the node reports an outdated offer as outdated.
         let hand_over = HandOver { number, ..hand_over };
         let acceptance = Some(hex::encode(hand_over.sign(key)));
         let request = TransferRequest { to: Some(to), number, signature, acceptance };
@@ -104,8 +105,8 @@ impl SignedOffer {
     }
 }
 
-/// The next hand-over of a title, as the ledger knows it.
-async fn next(client: &Client, document: Hash, to: [u8; 32]) -> anyhow::Result<HandOver> {
+/// Builds the next transfer of a title from its current state on the ledger.
+async fn next_transfer(client: &Client, document: Hash, to: [u8; 32]) -> anyhow::Result<HandOver> {
     let channel = client.status().await?.channel;
     let known = client.document(document, None, Consistency::Linearizable).await?;
     let title = known.title.ok_or_else(|| {
@@ -117,7 +118,7 @@ async fn next(client: &Client, document: Hash, to: [u8; 32]) -> anyhow::Result<H
     Ok(HandOver { channel, document, from, to, number: title.number + 1 })
 }
 
-/// `document transfer`.
+/// Arguments of `document transfer`.
 #[derive(Debug, Args)]
 pub struct Transfer {
     #[command(flatten)]
@@ -131,16 +132,17 @@ pub struct Transfer {
 }
 
 impl Transfer {
-    /// Signs for both sides.
+    /// Signs the transfer with the keys of both holders, and submits it.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let key = keyfile::read_signing_key(&self.key)?;
         let to = keyfile::read_signing_key(&self.to_key)?;
-        let hand_over = next(client, self.document.digest()?, to.public().to_bytes()).await?;
+        let hand_over =
+            next_transfer(client, self.document.digest()?, to.public().to_bytes()).await?;
         SignedOffer::new(&hand_over, &key).accept(client, hand_over, &to).await
     }
 }
 
-/// `document offer`.
+/// Arguments of `document offer`.
 #[derive(Debug, Args)]
 pub struct Offer {
     #[command(flatten)]
@@ -155,8 +157,9 @@ pub struct Offer {
 
 fn public_key(text: &str) -> Result<[u8; 32], String> {
     let mut key = [0; 32];
-    let sound = hex::decode_to_slice(text, &mut key).is_ok() && PublicKey::from_bytes(&key).is_ok();
-    if sound {
+    let is_valid =
+        hex::decode_to_slice(text, &mut key).is_ok() && PublicKey::from_bytes(&key).is_ok();
+    if is_valid {
         Ok(key)
     } else {
         Err("not a valid public key: expected 64 hexadecimal characters".into())
@@ -164,16 +167,16 @@ fn public_key(text: &str) -> Result<[u8; 32], String> {
 }
 
 impl Offer {
-    /// Signs for the present holder, and prints the offer.
+    /// Signs the offer with the current holder's key, and prints it.
     pub async fn run(self, client: &Client) -> anyhow::Result<()> {
         let key = keyfile::read_signing_key(&self.key)?;
-        let hand_over = next(client, self.document.digest()?, self.to).await?;
+        let hand_over = next_transfer(client, self.document.digest()?, self.to).await?;
         output::json(&SignedOffer::new(&hand_over, &key));
         Ok(())
     }
 }
 
-/// `document accept`.
+/// Arguments of `document accept`.
 #[derive(Debug, Args)]
 pub struct Accept {
     #[command(flatten)]
@@ -187,17 +190,17 @@ pub struct Accept {
 }
 
 impl Accept {
-    /// Signs for the next holder.
+    /// Signs the offer with the new holder's key, and submits the transfer.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let document = self.document.digest()?;
         let key = keyfile::read_signing_key(&self.key)?;
         let to = key.public().to_bytes();
         let offer = read(&self.offer, document, &to)?;
-        offer.accept(client, next(client, document, to).await?, &key).await
+        offer.accept(client, next_transfer(client, document, to).await?, &key).await
     }
 }
 
-/// The offer in a file, if it is of this document and to this key.
+/// Reads an offer file, and checks that it offers `document` to the key `to`.
 fn read(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffer> {
     let name = file.display();
     let offer: SignedOffer = serde_json::from_slice(&input::whole(file, MAX_OFFER_BYTES)?)
@@ -207,7 +210,7 @@ fn read(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffe
     Ok(offer)
 }
 
-/// `document surrender`.
+/// Arguments of `document surrender`.
 #[derive(Debug, Args)]
 pub struct Surrender {
     #[command(flatten)]
@@ -218,11 +221,11 @@ pub struct Surrender {
 }
 
 impl Surrender {
-    /// Signs for the holder.
+    /// Signs the surrender with the holder's key, and submits it.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let document = self.document.digest()?;
         let key = keyfile::read_signing_key(&self.key)?;
-        let hand_over = next(client, document, ISSUER).await?;
+        let hand_over = next_transfer(client, document, ISSUER).await?;
         let number = hand_over.number;
         let signature = hex::encode(hand_over.sign(&key));
         let request = TransferRequest { to: None, number, signature, acceptance: None };
@@ -235,14 +238,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_offer_is_read_by_whom_it_is_for_with_the_document_it_is_about() {
-        let [giver, taker] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
-        let from = giver.public().to_bytes();
-        let to = taker.public().to_bytes();
+    fn an_offer_must_match_the_document_and_the_receiving_key() {
+        let [sender, receiver] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
+        let from = sender.public().to_bytes();
+        let to = receiver.public().to_bytes();
         let document = Hash([7; 32]);
         let hand_over = HandOver { channel: Hash([9; 32]), document, from, to, number: 3 };
         let file = tempfile::NamedTempFile::new().unwrap();
-        let offer = SignedOffer::new(&hand_over, &giver);
+        let offer = SignedOffer::new(&hand_over, &sender);
         std::fs::write(file.path(), serde_json::to_vec(&offer).unwrap()).unwrap();
 
         let read_back = read(file.path(), document, &to).unwrap();

@@ -15,7 +15,7 @@ use crate::{
     proof::ProofArgs,
 };
 
-/// `document verify`.
+/// Arguments of `document verify`.
 #[derive(Debug, Args)]
 pub struct Verify {
     #[command(flatten)]
@@ -35,13 +35,13 @@ pub struct Verify {
 }
 
 impl Verify {
-    /// Answers the four questions.
+    /// Prints the document's existence, integrity, issuer and holder.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let digest = self.document.digest()?;
         let at = self.date.as_deref();
         let consistency = consistency(self.linearizable);
         let found = match client.detailed_document(digest, at, consistency).received().await {
-            // That nobody issued it is an answer, too, and can be proven.
+            // An unknown document is a valid result, which can be proven too.
             Err(error) if error.code() == Some("unknown-document") => None,
             answer => Some(answer?),
         };
@@ -50,7 +50,8 @@ impl Verify {
             Some(document) => print(document, at.is_some()),
             None => print_unknown(digest),
         }
-        // Any entry in the proof contradicts the result that the document is unknown.
+        // Use time 0 for an unknown document, because any entry in the proof would contradict that
+        // result.
         let answered_ms =
             found.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
         self.proof.write_at(client, ProofOf::Document(digest), answered_ms, [at, None]).await?;
@@ -71,8 +72,8 @@ fn print_unknown(digest: Hash) {
     ));
 }
 
-/// Prints a document. `dated`: whether its status is that of another time, unlike the location of
-/// its goods.
+/// Prints a document. `dated` is true if the status refers to a specified time. The location of the
+/// goods is always the current one.
 fn print(found: &DetailedDocument, dated: bool) {
     let DetailedDocument { document, later_status, movements, .. } = found;
     let issued = output::time(document.issued_ms);
@@ -91,7 +92,7 @@ fn print(found: &DetailedDocument, dated: bool) {
     output::line(format_args!("ownership  {}", ownership(document)));
     for goods in &document.goods {
         let when = if dated { "now " } else { "" };
-        output::line(format_args!("goods      {when}{}", placed(goods)));
+        output::line(format_args!("goods      {when}{}", describe_location(goods)));
     }
     for movement in movements {
         output::line(format_args!("movement   {}", describe(movement)));
@@ -121,7 +122,7 @@ fn ownership(document: &DocumentAnswer) -> String {
     }
 }
 
-fn placed(goods: &PlacedGoods) -> String {
+fn describe_location(goods: &PlacedGoods) -> String {
     let place = goods.place.as_ref().map_or("in transit".into(), |place| format!("in {place}"));
     let items = goods.pieces.iter().enumerate().filter(|(_, pieces)| **pieces > 0);
     let items: Vec<String> =
@@ -134,9 +135,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn goods_are_told_by_place_and_item() {
+    fn goods_are_described_by_location_and_item() {
         let goods = |place: Option<&str>, pieces: &[u32]| {
-            placed(&PlacedGoods { place: place.map(Into::into), pieces: pieces.into() })
+            describe_location(&PlacedGoods { place: place.map(Into::into), pieces: pieces.into() })
         };
         assert_eq!(goods(Some("br-rfb"), &[3, 0, 1]), "in br-rfb: 3 of item 1, 1 of item 3");
         assert_eq!(goods(None, &[0, 0]), "in transit: none");

@@ -21,20 +21,20 @@ use crate::{
     target::Target,
 };
 
-/// Codes of channels where there is nothing to revoke.
+/// Error codes that mean that a channel has nothing to revoke.
 const NOTHING_TO_DO: [&str; 2] = ["unknown-identity", "already-revoked"];
 
-/// Revokes a key of the member `own` in the channel that was asked for; if that is `main`, in all
-/// others of the node as well. One that fails does not keep the rest from being done.
+/// Revokes a key of `member` in the target channel and, if that is `main`, in the node's additional
+/// channels. After a failure in one channel, continues with the others.
 pub(super) async fn revoke(
     target: &Target,
-    own: &str,
+    member: &str,
     (key, reason): (&str, String),
     admin: &MemberKey,
     json: bool,
 ) -> anyhow::Result<()> {
     let client = target.client()?;
-    let key_id = KeyId::of(&find(&client, own, key).await?.public_key);
+    let key_id = KeyId::of(&find(&client, member, key).await?.public_key);
     let args = cbor::encode(&Revoke { key_id, reason });
     let mut revoked = BTreeMap::new();
     let mut failed = Vec::new();
@@ -57,14 +57,14 @@ pub(super) async fn revoke(
         let height = answer.height.unwrap_or_default();
         output::line(format_args!("revoked in {channel} at height {height}: transaction {id}"));
     }
-    reach::name_other_nodes(&client, own).await?;
+    reach::warn_of_other_nodes(&client, member).await?;
     reach::all_succeeded(
         failed,
         "The key was NOT revoked in all channels; repeat the command until it succeeds",
     )
 }
 
-/// `None` if there is nothing to revoke.
+/// Revokes the key in one channel. Returns `None` if there is nothing to revoke.
 async fn revoke_in(
     target: &Target,
     args: &[u8],

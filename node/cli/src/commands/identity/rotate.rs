@@ -10,7 +10,7 @@ use precinto_protocol::{
     registry::IdentityStatus,
 };
 
-use super::{Proven, Source, identities, report};
+use super::{ProvenKey, Source, identities, report};
 use crate::{
     commands::{channel::reach, tx},
     exit::Failure,
@@ -28,8 +28,14 @@ pub(super) struct Rotation {
 }
 
 impl Rotation {
-    /// Rotates the key in the target channel and, if that is `main`, in the node's others.
-    pub(super) async fn run(&self, target: &Target, own: &str, json: bool) -> anyhow::Result<()> {
+    /// Rotates the key in the target channel and, if that is `main`, in the node's additional
+    /// channels.
+    pub(super) async fn run(
+        &self,
+        target: &Target,
+        own_member: &str,
+        json: bool,
+    ) -> anyhow::Result<()> {
         let channels = reach::channels(target).await?;
         if let Some(answer) = self.rotate_in(target, true).await? {
             report(&answer, json)?;
@@ -42,12 +48,12 @@ impl Rotation {
                 Err(error) => failed.push((name.clone(), error)),
             }
         }
-        reach::name_other_nodes(&target.client()?, own).await?;
+        reach::warn_of_other_nodes(&target.client()?, own_member).await?;
         let command = |(name, _): &(String, _)| {
             let precinto = format!("precinto --channel {name} identity");
             let key = match self.new {
-                Source::Here(_) => "--key NEW_KEY".to_owned(),
-                Source::Elsewhere(_) => format!("$({precinto} prove NEW_KEY)"),
+                Source::Local(_) => "--key NEW_KEY".to_owned(),
+                Source::Remote(_) => format!("$({precinto} prove NEW_KEY)"),
             };
             let Rotation { old, overlap_days, valid_days, .. } = self;
             format!(
@@ -58,11 +64,12 @@ impl Rotation {
         reach::all_succeeded(failed, &format!("To finish, run with the same admin key:{commands}"))
     }
 
-    /// Returns `None` if a channel other than the `first` does not accept the old key.
+    /// Rotates the key in one channel. `is_first` is true for the channel that the user selected.
+    /// Any other channel is skipped, with the result `None`, if it does not accept the old key.
     async fn rotate_in(
         &self,
         target: &Target,
-        first: bool,
+        is_first: bool,
     ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
         let client = target.client()?;
         let status = client.status().await?;
@@ -70,15 +77,15 @@ impl Rotation {
         let keys = identities(&client, &status.member).await?;
         let old = keys.iter().find(|it| KeyId::of(&it.public_key) == self.old);
         let Some(old) = old.filter(|it| {
-            first || (it.status == IdentityStatus::Active && it.valid_until_ms > until_ms(0))
+            is_first || (it.status == IdentityStatus::Active && it.valid_until_ms > until_ms(0))
         }) else {
             return Ok(None);
         };
-        if !first && matches!(self.new, Source::Elsewhere(_)) {
+        if !is_first && matches!(self.new, Source::Remote(_)) {
             let message = "a proof of possession is valid in one channel only";
             return Err(Failure::failed("channels-unfinished", message, "").into());
         }
-        let Proven { public_key, possession } = self.new.proven(&status)?;
+        let ProvenKey { public_key, possession } = self.new.proven(&status)?;
         let args = cbor::encode(&Rotate {
             old: self.old,
             public_key,

@@ -21,8 +21,8 @@ use crate::{
     },
 };
 
-/// How long a command waits for the node to add new records to its index.
-const INDEXED_WITHIN: Duration = Duration::from_secs(60);
+/// Maximum wait for the node to add new records to its index.
+const INDEXING_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The X-ray library of your administration and its partners (docs/using/XRAY.md).
 #[derive(Debug, Subcommand)]
@@ -76,7 +76,7 @@ pub struct List {
 pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     match command {
         LibraryCommand::Report { few } => {
-            let report = indexed(
+            let report = when_indexed(
                 client,
                 || client.library_report(Some(few)),
                 |it: &LibraryReport| it.indexing,
@@ -104,7 +104,7 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
                 limit,
             };
             let page =
-                indexed(client, || client.scans(&query), |it: &ScanPage| it.indexing).await?;
+                when_indexed(client, || client.scans(&query), |it: &ScanPage| it.indexing).await?;
             if json {
                 output::json(&page)
             } else {
@@ -116,7 +116,7 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
 }
 
 /// Repeats a request until the node's index is complete.
-async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
+async fn when_indexed<T, F: Future<Output = Result<T, ClientError>>>(
     client: &Client,
     request: impl Fn() -> F,
     is_indexing: impl Fn(&T) -> bool,
@@ -126,7 +126,7 @@ async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
     let start = Instant::now();
     // The node reports no progress while it adds records that have just arrived.
     while is_indexing(&response) {
-        if start.elapsed() > INDEXED_WITHIN {
+        if start.elapsed() > INDEXING_TIMEOUT {
             let message = "the node is still indexing the library";
             return Err(Failure::retry("incomplete", message, "try again in a minute").into());
         }

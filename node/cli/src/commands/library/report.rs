@@ -1,11 +1,12 @@
-//! The library report, for people. Names of scanners and labels are partners' text.
+//! The library report as text. Names of scanners and labels come from partners, and are sanitized
+//! before printing.
 
 use precinto_client::types::{LibraryCount, LibraryReport};
 use precinto_wire::additions;
 
 use crate::output::{self, Table, plain};
 
-/// Prints the summary, then the tables behind it.
+/// Prints the summary, then the detailed tables.
 pub(super) fn print(report: &LibraryReport, added: &additions::LibraryReport) {
     let LibraryReport { member, scans, images, .. } = report;
     if *scans == 0 {

@@ -5,7 +5,7 @@ use precinto_analytics::card::{
     Warning,
 };
 
-use super::registry::Registered;
+use super::registry::RegisteredModel;
 use crate::output::{self, Table};
 
 /// The inspection budget of the summary, in percent.
@@ -19,7 +19,7 @@ pub(super) const THREATS: &str =
     "Scores by threat, tested on the same cases, each with a budget of its own:";
 
 /// Prints a model that was just registered, and the next step.
-pub(super) fn print_registered(model: &Registered<Card>, json: bool) {
+pub(super) fn print_registered(model: &RegisteredModel<Card>, json: bool) {
     if json {
         return output::json(model);
     }
@@ -34,7 +34,7 @@ pub(super) fn print(card: &Card, status: &str) {
     output::table(&sources(&card.data));
     output::line(format_args!("{}", left_out(&card.data)));
     if let Some(evaluation) = &card.evaluation {
-        at_the_border(evaluation).inspect(|it| output::line(format_args!("\n{it}")));
+        random_control_summary(evaluation).inspect(|it| output::line(format_args!("\n{it}")));
         output::line(format_args!("\n{}", test_cases(evaluation)));
         output::table(&methods(evaluation, BUDGET));
         gain(evaluation).inspect(|gain| output::line(format_args!("{gain}")));
@@ -94,7 +94,7 @@ pub(super) fn left_out(data: &Data) -> String {
     )
 }
 
-/// Says what a score means.
+/// Explains how to interpret the model's scores.
 pub(super) fn meaning(card: &Card) -> String {
     let currency =
         card.currency.map_or_else(String::new, |it| format!(" Amounts are compared in {it}."));
@@ -125,8 +125,8 @@ pub(super) fn selection_bias(data: &Data) -> String {
     )
 }
 
-/// Describes the model on random controls; `None` if the card has no such figures.
-pub(super) fn at_the_border(evaluation: &Evaluation) -> Option<String> {
+/// Describes the model's performance on random controls; `None` if the card has no such metrics.
+pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> {
     let RandomControls { cases, findings, mean_score, metrics } = evaluation.random.as_ref()?;
     let tested = format!(
         "{cases} own random controls from {} on, {findings} of them irregular",
@@ -208,7 +208,8 @@ pub(super) fn methods(evaluation: &Evaluation, budget: u8) -> Table {
     table
 }
 
-/// Says what pooling gained; `None` if there is no local model to compare with.
+/// Describes the change in recall from pooling partners' data; `None` if there is no local model to
+/// compare with.
 pub(super) fn gain(evaluation: &Evaluation) -> Option<String> {
     let Estimate { value, low, high } = evaluation.gain.as_ref()?.at(BUDGET)?.recall;
     let recall = |method| Some(evaluation.of(method)?.metrics.at(BUDGET)?.recall.value.0);

@@ -1,4 +1,4 @@
-//! Image classifiers in the registry: their cards in words, and the present state of their training
+//! Image classifiers in the registry: their cards as text, and the current state of their training
 //! records.
 
 use std::collections::BTreeMap;

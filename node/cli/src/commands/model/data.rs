@@ -23,7 +23,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::{
-    coverage::Needed,
+    coverage::RequiredRecords,
     cut_off,
     exit::Failure,
     output::{
@@ -34,15 +34,18 @@ use crate::{
 };
 
 /// The results that training needs.
-pub(super) const NEEDED: Needed<'static> =
-    Needed { record_type: "control-result", purpose: Some(Purpose::RiskModels), member: None };
+pub(super) const TRAINING_RESULTS: RequiredRecords<'static> = RequiredRecords {
+    record_type: "control-result",
+    purpose: Some(Purpose::RiskModels),
+    member: None,
+};
 
-/// Passes every result of a query to `see`. The next page is fetched meanwhile.
-async fn each(
+/// Passes every result of a query to `visit`, while the next page is fetched in the background.
+async fn for_each_result(
     client: &Client,
     query: ResultsQuery,
     mut progress: Progress,
-    mut see: impl FnMut(TrainingResult) -> anyhow::Result<()>,
+    mut visit: impl FnMut(TrainingResult) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let fetch = |cursor| {
         let client = client.clone();
@@ -54,7 +57,7 @@ async fn each(
         let page = page.await??;
         next = page.next.map(|cursor| fetch(Some(cursor)));
         progress.add(page.results.len());
-        page.results.into_iter().try_for_each(&mut see)?;
+        page.results.into_iter().try_for_each(&mut visit)?;
     }
     Ok(())
 }
@@ -78,7 +81,8 @@ pub(super) async fn read(
     read_with(client, query, expected, json, |_, _, _| ()).await
 }
 
-/// Like [`read`]. `amend` gets each result with its owner and its document.
+/// Reads results like [`read`], and lets `amend` modify each result. `amend` also receives the
+/// result's owner and document.
 pub(super) async fn read_with(
     client: &Client,
     query: ResultsQuery,
@@ -89,7 +93,7 @@ pub(super) async fn read_with(
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
     let mut left_out = BTreeSet::new();
-    each(client, query, Progress::new("Reading", total, !json), |result| {
+    for_each_result(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
         let mut read = ControlResult::read(&document, &result.member, result.recorded_ms);
@@ -114,10 +118,11 @@ pub(super) async fn read_with(
     Ok(inputs)
 }
 
-/// Identifiers in one request for their aliases.
+/// Maximum number of identifiers in one request for aliases.
 const FIRMS_PER_REQUEST: usize = 1000;
 
-/// Returns the firm of each operator that an alias concerns. An older node links none.
+/// Returns the firm of each operator that has an alias. The result is empty for a node of an older
+/// release.
 async fn aliases(
     client: &Client,
     operators: BTreeSet<(Scheme, Arc<str>)>,
@@ -140,8 +145,8 @@ async fn aliases(
     Ok(linked)
 }
 
-/// Returns the node's exchange rates and HS correlations, and the aliases of the operators of
-/// results and of declarations. An older node has none.
+/// Fetches the node's exchange rates and HS correlations, and the aliases of the operators in
+/// `inputs` and `declarations`. A node of an older release has none of these.
 pub(super) async fn references(
     client: &Client,
     inputs: &[Input],
@@ -159,7 +164,7 @@ pub(super) async fn references(
         ));
     }
     let mut operators = BTreeSet::from_iter(declarations.iter().flat_map(|it| it.firms()));
-    // Unlike `collect`, `extend` never holds an operator twice.
+    // `extend` drops duplicates immediately, while `collect` would first buffer all of them.
     operators.extend(inputs.iter().flat_map(|it| it.result.unpack().consignment().firms()));
     let linked = aliases(client, operators).await?;
     let firm = move |scheme, identifier: &str| linked.get(&scheme)?.get(identifier).copied();
@@ -178,12 +183,12 @@ pub(crate) async fn usable(
     Ok((inputs, references))
 }
 
-/// Returns the present day (UTC).
+/// Returns the current date (UTC).
 pub(crate) fn today() -> anyhow::Result<Date> {
     Ok(Date::of_ms(std::time::UNIX_EPOCH.elapsed()?.as_millis() as u64))
 }
 
-/// Counts results.
+/// Builds the history of control results from which rates are computed.
 pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History {
     let mut history = History::new(references);
     inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
@@ -211,12 +216,12 @@ pub(super) async fn training_set(
     })
 }
 
-/// Refuses to go on if one of these agreements no longer allows training on its member's results.
+/// Fails if one of the `used` agreements no longer allows training on its member's results.
 pub(super) async fn check_agreements<'a>(
     client: &Client,
     used: impl Iterator<Item = (&'a str, &'a Option<String>)>,
 ) -> anyhow::Result<()> {
-    let now = NEEDED.coverage(client).await?.sources;
+    let now = TRAINING_RESULTS.coverage(client).await?.sources;
     let is_covered = |member: &str, agreement: &Option<String>| {
         now.iter().any(|it| it.member == member && it.agreement == *agreement)
     };
@@ -258,7 +263,7 @@ impl Changes {
     ) -> anyhow::Result<Changes> {
         let mut usable = BTreeMap::new();
         let query = ResultsQuery { outline: true, ..ResultsQuery::default() };
-        each(client, query, Progress::new("Checking", None, !json), |result| {
+        for_each_result(client, query, Progress::new("Checking", None, !json), |result| {
             let TrainingRecord { owner, id, commitment, .. } = record(&result)?;
             usable.insert((owner, id), commitment);
             Ok(())

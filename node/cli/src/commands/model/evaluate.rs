@@ -1,4 +1,4 @@
-//! `precinto model evaluate`, and an evaluation in words.
+//! `precinto model evaluate`, and the text output of an evaluation.
 
 use clap::Args;
 use precinto_analytics::{
@@ -103,7 +103,7 @@ fn cases(review: &Review) -> String {
     }
 }
 
-fn stand_in(model: &Reviewed) -> Option<String> {
+fn holdout_note(model: &Reviewed) -> Option<String> {
     let name = &model.model;
     model.holdout.then(|| {
         format!(
@@ -112,7 +112,8 @@ fn stand_in(model: &Reviewed) -> Option<String> {
     })
 }
 
-/// Returns the cases, each model's main figures, and the difference between two models.
+/// Returns lines that describe the test cases, each model's main metrics, and the difference
+/// between two models.
 pub(crate) fn summary(review: &Review) -> Vec<String> {
     let mut lines = vec![cases(review)];
     for it in &review.models {
@@ -125,7 +126,7 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
             )
         }));
     }
-    lines.extend(review.models.iter().filter_map(stand_in));
+    lines.extend(review.models.iter().filter_map(holdout_note));
     if let [first, second] = &review.models[..] {
         lines.push(match review.difference.as_ref().map(|it| it.auc) {
             None => "There are too few cases to compare the models.".into(),
@@ -148,10 +149,10 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
 fn print_details(review: &Review, model: &Reviewed) {
     output::line(format_args!("Model {}\n{}", model.model, model.judgement.summary));
     output::line(format_args!("\n{}", cases(review)));
-    stand_in(model).inspect(|it| output::line(format_args!("{it}")));
+    holdout_note(model).inspect(|it| output::line(format_args!("{it}")));
     if let Some(evaluation) = &model.evaluation {
         output::table(&card::methods(evaluation, BUDGET));
-        card::at_the_border(evaluation).inspect(|it| output::line(format_args!("{it}")));
+        card::random_control_summary(evaluation).inspect(|it| output::line(format_args!("{it}")));
         if let Some(money) = &evaluation.money {
             output::line(format_args!("\n{}", card::recovered(money)));
             output::table(&card::recovered_shares(money));

@@ -1,5 +1,4 @@
-//! External models: their registration, and their cards in words. The node checks the right to
-//! train on each record.
+//! Registration and display of external models. The node checks the right to train on each record.
 
 use std::{fs::File, io::Cursor, path::PathBuf};
 
@@ -26,7 +25,7 @@ use crate::{
     output::{self, Table, plain},
 };
 
-/// Size limit of the list of records: about four million.
+/// Maximum size of the list of records, which allows about four million records.
 const MAX_RECORDS_BYTES: usize = 1 << 30;
 
 /// Options of `model register --external`.
@@ -99,7 +98,7 @@ impl Options {
                 bytes,
                 media_type: "application/octet-stream".into(),
             },
-            manifest: registry::listed(&encoded, "application/cbor"),
+            manifest: registry::file_entry(&encoded, "application/cbor"),
             manifest_root: root.to_hex(),
             external: Origin {
                 record_type: self.trained_on.clone().unwrap_or(usual.record_type.into()),

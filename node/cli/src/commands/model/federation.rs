@@ -37,8 +37,8 @@ pub(super) async fn check_approved(client: &Client, run: &Federation) -> anyhow:
     Ok(())
 }
 
-/// Refuses a manifest that is not the member's contribution, because its proofs of absence would be
-/// wrong.
+/// Refuses a manifest that does not match the member's declared contribution, because proofs of
+/// absence from that manifest would be wrong.
 pub(super) fn check_manifest(
     run: &Federation,
     member: &str,

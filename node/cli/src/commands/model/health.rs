@@ -6,12 +6,15 @@ use precinto_client::{
     types::{ModelHealth, ModelStanding, ModelWarning},
 };
 
-use super::registry::Registered;
+use super::registry::RegisteredModel;
 use crate::output::{self, loading::CONTROL_RESULTS};
 
 /// Returns the health of a risk model that is not withdrawn. If the node refuses, a notice says
 /// why.
-pub(crate) async fn of(client: &Client, model: &Registered) -> anyhow::Result<Option<ModelHealth>> {
+pub(crate) async fn of(
+    client: &Client,
+    model: &RegisteredModel,
+) -> anyhow::Result<Option<ModelHealth>> {
     if model.status == "withdrawn" || matches!(model.card, AnyCard::Classifier(_)) {
         return Ok(None);
     }
@@ -35,17 +38,18 @@ pub(crate) fn warn(warnings: &[ModelWarning]) {
     }
 }
 
-/// Prints a verdict on standard error, unless the model works or a warning has said it.
-pub(crate) fn doubt(standing: Option<&ModelStanding>) {
+/// Prints a note on standard error if the model's performance cannot be assessed yet.
+pub(crate) fn note_inconclusive(standing: Option<&ModelStanding>) {
     if let Some(it) = standing.filter(|it| ["too-few-cases", "pending"].contains(&&*it.verdict)) {
         output::notice(format_args!("{}", it.summary));
     }
 }
 
-/// Prints a model's warnings, and any doubt about its verdict, on standard error.
+/// Prints a model's warnings on standard error, with a note if its performance cannot be assessed
+/// yet.
 pub(super) fn report(health: Option<&ModelHealth>) {
     if let Some(health) = health {
         warn(&health.warnings);
-        doubt(health.since_training.as_ref());
+        note_inconclusive(health.since_training.as_ref());
     }
 }

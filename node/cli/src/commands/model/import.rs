@@ -12,15 +12,16 @@ use super::{
     card,
     data::{self, Changes},
     read_model,
-    registry::{self, Unregistered},
+    registry::{self, UnregisteredModel},
     table,
 };
 use crate::{exit::Failure, input};
 
-/// Largest difference between a trainer's prediction and the node's score, which rounding explains.
+/// Maximum difference between a trainer's prediction and the node's score that is accepted as a
+/// rounding error.
 const TOLERANCE: f64 = 1e-4;
 
-/// Size limit of a file of predictions: some five million.
+/// Maximum size of a file of predictions, which allows about five million predictions.
 const MAX_PREDICTIONS_BYTES: usize = 128 << 20;
 
 /// Options of an import.
@@ -121,7 +122,7 @@ impl Import {
                 "The model was imported without --holdout-model, so its card has no figures.",
             ),
         });
-        let model = Unregistered {
+        let model = UnregisteredModel {
             file,
             feature_version: version,
             manifest,
@@ -165,7 +166,8 @@ fn check_predictions(model: &Model, file: &Path, table: &Path) -> anyhow::Result
     Ok(())
 }
 
-/// Refuses a holdout model that cannot be one, and returns the warning for any other.
+/// Refuses an implausible holdout model. For a plausible one, returns the warning that its metrics
+/// are unverified.
 fn check_holdout(set: &TrainingSet, model: &Model, holdout: &Model) -> anyhow::Result<Warning> {
     let correlation = set.check_holdout(model, holdout).map_err(|error| {
         let hint = "train the holdout model with the model's settings on the rows with holdout 0, or leave out --holdout-model";

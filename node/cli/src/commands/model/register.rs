@@ -22,7 +22,7 @@ use serde_json::{Value, json, value::to_raw_value};
 use super::{
     classifier::{self, UsableScans},
     external, federation,
-    registry::{self, MODEL, Registered},
+    registry::{self, MODEL, RegisteredModel},
     trace::SCANS,
 };
 use crate::{exit::Failure, input, output};
@@ -72,7 +72,7 @@ struct Classifier {
 /// The part of a card that the trainer writes. The node validates the values.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct TrainerCard {
     trained: Value,
     engine: Value,
     classifier: Value,
@@ -81,7 +81,7 @@ struct Written {
 
 impl Classifier {
     async fn register(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let written: Written =
+        let written: TrainerCard =
             self.read(CARD, MAX_RECORD_BYTES, |file| Ok(serde_json::from_slice(&file)?))?;
         let weights =
             self.read(WEIGHTS, MAX_FILE_BYTES, |file| check_weights(&file).map(|()| file))?;
@@ -93,8 +93,8 @@ impl Classifier {
         let unnamed = json!({
             "trained": written.trained,
             "engine": written.engine,
-            "file": registry::listed(&weights, "application/octet-stream"),
-            "manifest": registry::listed(&cbor::encode(&manifest), "application/cbor"),
+            "file": registry::file_entry(&weights, "application/octet-stream"),
+            "manifest": registry::file_entry(&cbor::encode(&manifest), "application/cbor"),
             "manifest_root": root.to_hex(),
             "classifier": written.classifier,
             "warnings": written.warnings,
@@ -132,7 +132,7 @@ impl Classifier {
         parse(file).map_err(|error| invalid(&path, &format!("{error:#}")))
     }
 
-    /// Has the node validate the card, without filing it.
+    /// Sends the card to the node for validation, without filing it.
     async fn check_card(&self, client: &Client, card: Value) -> anyhow::Result<ClassifierCard> {
         let document = [to_raw_value(&card)?];
         let checked = client.file_records(MODEL, &document, BatchMode::Check, None).await?;
@@ -155,7 +155,7 @@ impl Classifier {
     }
 }
 
-fn print(model: Registered<Value>, json: bool) -> anyhow::Result<()> {
+fn print(model: RegisteredModel<Value>, json: bool) -> anyhow::Result<()> {
     if json {
         output::json(&model);
     } else {
@@ -175,7 +175,7 @@ fn invalid(path: &Path, cause: &str) -> Failure {
     Failure::failed("invalid-model", output::plain(&format!("{}: {cause}", path.display())), HINT)
 }
 
-/// Refuses a file that is not in the safetensors format, or that is cut off.
+/// Refuses a file that is not in the safetensors format, or that is truncated.
 fn check_weights(file: &[u8]) -> anyhow::Result<()> {
     let parts = file.split_first_chunk::<8>().and_then(|(length, rest)| {
         rest.split_at_checked(usize::try_from(u64::from_le_bytes(*length)).ok()?)
@@ -226,20 +226,24 @@ pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     Ok(records)
 }
 
-/// Files a card under the next name of a family, after `store` has uploaded its files. If a model
-/// that `is_same` has the same records and is not withdrawn, prints that one, and returns `None`.
+/// Calls `store` to upload the model's files, then files its card under the family's next free
+/// name.
+///
+/// If the model is already registered, prints that registration and returns `None`. A registration
+/// matches if it satisfies `is_same`, has the same training records, and is not withdrawn.
 pub(super) async fn register_once(
     client: &Client,
     (family, unnamed, manifest): (&str, &Value, &Manifest),
     is_same: impl Fn(&AnyCard) -> bool,
     store: impl AsyncFn() -> anyhow::Result<()>,
     json: bool,
-) -> anyhow::Result<Option<Registered<Value>>> {
+) -> anyhow::Result<Option<RegisteredModel<Value>>> {
     // A concurrent registration of the same model takes one of these names, and the next attempt
     // finds that model.
     for (attempt, name) in registry::next_names(client, family).await?.into_iter().enumerate() {
         for model in registry::all(client).await? {
-            // The manifests' digests differ in any case, because each has a random seed.
+            // Compare the records instead of the manifests' digests, which always differ because of
+            // their random seeds.
             if is_same(&model.card)
                 && model.status != "withdrawn"
                 && model.manifest(client, json).await?.records == manifest.records
@@ -266,7 +270,7 @@ pub(super) async fn register_once(
     Err(registry::names_taken(family))
 }
 
-/// Refuses unless each version is on the ledger and its record may still be used for training.
+/// Checks that each version is on the ledger, and that its record may still be used for training.
 async fn check_records(
     client: &Client,
     records: &[TrainingRecord],

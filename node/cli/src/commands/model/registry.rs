@@ -42,12 +42,13 @@ use crate::{
 /// Name of the record type.
 pub(super) const MODEL: &str = "model";
 
-/// Numbers that are tried when the next one is taken by an erased or a concurrent model.
+/// Number of names to try for a new model. The next name may belong to an erased model, or to a
+/// concurrent registration.
 const NAME_ATTEMPTS: u64 = 100;
 
 /// A registered model.
 #[derive(Debug, Serialize)]
-pub(crate) struct Registered<C = AnyCard> {
+pub(crate) struct RegisteredModel<C = AnyCard> {
     /// Id of the model's record.
     pub(super) id: String,
     /// `candidate`, `active`, `retired` or `withdrawn`; for an external model also `approved`.
@@ -58,9 +59,9 @@ pub(crate) struct Registered<C = AnyCard> {
 }
 
 /// A risk model that is not registered yet.
-pub(super) struct Unregistered {
+pub(super) struct UnregisteredModel {
     pub(super) file: Vec<u8>,
-    /// The version of the features, which a file of other software may not state.
+    /// The feature version, which a model file from other software may not contain.
     pub(super) feature_version: u64,
     pub(super) manifest: Manifest,
     pub(super) engine: String,
@@ -75,14 +76,16 @@ pub(super) struct Unregistered {
     pub(super) warnings: Vec<Warning>,
 }
 
-/// Checks the first part of a model's name.
+/// Validates a model family: the part of a model's name before the number, such as `risk` in
+/// `risk/1`.
 pub(super) fn family(name: &str) -> Result<String, &'static str> {
     let is_allowed = |it: u8| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'-';
     let is_valid = (1..=40).contains(&name.len()) && name.bytes().all(is_allowed);
     is_valid.then(|| name.into()).ok_or("use 1 to 40 lower-case letters, digits and hyphens")
 }
 
-/// Refuses before any work is done if the network or the account cannot register a model.
+/// Checks that the network and the account can register a model. Commands call this before any long
+/// work.
 pub(super) async fn check_can_register(client: &Client) -> anyhow::Result<()> {
     check_contract(client).await?;
     // Only an analyst may check a card, so this request fails exactly when filing would.
@@ -103,7 +106,7 @@ async fn check_contract(client: &Client) -> anyhow::Result<()> {
     Ok(())
 }
 
-impl Unregistered {
+impl UnregisteredModel {
     /// Returns the model's card under a name.
     pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
         let model = Model::read(&self.file)?;
@@ -118,8 +121,8 @@ impl Unregistered {
                 depth: model.overall().depth(),
                 learning_rate: self.learning_rate.map(|it| Figure(it.into())),
             },
-            file: listed(&self.file, "application/json"),
-            manifest: listed(&cbor::encode(&self.manifest), "application/cbor"),
+            file: file_entry(&self.file, "application/json"),
+            manifest: file_entry(&cbor::encode(&self.manifest), "application/cbor"),
             manifest_root: self.manifest.root().context("the manifest is not sorted")?.to_hex(),
             table: self.table.clone(),
             data: self.data.clone(),
@@ -133,7 +136,8 @@ impl Unregistered {
                 .chain(self.warnings.clone())
                 .collect(),
         };
-        // The figures are rounded as they are stored, so that every command prints the same ones.
+        // Serializing rounds the metrics as in a stored card, so that every command prints the same
+        // values.
         Ok(serde_json::from_value(serde_json::to_value(card)?)?)
     }
 
@@ -143,7 +147,7 @@ impl Unregistered {
         client: &Client,
         family: &str,
         json: bool,
-    ) -> anyhow::Result<Registered<Card>> {
+    ) -> anyhow::Result<RegisteredModel<Card>> {
         let card = self.card(String::new())?;
         store(client, &self.file, &self.manifest, json).await?;
         for reference in next_names(client, family).await? {
@@ -155,14 +159,14 @@ impl Unregistered {
     }
 }
 
-/// Returns the present time as a card has it.
+/// Returns the current time in the format of a card.
 pub(super) fn now() -> anyhow::Result<String> {
     let now = std::time::UNIX_EPOCH.elapsed()?;
     Ok(format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")))
 }
 
-/// Describes a file as a card lists it.
-pub(super) fn listed(content: &[u8], media_type: &str) -> File {
+/// Builds a card's entry for a file: its digest, size and media type.
+pub(super) fn file_entry(content: &[u8], media_type: &str) -> File {
     File {
         sha256: sha256(&[content]).to_hex(),
         bytes: content.len() as u64,
@@ -185,7 +189,7 @@ pub(super) async fn store(
 
 /// Returns the names to try in turn, from `<family>/<next number>` on.
 pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<Vec<String>> {
-    let number = |it: &Registered| {
+    let number = |it: &RegisteredModel| {
         it.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
     };
     let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
@@ -201,7 +205,7 @@ pub(super) fn names_taken(family: &str) -> anyhow::Error {
 pub(super) async fn file_card<C: Serialize>(
     client: &Client,
     card: C,
-) -> anyhow::Result<Option<Registered<C>>> {
+) -> anyhow::Result<Option<RegisteredModel<C>>> {
     let document = [serde_json::value::to_raw_value(&card)?];
     let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
     let filing = filed.results.into_iter().next().context("the node returned no result")?;
@@ -219,7 +223,7 @@ pub(super) async fn file_card<C: Serialize>(
     filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
     let status = ModelStatus::Candidate.to_string();
     let member = client.status().await?.member;
-    Ok(Some(Registered { id, status, card, member }))
+    Ok(Some(RegisteredModel { id, status, card, member }))
 }
 
 /// Returns the validation errors of a card as one line.
@@ -235,7 +239,7 @@ pub(super) fn status(record: &KeptRecord) -> String {
 }
 
 /// Returns the member's models, the newest first.
-pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
+pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<RegisteredModel>> {
     check_contract(client).await?;
     let mut models = Vec::new();
     let mut cursor = None::<String>;
@@ -246,7 +250,7 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
             let card = AnyCard::read(document.get());
             let card =
                 card.with_context(|| format!("cannot read the card of model {}", record.id))?;
-            models.push(Registered {
+            models.push(RegisteredModel {
                 status: status(&record),
                 id: record.id,
                 card,
@@ -260,14 +264,14 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
     }
 }
 
-/// Returns the model of this name, or else the active one.
-pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<Registered> {
+/// Returns the model with this name, or the active model if `name` is `None`.
+pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<RegisteredModel> {
     let mut models = all(client).await?;
-    let is_it = |it: &Registered| match name {
+    let is_match = |it: &RegisteredModel| match name {
         Some(name) => it.card.reference() == name,
         None => it.status == ModelStatus::Active.name(),
     };
-    if let Some(at) = models.iter().position(is_it) {
+    if let Some(at) = models.iter().position(is_match) {
         return Ok(models.swap_remove(at));
     }
     let known: Vec<&str> = models.iter().map(|it| it.card.reference()).collect();
@@ -289,7 +293,7 @@ pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<
     .into())
 }
 
-impl Registered {
+impl RegisteredModel {
     /// Downloads one of the model's files and checks its digest.
     pub(crate) async fn fetch(
         &self,
@@ -325,15 +329,15 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         ));
     }
     #[derive(Serialize)]
-    struct Listed {
+    struct ListEntry {
         #[serde(flatten)]
-        model: Registered,
+        model: RegisteredModel,
         #[serde(skip_serializing_if = "Option::is_none")]
         health: Option<ModelHealth>,
     }
     let mut listed = Vec::new();
     for model in models {
-        listed.push(Listed { health: health::of(client, &model).await?, model });
+        listed.push(ListEntry { health: health::of(client, &model).await?, model });
     }
     if json {
         output::json(&serde_json::json!({ "models": listed }));
@@ -350,7 +354,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         "SINCE TRAINING",
         "WARNINGS",
     ]);
-    for Listed { model: Registered { status, card, .. }, health } in listed {
+    for ListEntry { model: RegisteredModel { status, card, .. }, health } in listed {
         let (kind, data, members, auc) = match &card {
             AnyCard::Risk(card) => {
                 let sources = &card.data.sources;
@@ -427,11 +431,12 @@ pub(super) async fn activate(
     if json {
         return Ok(());
     }
-    let said = |code: &str| health.iter().flat_map(|it| &it.warnings).any(|it| it.code == code);
-    for warning in model.card.warnings().iter().filter(|it| !said(&it.code)) {
+    let is_reported =
+        |code: &str| health.iter().flat_map(|it| &it.warnings).any(|it| it.code == code);
+    for warning in model.card.warnings().iter().filter(|it| !is_reported(&it.code)) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
     }
-    // After the activation, so that a test never delays a rollback.
+    // Compare only after the activation, so that the comparison never delays a rollback.
     if let Some(previous) = previous.as_ref().map(|it| it.card.reference()) {
         match evaluate::comparison(client, name, previous).await {
             Ok(lines) => lines.iter().for_each(|it| output::notice(format_args!("{it}"))),

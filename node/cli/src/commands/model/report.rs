@@ -5,7 +5,7 @@ use std::path::Path;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use precinto_analytics::card::{Card, Evaluation, Segment};
 
-use super::{card, plots, show::Life, write_file};
+use super::{card, plots, show::Lifecycle, write_file};
 use crate::output::{self, Table};
 
 const STYLE: &str = include_str!("report.css");
@@ -15,14 +15,14 @@ pub(super) fn write(
     path: &Path,
     card: &Card,
     status: &str,
-    life: Option<&Life>,
+    lifecycle: Option<&Lifecycle>,
 ) -> anyhow::Result<()> {
-    write_file(path, page(card, status, life).into_string().as_bytes())?;
+    write_file(path, page(card, status, lifecycle).into_string().as_bytes())?;
     output::notice(format_args!("Wrote the model card to {}", path.display()));
     Ok(())
 }
 
-fn page(card: &Card, status: &str, life: Option<&Life>) -> Markup {
+fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -39,12 +39,12 @@ fn page(card: &Card, status: &str, life: Option<&Life>) -> Markup {
                 @for warning in &card.warnings {
                     p.warning { strong { "Warning: " } (warning.message) }
                 }
-                @for warning in life.iter().flat_map(|it| &it.health).flat_map(|it| &it.warnings) {
+                @for warning in lifecycle.iter().flat_map(|it| &it.health).flat_map(|it| &it.warnings) {
                     @if card.warnings.iter().all(|it| it.message != warning.message) {
                         p.warning { strong { "Warning: " } (warning.message) }
                     }
                 }
-                @if let Some(it) = life.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
+                @if let Some(it) = lifecycle.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
                     p { strong { "Since training: " } (it.summary) }
                 }
                 @if let Some(evaluation) = &card.evaluation { (evaluated(evaluation)) }
@@ -64,10 +64,10 @@ fn page(card: &Card, status: &str, life: Option<&Life>) -> Markup {
                 (table(&card::sources(&card.data)))
                 p { (card::left_out(&card.data)) }
                 p { (card::meaning(card)) " " (card::selection_bias(&card.data)) }
-                @if let Some(life) = life {
+                @if let Some(lifecycle) = lifecycle {
                     h2 { "Status history" }
-                    (table(&life.table()))
-                    @if let Some(changes) = life.changes { p { (changes.describe()) } }
+                    (table(&lifecycle.table()))
+                    @if let Some(changes) = lifecycle.changes { p { (changes.describe()) } }
                 }
                 h2 { "Lineage" }
                 dl {
@@ -89,7 +89,7 @@ fn evaluated(evaluation: &Evaluation) -> Markup {
     let (origins, others): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
     html! {
         h2 { "Performance" }
-        @if let Some(border) = card::at_the_border(evaluation) { p.lead { (border) } }
+        @if let Some(border) = card::random_control_summary(evaluation) { p.lead { (border) } }
         @if let Some(gain) = card::gain(evaluation) { p { (gain) } }
         (plots::gain_curves(evaluation))
         p {

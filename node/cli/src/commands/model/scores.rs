@@ -12,7 +12,7 @@ use precinto_tabular::{Error, Head, Options, Row, fold};
 
 use super::{
     data,
-    registry::{self, Registered},
+    registry::{self, RegisteredModel},
 };
 use crate::{exit::Failure, reading};
 
@@ -67,10 +67,11 @@ pub(super) async fn evaluate(
     Ok(review)
 }
 
-/// Returns what a review needs of a model. The verdict on scores from a file counts all controls.
+/// Returns a model's file and description for a review. If the scores come from a file, the verdict
+/// covers all controls, including those before the model's registration.
 async fn describe(
     client: &Client,
-    model: &Registered,
+    model: &RegisteredModel,
     is_from_file: bool,
     inputs: &[Input],
     json: bool,

@@ -12,7 +12,7 @@ use super::{
     classifier::{self, UsableScans},
     data::Changes,
     federation, health,
-    registry::{self, MODEL, Registered},
+    registry::{self, MODEL, RegisteredModel},
     report,
     trace::{DataKind, RESULTS},
     write_file,
@@ -41,10 +41,10 @@ pub struct Show {
     proof: Option<PathBuf>,
 }
 
-/// What happened to a model and its data after training.
+/// The changes to a model and its training data since training.
 #[serde_with::skip_serializing_none]
 #[derive(Serialize)]
-pub(super) struct Life {
+pub(super) struct Lifecycle {
     history: Vec<StatusChange>,
     /// `None` for a withdrawn model, whose manifest is no longer served, and for a classifier if
     /// the account may not read reference data.
@@ -82,7 +82,7 @@ impl Show {
             let hint = "leave out --report; --json prints the whole card";
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
-        let life = Life::of(client, &model, json).await?;
+        let lifecycle = Lifecycle::of(client, &model, json).await?;
         if let Some(path) = &self.model_file {
             write_file(path, &model.fetch(client, model.card.file(), json).await?)?;
         }
@@ -96,13 +96,13 @@ impl Show {
         }
         if json {
             #[derive(Serialize)]
-            struct Shown<'a> {
+            struct ModelView<'a> {
                 #[serde(flatten)]
-                model: &'a Registered,
+                model: &'a RegisteredModel,
                 #[serde(flatten)]
-                life: &'a Life,
+                lifecycle: &'a Lifecycle,
             }
-            output::json(&Shown { model: &model, life: &life });
+            output::json(&ModelView { model: &model, lifecycle: &lifecycle });
         } else {
             match &model.card {
                 AnyCard::Risk(card) => card::print(card, &model.status),
@@ -110,23 +110,23 @@ impl Show {
                 AnyCard::External(card) => super::external::print(card, &model.status),
             }
             output::line(format_args!("\nRecord {}", model.id));
-            output::table(&life.table());
-            if life.changes_unknown.is_empty() {
-                life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
+            output::table(&lifecycle.table());
+            if lifecycle.changes_unknown.is_empty() {
+                lifecycle.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
             } else {
-                federation::print_changes(life.changes, &life.changes_unknown);
+                federation::print_changes(lifecycle.changes, &lifecycle.changes_unknown);
             }
-            if let Some((run, status)) = model.card.federation().zip(life.agreement.as_ref()) {
+            if let Some((run, status)) = model.card.federation().zip(lifecycle.agreement.as_ref()) {
                 federation::print_status(run, status);
             }
-            if let Some(it) = life.health.as_ref().and_then(|it| it.since_training.as_ref()) {
+            if let Some(it) = lifecycle.health.as_ref().and_then(|it| it.since_training.as_ref()) {
                 output::line(format_args!("Since training: {}", it.summary));
             }
-            life.health.iter().for_each(|it| health::warn(&it.warnings));
+            lifecycle.health.iter().for_each(|it| health::warn(&it.warnings));
         }
         match (&self.report, &model.card) {
             (Some(path), AnyCard::Risk(card)) => {
-                report::write(path, card, &model.status, Some(&life))
+                report::write(path, card, &model.status, Some(&lifecycle))
             }
             _ => Ok(()),
         }
@@ -137,8 +137,8 @@ fn is_role_required(error: &anyhow::Error) -> bool {
     error.downcast_ref::<ClientError>().is_some_and(|it| it.code() == Some("role-required"))
 }
 
-impl Life {
-    async fn of(client: &Client, model: &Registered, json: bool) -> anyhow::Result<Life> {
+impl Lifecycle {
+    async fn of(client: &Client, model: &RegisteredModel, json: bool) -> anyhow::Result<Lifecycle> {
         let mut history = Vec::new();
         let mut from = None;
         loop {
@@ -157,7 +157,7 @@ impl Life {
             }
         }
         if model.status == "withdrawn" {
-            return Ok(Life {
+            return Ok(Lifecycle {
                 history,
                 changes: None,
                 health: None,
@@ -187,7 +187,7 @@ impl Life {
         let members = participants.map(|it| it.member.clone());
         let changes_unknown = members.filter(|it| *it != model.member).collect();
         let health = health::of(client, model).await?;
-        Ok(Life { history, changes, health, agreement, changes_unknown })
+        Ok(Lifecycle { history, changes, health, agreement, changes_unknown })
     }
 
     pub(super) fn table(&self) -> Table {

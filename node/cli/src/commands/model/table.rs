@@ -18,7 +18,7 @@ use precinto_server::keyfile;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    data::{self, NEEDED},
+    data::{self, TRAINING_RESULTS},
     write_file,
 };
 use crate::{
@@ -40,7 +40,7 @@ const MANIFEST: &str = "manifest.cbor";
 /// The columns before the features.
 const KEYS: [&str; 6] = ["member", "record", "line", "day", "holdout", "label"];
 
-/// Largest lineage or manifest file, in bytes: some 30 million records.
+/// Maximum size of the lineage or the manifest, which allows about 30 million records.
 const MAX_BYTES: usize = 2 * 1024 * 1024 * 1024;
 
 /// The content of `table.json`.
@@ -61,7 +61,8 @@ pub(super) struct Lineage {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<Warning>,
     manifest_root: String,
-    /// Start of the test period; rows known from then on have `holdout` 1.
+    /// Start of the test period. Rows whose result became known at or after this time have
+    /// `holdout` 1.
     pub(super) test_from_ms: Option<u64>,
     pub(super) data: Data,
     /// The records that were missing when the table was written.
@@ -87,7 +88,7 @@ pub(super) async fn write(
         is_free,
         Failure::failed("not-empty", format!("{name} is not empty"), "specify a new directory")
     );
-    let coverage = NEEDED.wait(client, incomplete).await?;
+    let coverage = TRAINING_RESULTS.wait(client, incomplete).await?;
     let query = ResultsQuery { export: true, ..ResultsQuery::default() };
     let inputs = data::read(client, query, Some(&coverage), json).await?;
     let set = data::training_set(client, inputs, &[], usize::MAX).await?;
@@ -99,7 +100,8 @@ pub(super) async fn write(
     let table = directory.join(TABLE);
     let rows = set.rows();
     if xlsx {
-        // First, so that a table that exceeds a sheet leaves the directory empty.
+        // Write the spreadsheet first, so that the directory stays empty if the table is too large
+        // for a sheet.
         write_rows(&rows, &table.with_extension("xlsx"))?;
     }
     write_rows(&rows, &table).with_context(|| format!("cannot write {}", table.display()))?;

@@ -19,8 +19,8 @@ use serde::Deserialize;
 
 use super::{
     card,
-    data::{self, NEEDED},
-    registry::{self, Unregistered},
+    data::{self, TRAINING_RESULTS},
+    registry::{self, UnregisteredModel},
     report, write_file,
 };
 use crate::{
@@ -102,16 +102,17 @@ impl Train {
         self.report.map_or(Ok(()), |path| report::write(&path, &card, status, None))
     }
 
-    async fn train(&self, client: &Client, json: bool) -> anyhow::Result<Unregistered> {
+    async fn train(&self, client: &Client, json: bool) -> anyhow::Result<UnregisteredModel> {
         let member = client.status().await?.member;
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
-        let coverage = NEEDED.wait(client, self.incomplete).await?;
+        let coverage = TRAINING_RESULTS.wait(client, self.incomplete).await?;
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
-        // East of Greenwich, a control of the next day can be entered on this day in UTC.
+        // In a time zone ahead of UTC, a control's local date can be later than the UTC date of its
+        // entry.
         let last = |it: ControlResult| Date::of_ms(it.known_ms()).max(it.consignment().day());
         inputs.retain(|it| self.until.is_none_or(|day| last(it.result.unpack()) <= day));
-        // The agreements at the start too: one that ended during the read left its results
-        // incomplete.
+        // Also check the agreements that were in force before the read. If one ended during the
+        // read, its results are incomplete.
         let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
         let mut used = BTreeSet::from_iter(before);
@@ -133,7 +134,7 @@ impl Train {
             .await?;
 
         let incomplete = describe_missing(&coverage).map(|it| Warning::new("incomplete", it + "."));
-        Ok(Unregistered {
+        Ok(UnregisteredModel {
             feature_version: precinto_analytics::FEATURE_VERSION,
             file,
             manifest: Manifest { seed: keyfile::random(), records: set.records() },

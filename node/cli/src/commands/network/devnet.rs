@@ -27,17 +27,17 @@ use crate::{
     target::Target,
 };
 
-/// How long the nodes may take to elect a leader and answer, on a busy machine. A node that exits
-/// is reported immediately.
-const READY_WITHIN: Duration = Duration::from_secs(180);
+/// Maximum wait for the nodes to elect a leader and become ready, which allows for a busy machine.
+/// A node that exits is reported immediately.
+const READY_TIMEOUT: Duration = Duration::from_secs(180);
 
-/// How often a starting node is asked whether it is ready.
+/// Interval between readiness checks of a starting node.
 const READY_POLL: Duration = Duration::from_millis(50);
 
-/// How long a node may take to hand over and stop.
-const STOP_WITHIN: Duration = Duration::from_secs(10);
+/// Maximum wait for a node to transfer leadership and stop.
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What to run.
+/// Arguments of `network run`.
 #[derive(Debug, clap::Args)]
 pub struct RunArgs {
     #[command(flatten)]
@@ -72,8 +72,8 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
     served
 }
 
-/// Compiles the contracts once for all nodes. Each would do it when it first starts, which takes
-/// many seconds of every processor.
+/// Compiles the contracts once for all nodes. Otherwise each node would compile them at its first
+/// start, which occupies all cores for many seconds.
 fn share_compiled_contracts(dir: &Path, nodes: &[Node]) -> anyhow::Result<()> {
     let modules = ModuleCache::open(Arc::new(Engine::new()?), &module_directory(dir))?;
     for contract in fs::read_dir(dir.join("code"))? {
@@ -86,11 +86,11 @@ fn share_compiled_contracts(dir: &Path, nodes: &[Node]) -> anyhow::Result<()> {
 }
 
 fn start(dir: &Path, node: &Node) -> anyhow::Result<Child> {
-    let place = node_dir(dir, node.id);
-    let log = fs::File::options().create(true).append(true).open(place.join("node.log"))?;
+    let node_path = node_dir(dir, node.id);
+    let log = fs::File::options().create(true).append(true).open(node_path.join("node.log"))?;
     Command::new(std::env::current_exe()?)
         .args(["node", "run"])
-        .arg(&place)
+        .arg(&node_path)
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log)
@@ -100,7 +100,7 @@ fn start(dir: &Path, node: &Node) -> anyhow::Result<Child> {
         .with_context(|| format!("cannot start node {}", node.id))
 }
 
-/// What runs, and where.
+/// The running network and its directory.
 #[derive(Clone, Copy)]
 struct Network<'a> {
     genesis: &'a Genesis,
@@ -118,12 +118,12 @@ async fn serve(
     let mut interrupt = signal(SignalKind::interrupt())?;
     let prepared = async {
         for node in network.nodes {
-            ready(dir, node.id).await?;
+            wait_until_ready(dir, node.id).await?;
         }
         if samples {
             sample::load(network.genesis, network.nodes, dir).await?;
         }
-        present(network).await
+        print_overview(network).await
     };
     tokio::select! {
         result = prepared => result?,
@@ -143,27 +143,27 @@ async fn serve(
     }
 }
 
-/// Waits until the node answers that it is ready.
-async fn ready(dir: &Path, node: u64) -> anyhow::Result<()> {
+/// Waits until the node reports that it is ready.
+async fn wait_until_ready(dir: &Path, node: u64) -> anyhow::Result<()> {
     let client = Target::of_node(dir, node)?.client()?;
-    let until = Instant::now() + READY_WITHIN;
+    let until = Instant::now() + READY_TIMEOUT;
     while !client.readiness().await.is_ok_and(|readiness| readiness.ready) {
         if Instant::now() >= until {
             let log = node_dir(dir, node).join("node.log");
-            bail!("node {node} is not ready after {READY_WITHIN:?}: see {}", log.display());
+            bail!("node {node} is not ready after {READY_TIMEOUT:?}: see {}", log.display());
         }
         sleep(READY_POLL).await;
     }
     Ok(())
 }
 
-/// An exit before the network is ready is an error.
+/// Waits for a node to exit during startup, and returns that as an error.
 async fn first_exit(nodes: &mut [(u64, Child)]) -> anyhow::Result<()> {
     let (node, status) = next_exit(nodes).await;
     bail!("node {node} stopped while starting ({status}): see its node.log")
 }
 
-/// The next node that exits, and how. A node that has exited before is passed over.
+/// Waits for the next running node to exit, and returns its id and exit status.
 async fn next_exit(nodes: &mut [(u64, Child)]) -> (u64, std::process::ExitStatus) {
     let exits = nodes
         .iter_mut()
@@ -180,19 +180,19 @@ async fn next_exit(nodes: &mut [(u64, Child)]) -> (u64, std::process::ExitStatus
 async fn stop(nodes: &mut [(u64, Child)]) {
     for (_, child) in nodes.iter() {
         if let Some(pid) = child.id().and_then(|id| rustix::process::Pid::from_raw(id as i32)) {
-            // It may have exited in between.
+            // The process may have exited in the meantime.
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
         }
     }
     for (node, child) in nodes {
-        if timeout(STOP_WITHIN, child.wait()).await.is_err() {
+        if timeout(STOP_TIMEOUT, child.wait()).await.is_err() {
             output::line(format_args!("Node {node} did not stop in time; killing it"));
             let _ = child.kill().await;
         }
     }
 }
 
-async fn present(network: Network<'_>) -> anyhow::Result<()> {
+async fn print_overview(network: Network<'_>) -> anyhow::Result<()> {
     let Network { genesis, nodes, dir } = network;
     let mut table = Table::new(["MEMBER", "NODE", "ROLE", "API", "LEADER", "HEIGHT"]);
     let mut clients: Vec<(&Node, Client)> = Vec::new();
@@ -257,7 +257,7 @@ fn has_contract(genesis: &Genesis, name: &str) -> bool {
     genesis.contracts.iter().any(|contract| contract.name == name)
 }
 
-/// What to try next, with an operator of the first node's sample.
+/// Returns example commands to try next. They use an operator from the first node's sample.
 fn next_steps(genesis: &Genesis, dir: &Path) -> String {
     let owner = genesis.nodes[0].member.as_str();
     let unknown = || ("SCHEME IDENTIFIER".to_owned(), "NUMBER".to_owned());

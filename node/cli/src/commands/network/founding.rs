@@ -6,9 +6,9 @@ use std::path::Path;
 use anyhow::ensure;
 use precinto_admin::member_key::MemberKey;
 use precinto_admin::setup::{
-    founding::{Draft, Joined, Joining, Ready},
+    founding::{Draft, JoinOptions, JoinStatus, Ready},
     init::{channel_dir, node_dir},
-    request::{Asking, Request},
+    request::{Request, RequestOptions},
     welcome::{self, Registry},
 };
 use precinto_protocol::{genesis::Genesis, governance::Action, hash::sha256, identity::KeyId};
@@ -37,28 +37,28 @@ pub fn draft(config: &Path, contracts: &Path, to: &Path, json: bool) -> anyhow::
 }
 
 /// Joins a draft or a welcome.
-pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::Result<()> {
+pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyhow::Result<()> {
     if welcome::is_welcome(file)? {
         ensure!(
-            joining.listen.is_none() && joining.api.is_none(),
+            options.listen.is_none() && options.api.is_none(),
             "--listen and --api do not apply to a welcome: the node uses the addresses of its request"
         );
         ensure!(
-            joining.keys.root_key.is_none(),
+            options.keys.root_key.is_none(),
             "--root-key and --admin-key do not apply to a welcome: they belong to the request"
         );
-        let ready = welcome::join(file, joining, dir)?;
+        let ready = welcome::join(file, options, dir)?;
         print_ready(&ready, "the member that sent the welcome", dir, json);
         return Ok(());
     }
     let mut draft = Draft::read(file)?;
-    let joined = draft.join(file, joining, dir)?;
+    let joined = draft.join(file, options, dir)?;
     let name = &draft.outline().name;
     let terms = terms(draft.outline());
     let file = file.display();
     print_terms(&terms, json);
     match joined {
-        Joined::Unsigned => output::result(
+        JoinStatus::Unsigned => output::result(
             json,
             &json!({ "network": name, "awaiting": draft.awaiting(), "unsigned": true }),
             format_args!(
@@ -68,7 +68,7 @@ pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::R
                 unsigned(&draft)?
             ),
         ),
-        Joined::Awaiting(members) => output::result(
+        JoinStatus::Awaiting(members) => output::result(
             json,
             &json!({ "network": name, "awaiting": members }),
             format_args!(
@@ -78,7 +78,7 @@ pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::R
                 members.join(", ")
             ),
         ),
-        Joined::Ready(ready) => {
+        JoinStatus::Ready(ready) => {
             print_ready(&ready, "every other member", dir, json);
             if !json {
                 output::line(format_args!(
@@ -208,8 +208,8 @@ fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
 }
 
 /// Creates a request to join.
-pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
-    let request = Request::create(asking, dir, to)?;
+pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
+    let request = Request::create(options, dir, to)?;
     let channel = request.channel();
     let action = request.action();
     // This key signed the whole request, so its id is the only one that voters must compare.
@@ -218,8 +218,8 @@ pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Re
         other => ("identity", &other.new_nodes()[0].request.successor.identity_key),
     };
     let key_id = KeyId::of(key).to_string();
-    let member = &asking.member;
-    let node = asking.node;
+    let member = &options.member;
+    let node = options.node;
     let to = to.display();
     let mut first = String::new();
     if request.is_unsigned() {

@@ -4,7 +4,7 @@ use std::{num::NonZeroUsize, path::PathBuf};
 
 use clap::Args;
 use precinto_admin::setup::{
-    backup::{self, Description, Routine, SavedLedger, Target, VaultCheck},
+    backup::{self, BackupJob, Description, SavedLedger, Target, VaultCheck},
     successor::{self, NewNode, REQUEST_FILE, Successor},
 };
 use precinto_server::{key_source::KeySource, keyfile, node_config::MAIN_CHANNEL};
@@ -31,8 +31,8 @@ pub struct BackupArgs {
     /// Create the backup in this directory, with the node's number and the time in its name
     #[arg(long, value_name = "DIR")]
     into: Option<PathBuf>,
-    /// After a good backup, keep only the newest backup of each of this many days in --into, also
-    /// of the member's retired nodes
+    /// After a successful backup, keep only one backup per day in --into, for this many days. Also
+    /// applies to backups of the member's retired nodes
     #[arg(long, value_name = "DAYS", conflicts_with = "to")]
     keep: Option<NonZeroUsize>,
     /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret
@@ -138,13 +138,13 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     };
     let is_encrypted = !recipients.is_empty();
     let scratch = std::env::temp_dir();
-    let routine = Routine {
+    let job = BackupJob {
         target,
         recipients,
         with_ledger: args.ledger,
         check_in: args.check.then_some(&scratch),
     };
-    let (file, saved, mut warnings) = routine.run(&args.node_dir)?;
+    let (file, saved, mut warnings) = job.run(&args.node_dir)?;
     if !is_encrypted {
         let opens = match saved.key_source {
             Some(_) => "It shows the accounts, the audit trail and any ledger",
@@ -171,7 +171,7 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     failure.map_or(Ok(()), |it| Err(it.into()))
 }
 
-/// Returns the failure of a backup that lacks own records.
+/// Returns a failure if the backup lacks some of the member's own records.
 fn incomplete(saved: &Description) -> Option<Failure> {
     let lacks = Vec::from_iter(saved.channels.iter().filter_map(|it| it.shortfall()));
     let hint = "keep the earlier backups, which may have those records. `precinto exchange status` lists the records";
@@ -301,11 +301,11 @@ fn summary(saved: &Description) -> String {
 /// Creates a node from a backup.
 pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
-    let mut made =
+    let mut created =
         successor::restore(file, identity.as_deref(), &args.disable, &args.new, &args.to)?;
-    let time = made.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
-    if let Some(enabled) = &made.enabled {
-        made.warnings.push(format!(
+    let time = created.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
+    if let Some(enabled) = &created.enabled {
+        created.warnings.push(format!(
             "accounts, passwords and tokens are as of {time}, so any that were disabled or revoked later work again. \
              Enabled accounts: {}. To disable some before the node starts, remove {} and repeat the command with \
              --disable NAME",
@@ -313,17 +313,17 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
             args.to.display()
         ));
     }
-    if made.backup_ms.is_some() {
-        made.warnings.push(format!(
+    if created.backup_ms.is_some() {
+        created.warnings.push(format!(
             "own records filed after {time} return from the member's other nodes, and from partners that hold them in full. \
              `precinto exchange status` lists the others as lost"
         ));
-        made.warnings.push(format!(
+        created.warnings.push(format!(
             "the audit trail lacks the lines after {time}, and will record that gap. Keep any later files of the old node's \
              trail: the new node reuses their line numbers"
         ));
     }
-    print(&made, &args.new, json);
+    print(&created, &args.new, json);
     Ok(())
 }
 
@@ -333,14 +333,14 @@ pub fn prepare(args: &PrepareArgs, json: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn print(made: &Successor, new: &NewNode, json: bool) {
+fn print(created: &Successor, new: &NewNode, json: bool) {
     let node = new.node;
-    let replaces = made.replaces;
-    let dir = made.channels[0].1.display();
+    let replaces = created.replaces;
+    let dir = created.channels[0].1.display();
     let mut replace = String::new();
     let mut promote = String::new();
     let mut channels = Vec::new();
-    for (name, place) in &made.channels {
+    for (name, place) in &created.channels {
         let request = place.join(REQUEST_FILE).display().to_string();
         let option =
             if name == MAIN_CHANNEL { String::new() } else { format!(" --channel {name}") };
@@ -354,9 +354,9 @@ fn print(made: &Successor, new: &NewNode, json: bool) {
         "replaces": replaces,
         "request": channels[0]["request"],
         "channels": channels,
-        "backup_ms": made.backup_ms,
-        "enabled_accounts": made.enabled,
-        "warnings": made.warnings,
+        "backup_ms": created.backup_ms,
+        "enabled_accounts": created.enabled,
+        "warnings": created.warnings,
     });
     output::result(
         json,
@@ -367,10 +367,10 @@ fn print(made: &Successor, new: &NewNode, json: bool) {
              node was a voter, run:\n\n{promote}\nIf most voters are lost, pass the request to `precinto root recover` instead."
         ),
     );
-    warn(&made.warnings, json);
+    warn(&created.warnings, json);
 }
 
-/// Prints warnings for people. The JSON result has them as a field.
+/// Prints warnings in text mode. The JSON result has them as a field.
 fn warn(warnings: &[String], json: bool) {
     for warning in warnings.iter().filter(|_| !json) {
         output::notice(format_args!("warning: {}", output::plain(warning)));

@@ -29,7 +29,7 @@ use crate::{
     target::Target,
 };
 
-/// What to do with proposals.
+/// The subcommands of `precinto proposal`.
 #[derive(Debug, Subcommand)]
 pub enum ProposalCommand {
     /// Propose changes, which take effect together when enough members have voted yes. Proposing is
@@ -78,7 +78,7 @@ pub enum Choice {
     No,
 }
 
-/// Who signs a call.
+/// The option that selects the signer of a call.
 #[derive(Debug, Args)]
 pub struct Author {
     /// Sign with this key of an admin, a file or a PKCS#11 URI; default: the node signs for the
@@ -102,8 +102,8 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
         }
         ProposalCommand::Vote { proposal, vote, force, author } => {
             let approve = vote == Choice::Yes;
-            // Read first, because the deciding ballot closes the proposal. The ballot itself
-            // reports an unknown one.
+            // Read the cautions first, because the deciding ballot closes the proposal. An error is
+            // ignored here, since the vote itself reports an unknown proposal.
             let before = client.proposal_cautions(proposal).await;
             let answer = match &author.admin_key {
                 None => client.vote(proposal, approve, force).received().await?,
@@ -134,7 +134,7 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
 
 /// A proposal or a preview with its cautions, as JSON.
 #[derive(Serialize)]
-struct Cautioned<'a, T> {
+struct WithCautions<'a, T> {
     #[serde(flatten)]
     subject: &'a T,
     cautions: &'a [ProposalWarning],
@@ -148,7 +148,7 @@ fn print(
 ) {
     let subject = &answer.part("proposal", |it| it.proposal.clone());
     if json {
-        output::json(&Cautioned { subject, cautions })
+        output::json(&WithCautions { subject, cautions })
     } else {
         show::proposal(subject, cautions, channel)
     }

@@ -16,7 +16,7 @@ use precinto_protocol::{
     registry::{MethodPolicy, NodeRole},
 };
 
-use super::{Author, Cautioned, print, refuse_warnings, show, submit};
+use super::{Author, WithCautions, print, refuse_warnings, show, submit};
 use crate::{
     exit::Failure,
     output::{self, received::Receive},
@@ -160,7 +160,7 @@ pub(super) async fn run(
     let cautions = client.preview_cautions(&terms).await?;
     if args.preview {
         if json {
-            output::json(&Cautioned { subject: &preview, cautions: &cautions });
+            output::json(&WithCautions { subject: &preview, cautions: &cautions });
         } else {
             show::preview(&preview, &cautions);
         }

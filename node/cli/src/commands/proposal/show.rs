@@ -6,7 +6,7 @@ use precinto_client::types::{
 
 use crate::output::{self, Table, line, plain, time};
 
-/// Characters of a reason that a list shows.
+/// Maximum number of characters of a proposal's reason in the list.
 const LISTED_CHARS: usize = 60;
 
 fn row<const N: usize>(table: &mut Table, cells: [&str; N]) {

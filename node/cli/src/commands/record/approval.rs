@@ -16,10 +16,10 @@ use crate::{
     },
 };
 
-/// Proposals of one request: each is signed and sent by itself.
+/// Maximum number of proposals per request. The node signs and submits each proposal separately.
 const BATCH: usize = 100;
 
-/// What is decided about, as `record pending` shows it.
+/// Arguments of `record approve` and `record decline`.
 #[derive(Debug, Args)]
 pub struct Decision {
     /// Type of the records
@@ -30,14 +30,14 @@ pub struct Decision {
     proposals: Vec<String>,
 }
 
-/// Prints what waits, or the document of one proposal.
+/// Lists the pending proposals, or prints the document of one proposal.
 pub(super) async fn pending(
     client: &Client,
     record_type: RecordType,
     proposal: Option<String>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let waiting = waiting(client, record_type).await?;
+    let waiting = fetch_pending(client, record_type).await?;
     if let Some(proposal) = proposal {
         let chosen = choose(&waiting, &[proposal])?.remove(0);
         if chosen.withdrawal.is_some() {
@@ -57,13 +57,13 @@ pub(super) async fn pending(
 }
 
 impl Decision {
-    /// Approves them.
+    /// Approves the selected proposals.
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let waiting = waiting(client, self.record_type).await?;
+        let waiting = fetch_pending(client, self.record_type).await?;
         let chosen = choose(&waiting, &self.proposals)?;
         let mut results = Received::list();
         for batch in chosen.chunks(BATCH) {
-            let proposals: Vec<(&str, &str)> = batch.iter().map(|it| named(it)).collect();
+            let proposals: Vec<(&str, &str)> = batch.iter().map(|it| id_and_proposal(it)).collect();
             let kind = self.record_type.name();
             let answer = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
             results.gather(answer, "results", |it| &mut it.results);
@@ -97,12 +97,12 @@ impl Decision {
         if refused { Err(Found.into()) } else { Ok(()) }
     }
 
-    /// Drops them.
+    /// Declines the selected proposals.
     pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let waiting = waiting(client, self.record_type).await?;
+        let waiting = fetch_pending(client, self.record_type).await?;
         let chosen = choose(&waiting, &self.proposals)?;
         for declined in &chosen {
-            client.decline_record(self.record_type.name(), named(declined)).await?;
+            client.decline_record(self.record_type.name(), id_and_proposal(declined)).await?;
             if !json {
                 output::line(format_args!("declined: record {}", declined.id));
             }
@@ -115,7 +115,7 @@ impl Decision {
     }
 }
 
-async fn waiting(
+async fn fetch_pending(
     client: &Client,
     record_type: RecordType,
 ) -> anyhow::Result<Received<Vec<PendingRecord>>> {
@@ -138,35 +138,35 @@ fn action(proposal: &PendingRecord) -> String {
     }
 }
 
-fn named(record: &PendingRecord) -> (&str, &str) {
+fn id_and_proposal(record: &PendingRecord) -> (&str, &str) {
     (&record.id, &record.proposal)
 }
 
-/// The proposals that begin like this: exactly one for each.
+/// Returns the proposal that matches each prefix. Fails unless each prefix has exactly one match.
 fn choose<'w>(
     waiting: &'w [PendingRecord],
-    begins: &[String],
+    prefixes: &[String],
 ) -> anyhow::Result<Vec<&'w PendingRecord>> {
-    let one = |begin: &String| {
-        let mut fitting = waiting.iter().filter(|it| it.proposal.starts_with(begin.as_str()));
-        match (fitting.next(), fitting.next()) {
+    let one = |prefix: &String| {
+        let mut matching = waiting.iter().filter(|it| it.proposal.starts_with(prefix.as_str()));
+        match (matching.next(), matching.next()) {
             (Some(only), None) => Ok(only),
             (None, _) => {
                 let hint = "see `precinto record pending`: the proposal may have been replaced, approved or declined";
                 Err(Failure::failed(
                     "unknown-proposal",
-                    format!("no pending proposal begins with {begin}"),
+                    format!("no pending proposal begins with {prefix}"),
                     hint,
                 )
                 .into())
             }
             (Some(_), Some(_)) => {
-                let message = format!("several proposals begin with {begin}");
+                let message = format!("several proposals begin with {prefix}");
                 Err(Failure::usage("ambiguous", message, "specify a longer prefix").into())
             }
         }
     };
-    begins.iter().map(one).collect()
+    prefixes.iter().map(one).collect()
 }
 
 fn table(waiting: &[PendingRecord]) -> Table {
@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_beginning_names_a_proposal_if_no_other_has_it() {
+    fn a_unique_prefix_selects_a_proposal() {
         let waiting = ["ab1", "ab2", "c"].map(|proposal| PendingRecord {
             id: format!("id of {proposal}"),
             proposal: proposal.into(),
@@ -199,8 +199,8 @@ mod tests {
             proposed_ms: 0,
             record: None,
         });
-        let chosen = |begin: &str| {
-            let chosen = choose(&waiting, &[begin.into()]);
+        let chosen = |prefix: &str| {
+            let chosen = choose(&waiting, &[prefix.into()]);
             chosen.map(|it| it[0].id.as_str()).map_err(|error| error.to_string())
         };
         assert_eq!(chosen("c"), Ok("id of c"));

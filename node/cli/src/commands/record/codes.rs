@@ -4,7 +4,7 @@ use precinto_records::CodeList;
 
 use crate::output::{self, Table};
 
-/// Shows what the codes of a list mean, or which lists there are.
+/// Prints the codes of `list` with their meanings. Without `list`, prints the available lists.
 pub(super) fn show(list: Option<&str>, json: bool) {
     match list.map(CodeList::named) {
         Some(list) if json => output::json(&list),

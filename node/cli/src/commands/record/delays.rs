@@ -9,17 +9,17 @@ use precinto_client::{
 };
 use serde::Serialize;
 
-use super::find::{AT_ONCE, Filter, PAGE};
+use super::find::{Filter, MAX_CONCURRENT_REQUESTS, PAGE_SIZE};
 use crate::output::{self, Table, progress::Progress};
 
-/// `record delays`. All that is given must fit.
+/// Arguments of `record delays`. A record must match all specified filters.
 #[derive(Debug, Args)]
 pub struct Delays {
     #[command(flatten)]
     filter: Filter,
 }
 
-/// Times within which shares of the records had come a step further, in milliseconds.
+/// The median, 90th percentile and maximum of the delay of one step, in milliseconds.
 #[derive(Serialize)]
 struct Step {
     step: &'static str,
@@ -29,7 +29,8 @@ struct Step {
 }
 
 impl Delays {
-    /// Tells how late the records were in their first versions: a correction is no late finding.
+    /// Prints the delays of the matching records. Uses each record's first version, so that a
+    /// correction does not count as a late report.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let query = self.filter.read();
         let mut delays = Vec::new();
@@ -37,11 +38,12 @@ impl Delays {
         let mut cursor = None::<String>;
         let mut progress = Progress::new("Reading", None, !json);
         loop {
-            let page = query.clone().page(client, cursor, PAGE).await?;
+            let page = query.clone().page(client, cursor, PAGE_SIZE).await?;
             count += page.records.len();
             progress.add(page.records.len());
             let first = page.records.into_iter().map(|it| first_delay(client, query.kind, it));
-            let first: Vec<_> = stream::iter(first).buffered(AT_ONCE).try_collect().await?;
+            let first: Vec<_> =
+                stream::iter(first).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
             delays.extend(first.into_iter().flatten());
             cursor = page.next;
             if cursor.is_none() {
@@ -51,14 +53,19 @@ impl Delays {
         drop(progress);
         let steps = if delays.is_empty() { Vec::new() } else { steps(&delays) };
         if json {
-            let told = delays.len();
-            output::json(&serde_json::json!({ "records": count, "told": told, "steps": steps }));
+            let with_delay = delays.len();
+            output::json(
+                &serde_json::json!({ "records": count, "told": with_delay, "steps": steps }),
+            );
         } else {
             output::table(&table(&steps));
-            let silent = count - delays.len();
-            let silent =
-                if silent > 0 { format!("; {silent} without delay data") } else { String::new() };
-            output::line(format_args!("{count} records{silent}"));
+            let without_delay = count - delays.len();
+            let without_delay = if without_delay > 0 {
+                format!("; {without_delay} without delay data")
+            } else {
+                String::new()
+            };
+            output::line(format_args!("{count} records{without_delay}"));
         }
         Ok(())
     }
@@ -76,7 +83,7 @@ async fn first_delay(
     Ok(first.delay)
 }
 
-/// Of at least one delay.
+/// Computes the percentiles of each step. `delays` must not be empty.
 fn steps(delays: &[Delay]) -> Vec<Step> {
     let step = |step, delay: fn(&Delay) -> u64| {
         let mut times: Vec<u64> = delays.iter().map(delay).collect();
@@ -106,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_are_of_all_records() {
+    fn percentiles_cover_all_records() {
         let delays: Vec<Delay> =
             (1..=20).rev().map(|it| Delay { entry_ms: it, recording_ms: 100 - it }).collect();
         let [entry, _, together] = &steps(&delays)[..] else { panic!("three steps") };

@@ -10,16 +10,15 @@ use precinto_wire::additions;
 
 use crate::{exit::Failure, input, reading};
 
-/// A document, and its place in the file.
+/// A document, and its position in the file.
 pub(crate) struct Document {
     pub(crate) place: Place,
     pub(crate) text: String,
 }
 
-/// Reads the documents of `file`: one that may span lines, an array of documents, or one on each
-/// line.
+/// Reads the documents of `file`, which holds a single JSON document, a JSON array, or JSON Lines.
 ///
-/// The file is read whole, so that all its errors are known before anything is filed.
+/// The whole file is read, so that all its errors are known before anything is filed.
 ///
 /// # Errors
 /// If the file cannot be read, is a table, has a syntax error outside JSON Lines, or holds no
@@ -33,14 +32,18 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
         }
         _ => reading::failure(file, error),
     })?;
-    placed(file, documents)
+    with_positions(file, documents)
 }
 
-/// Gives the documents of `file`, each of which comes with its line, their places.
+/// Converts pairs of line number and text into [`Document`]s. If several documents share a line,
+/// each also gets its ordinal number.
 ///
 /// # Errors
 /// If there are no documents.
-pub(crate) fn placed(file: &Path, documents: Vec<(u64, String)>) -> anyhow::Result<Vec<Document>> {
+pub(crate) fn with_positions(
+    file: &Path,
+    documents: Vec<(u64, String)>,
+) -> anyhow::Result<Vec<Document>> {
     ensure!(!documents.is_empty(), "{} contains no documents", file.display());
     let shares_lines = documents.windows(2).any(|pair| pair[0].0 == pair[1].0);
     let document = |(at, (line, text))| Document {
@@ -52,7 +55,7 @@ pub(crate) fn placed(file: &Path, documents: Vec<(u64, String)>) -> anyhow::Resu
 
 /// Describes how a version differs from a current one, starting with a comma. `added` has the newer
 /// fields of `record`.
-pub(super) fn marks(record: &KeptRecord, added: &additions::Record) -> String {
+pub(super) fn state_suffix(record: &KeptRecord, added: &additions::Record) -> String {
     let withdrawn = record.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
     let state = match added.state.as_deref() {
         Some("withdrawn") if withdrawn.is_none() => ", withdrawn later",
@@ -64,8 +67,8 @@ pub(super) fn marks(record: &KeptRecord, added: &additions::Record) -> String {
     withdrawn.unwrap_or_default() + state
 }
 
-/// Says that a partner's record is partial or no longer covered, where the output does not show
-/// that.
+/// Prints a note if a partner's record is partial, or no longer covered by an agreement. Used by
+/// commands whose output does not show those terms.
 pub(super) fn note_terms(record: &KeptRecord) {
     if record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty()) {
         crate::output::notice(format_args!("note: no agreement in force covers this record"));
@@ -75,10 +78,10 @@ pub(super) fn note_terms(record: &KeptRecord) {
     }
 }
 
-/// The document of a record.
+/// Returns the document of a record.
 ///
 /// # Errors
-/// If the node that was asked does not have it.
+/// If the target node does not have the document.
 pub(super) fn of<'a>(
     record: &'a KeptRecord,
     added: &additions::Record,
@@ -119,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_is_told_where_it_belongs() {
+    fn a_table_is_refused_as_not_json() {
         for table in [&b"reference,kind\nA,control\n"[..], b"PAR1\x15\x04\xff"] {
             let file = tempfile::NamedTempFile::new().unwrap();
             std::fs::write(file.path(), table).unwrap();

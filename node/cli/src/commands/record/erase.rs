@@ -14,9 +14,9 @@ use crate::{
     },
 };
 
-/// `record erase-replaced`.
+/// Arguments of `record erase-replaced`.
 #[derive(Debug, Args)]
-pub struct Replaced {
+pub struct EraseReplacedArgs {
     /// Type of the record
     #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
     record_type: RecordType,
@@ -27,10 +27,10 @@ pub struct Replaced {
     follows: Option<u32>,
 }
 
-/// `record erase-copies`.
+/// Arguments of `record erase-copies`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("what").args(["record_type", "all"]).required(true))]
-pub struct Copies {
+pub struct EraseCopiesArgs {
     /// Type of one record
     #[arg(value_parser = Named(&FILED, RecordType::name), requires = "id")]
     record_type: Option<RecordType>,
@@ -66,7 +66,7 @@ pub(super) fn report(
     Ok(())
 }
 
-impl Replaced {
+impl EraseReplacedArgs {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let kind = self.record_type.name();
         let id = self.id;
@@ -80,7 +80,7 @@ impl Replaced {
     }
 }
 
-impl Copies {
+impl EraseCopiesArgs {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let record = self.record_type.map(RecordType::name).zip(self.id.as_deref());
         let answer = client.erase_copies(&self.member, record, Some(WAIT)).received().await?;

@@ -31,20 +31,20 @@ use crate::{
     output::{self, progress::Progress},
 };
 
-/// Documents of one request: so few that it stays below what a node reads, and that progress is
-/// seen.
+/// Maximum number of documents per request. It stays below the node's limit, and keeps the progress
+/// bar moving.
 pub(super) const BATCH: usize = 250;
 
-/// Bytes of their documents: a node reads 4 MiB of a request.
+/// Maximum total size of the documents in a request. A node accepts requests of up to 4 MiB.
 pub(super) const BATCH_BYTES: usize = 3 * 1024 * 1024;
 
-/// Requests at once: while one is ordered the next is checked.
+/// Number of concurrent requests, so that the node validates one batch while it orders another.
 pub(super) const IN_FLIGHT: usize = 4;
 
-/// Bad documents that are shown to people: who has more sees the cause in these.
+/// Maximum number of invalid documents in the text output. The first few usually show the cause.
 const MAX_SHOWN: usize = 20;
 
-/// `record file`.
+/// Arguments of `record file`.
 #[derive(Debug, Args)]
 pub struct File {
     /// Type of the records
@@ -63,46 +63,46 @@ pub struct File {
     restore: bool,
 }
 
-/// What became of a file.
+/// The result of `record file`.
 #[derive(Debug, Default, Serialize)]
 struct Report {
     /// New records and new versions.
     filed: usize,
-    /// New ones that were not final in time.
+    /// Records whose transactions were not final in time.
     pending: usize,
-    /// The ledger had the same.
+    /// Records that were already on the ledger with the same content.
     unchanged: usize,
-    /// They wait for a second person.
+    /// Records that await four-eyes approval.
     proposed: usize,
-    /// Bad documents, or refused ones.
-    refused: Vec<Refused>,
-    /// How long it took.
+    /// Documents that are invalid or were refused.
+    refused: Vec<RefusedDocument>,
+    /// Duration of the command.
     seconds: f64,
-    /// Of a file with one document, its record.
+    /// The resulting record, if the file had exactly one document.
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<Filing>,
 }
 
 /// A document that was not filed.
 #[derive(Debug, Serialize)]
-struct Refused {
-    /// Where it begins.
+struct RefusedDocument {
+    /// The document's position in the file.
     #[serde(flatten)]
     place: Place,
-    /// Everything that is wrong with it.
+    /// The document's validation errors.
     faults: Vec<Fault>,
-    /// Why the node or the ledger refused it.
+    /// The reason why the node or the ledger refused the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<precinto_client::Problem>,
 }
 
-/// Says everything that is wrong with the documents of a file.
+/// Validates the documents of a file offline, and prints the errors.
 pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow::Result<()> {
     let mut documents = documents::read(file)?;
     let count = documents.len();
     let mut refused = unwrap_exported(&mut documents, None);
     refused.extend(faults(record_type, &documents));
-    refuse_rivals(record_type, &documents, &mut refused);
+    refuse_conflicts(record_type, &documents, &mut refused);
     if json {
         let good = count - refused.len();
         output::json(&serde_json::json!({ "good": good, "refused": refused }));
@@ -113,9 +113,12 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     if refused.is_empty() { Ok(()) } else { Err(Found.into()) }
 }
 
-/// Replaces each line of `record find --export` by its document. Removes and returns those that
-/// `member` must not file.
-fn unwrap_exported(documents: &mut Vec<documents::Document>, member: Option<&str>) -> Vec<Refused> {
+/// Replaces each line that `record find --export` wrote with the document inside it. Removes and
+/// returns the documents that `member` must not file.
+fn unwrap_exported(
+    documents: &mut Vec<documents::Document>,
+    member: Option<&str>,
+) -> Vec<RefusedDocument> {
     let mut refused = Vec::new();
     documents.retain_mut(|document| {
         let Some(listed) = Listed::read(&document.text) else { return true };
@@ -126,14 +129,18 @@ fn unwrap_exported(documents: &mut Vec<documents::Document>, member: Option<&str
                 code: error.code.into(),
                 hint: format!("{}; {}", error.reason, error.hint),
             };
-            refused.push(Refused { place: document.place, faults: vec![fault], error: None });
+            refused.push(RefusedDocument {
+                place: document.place,
+                faults: vec![fault],
+                error: None,
+            });
         };
         unwrapped.map_err(refuse).is_ok()
     });
     refused
 }
 
-fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Refused> {
+fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<RefusedDocument> {
     let checker = Checker::new(Tables::default());
     let schema = Schema::newest(record_type);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
@@ -150,16 +157,16 @@ fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Ref
         let fault =
             |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
         let faults = faults.into_iter().map(fault).collect();
-        Some(Refused { place: document.place, faults, error: None })
+        Some(RefusedDocument { place: document.place, faults, error: None })
     };
     documents.iter().filter_map(bad).collect()
 }
 
 /// Adds the valid documents that contradict each other to `refused`, and sorts the list.
-fn refuse_rivals(
+fn refuse_conflicts(
     record_type: RecordType,
     documents: &[documents::Document],
-    refused: &mut Vec<Refused>,
+    refused: &mut Vec<RefusedDocument>,
 ) {
     let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
     let valid = documents.iter().filter(|it| !bad.contains(&it.place));
@@ -169,19 +176,19 @@ fn refuse_rivals(
         );
         let code = precinto_records::Fault::Contradiction.code().into();
         let faults = vec![Fault { pointer: String::new(), code, hint }];
-        refused.push(Refused { place, faults, error: None });
+        refused.push(RefusedDocument { place, faults, error: None });
     }
     refused.sort_by_key(|it| it.place);
 }
 
 impl File {
-    /// Of all documents of `file`, which are good.
+    /// Creates the arguments that file all documents of `file`, with default options.
     pub fn of(record_type: RecordType, file: PathBuf) -> File {
         File { record_type, file, skip_bad: false, follows: None, restore: false }
     }
 
-    /// Files the documents, once the node has checked all of them: it knows codes and schemas that
-    /// this program may not.
+    /// Files the documents after the node has validated all of them. The node may know codes and
+    /// schemas that this binary does not.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let began = Instant::now();
         let mut documents = documents::read(&self.file)?;
@@ -198,9 +205,9 @@ impl File {
         if documents.iter().any(|it| Listed::read(&it.text).is_some()) {
             refused = unwrap_exported(&mut documents, Some(&client.status().await?.member));
         }
-        // What fits into no request.
-        let unfit: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
-        refused.extend(faults(self.record_type, &unfit));
+        // Oversized or malformed documents cannot be sent, so they are validated locally.
+        let unsendable: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
+        refused.extend(faults(self.record_type, &unsendable));
         let mut follows = BTreeMap::new();
         let mut warned = BTreeSet::new();
         self.send(
@@ -220,15 +227,16 @@ impl File {
                         output::notice(format_args!("line {place}: warning: {pointer}: {hint}"));
                     }
                 }
-                refused.extend(Refused::of(place, result.filing));
+                refused.extend(RefusedDocument::of(place, result.filing));
             },
         )
         .await?;
-        // The node names a rival by its position in a request, and sees none in another request.
+        // Detect conflicting documents locally instead. The node sees only conflicts within one
+        // request, and reports positions in the request rather than lines.
         refused.retain(|it| {
             !it.faults.iter().any(|it| it.pointer.is_empty() && it.code == "contradiction")
         });
-        refuse_rivals(self.record_type, &documents, &mut refused);
+        refuse_conflicts(self.record_type, &documents, &mut refused);
         if !refused.is_empty() && !self.skip_bad {
             print(&refused);
             let example =
@@ -256,18 +264,18 @@ impl File {
         report.conclude(json)
     }
 
-    /// Sends documents in batches, and hands what became of each to `told`, with its place.
+    /// Sends documents in batches, and calls `on_result` with each document's position and result.
     async fn send(
         &self,
         client: &Client,
         mode: BatchMode,
         documents: &[documents::Document],
         follows: &BTreeMap<Place, u32>,
-        shown: bool,
-        mut told: impl FnMut(Place, ComparedFiling),
+        show_progress: bool,
+        mut on_result: impl FnMut(Place, ComparedFiling),
     ) -> Result<(), ClientError> {
         let what = if mode == BatchMode::Check { "Checking" } else { "Filing" };
-        let mut progress = Progress::new(what, Some(documents.len()), shown);
+        let mut progress = Progress::new(what, Some(documents.len()), show_progress);
         let send = async |batch: &[documents::Document]| {
             let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
             let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
@@ -280,7 +288,7 @@ impl File {
         while let Some(answer) = answers.next().await {
             for (filing, place) in answer?.into_iter().zip(&mut places) {
                 progress.add(1);
-                told(place, filing);
+                on_result(place, filing);
             }
         }
         Ok(())
@@ -301,21 +309,21 @@ pub(super) async fn send_batch(
     client.file_records_with(record_type.name(), documents, &options, Some(WAIT)).await
 }
 
-/// Whether a text can be a record as far as its bytes tell.
+/// Whether a text is valid JSON, and within the size limit of a record.
 pub(crate) fn is_fit(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
 }
 
-/// Whether a node before release 0.5 reports a change as filed, although its transaction is not
-/// committed.
+/// Whether a change is reported as filed although its transaction is not committed. Nodes before
+/// release 0.5 report this.
 pub(super) fn is_pending(filing: &Filing) -> bool {
     filing.outcome == "filed" && filing.transaction.as_ref().is_some_and(|it| it.height.is_none())
 }
 
-impl Refused {
-    /// If that is what became of a document.
-    fn of(place: Place, Filing { outcome, faults, error, .. }: Filing) -> Option<Refused> {
-        (outcome == "refused").then_some(Refused { place, faults, error })
+impl RefusedDocument {
+    /// Returns the refusal in a filing result, or `None` if the document was accepted.
+    fn of(place: Place, Filing { outcome, faults, error, .. }: Filing) -> Option<RefusedDocument> {
+        (outcome == "refused").then_some(RefusedDocument { place, faults, error })
     }
 }
 
@@ -326,8 +334,8 @@ impl Report {
             "filed" => self.filed += 1,
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,
-            // Since it was checked.
-            _ => return self.refused.extend(Refused::of(place, filing)),
+            // The document passed the earlier check, but was refused when it was filed.
+            _ => return self.refused.extend(RefusedDocument::of(place, filing)),
         }
         self.record = only.then_some(filing);
     }
@@ -366,7 +374,7 @@ impl Report {
     }
 }
 
-/// Documents as they go into requests.
+/// Splits documents into batches that each fit into one request.
 pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents::Document]> {
     let mut batches = Vec::new();
     while !documents.is_empty() {
@@ -382,8 +390,8 @@ pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents:
     batches
 }
 
-fn print(refused: &[Refused]) {
-    for Refused { place, faults, error } in refused.iter().take(MAX_SHOWN) {
+fn print(refused: &[RefusedDocument]) {
+    for RefusedDocument { place, faults, error } in refused.iter().take(MAX_SHOWN) {
         for fault in faults {
             let Fault { pointer, code, hint } = fault;
             let text = format!("{pointer} {hint}");
@@ -412,7 +420,7 @@ mod tests {
         };
         let documents: Vec<_> = written.into_iter().zip(1..).map(document).collect();
         let mut refused = Vec::new();
-        refuse_rivals(RecordType::ControlResult, &documents, &mut refused);
+        refuse_conflicts(RecordType::ControlResult, &documents, &mut refused);
         assert_eq!(refused.iter().map(|it| it.place.line).collect::<Vec<_>>(), [1, 3, 5]);
     }
 

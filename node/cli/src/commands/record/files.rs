@@ -20,7 +20,7 @@ use crate::{
     output::{self, progress::Progress, received::Receive},
 };
 
-/// Sends a file to the node, from where it was interrupted. `quiet`: without showing how far it is.
+/// Uploads a file to the node, or resumes an interrupted upload. `quiet` hides the progress bar.
 pub async fn attach(path: &Path, client: &Client, quiet: bool) -> anyhow::Result<Hash> {
     let unreadable = || format!("cannot read {}", path.display());
     let sent = upload(&mut File::open(path).with_context(unreadable)?, client, quiet).await;
@@ -87,16 +87,16 @@ pub(crate) fn digest(file: &mut impl Read) -> io::Result<(Hash, u64)> {
     }
 }
 
-/// Empty at the end.
+/// Reads the next chunk, which is empty at the end of the file.
 fn next_chunk(file: &mut impl Read) -> io::Result<Vec<u8>> {
     let mut chunk = Vec::with_capacity(CHUNK_BYTES);
     file.take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;
     Ok(chunk)
 }
 
-/// Of a record, what it says about its files.
+/// The fields of a record that list its files.
 #[derive(Deserialize)]
-struct Listed {
+struct RecordFiles {
     #[serde(default)]
     images: Vec<ListedFile>,
     #[serde(default)]
@@ -112,21 +112,21 @@ struct ListedFile {
     bytes: u64,
     #[serde(default)]
     format: String,
-    /// Of a document or table.
+    /// Set instead of `format` for the file of a document or a table.
     #[serde(default)]
     media_type: String,
 }
 
 impl ListedFile {
-    /// What the name of such a file ends with.
+    /// Returns the extension for the file's name.
     fn extension(&self) -> &str {
         let subtype = self.media_type.rsplit('/').next().unwrap_or_default();
         if self.format.is_empty() { subtype } else { &self.format }
     }
 }
 
-/// Writes all files of a record to a directory, each as `<sha256>.<format>`; those that are there
-/// stay.
+/// Downloads all files of a record to a directory, each as `<sha256>.<format>`. Skips files that
+/// already exist.
 pub(super) async fn fetch(
     client: &Client,
     (record_type, id, member): (RecordType, &str, Option<&str>),
@@ -137,7 +137,7 @@ pub(super) async fn fetch(
     let added: additions::Record = record.decode()?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
     documents::note_terms(&record);
-    let Listed { images, spectra, photos, file } =
+    let RecordFiles { images, spectra, photos, file } =
         serde_json::from_str(documents::of(&record, &added, is_lost)?)?;
     fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     let mut files = Vec::new();
@@ -159,7 +159,8 @@ pub(super) async fn fetch(
     Ok(())
 }
 
-/// A file that is there is whole, and the right one.
+/// Downloads a file under a temporary name, so that `target` exists only once it is complete and
+/// verified.
 async fn write(
     client: &Client,
     record: (&str, &str, &str),

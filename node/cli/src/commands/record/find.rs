@@ -20,7 +20,7 @@ use serde_json::{Value, value::RawValue};
 
 use super::{outline, table::RecordTable};
 use crate::{
-    coverage::Needed,
+    coverage::RequiredRecords,
     cut_off,
     named::Named,
     output::{
@@ -29,10 +29,10 @@ use crate::{
     },
 };
 
-/// Records of one page: the most that the interface gives.
-pub(super) const PAGE: u32 = 100;
+/// Number of records per request; the API's maximum.
+pub(super) const PAGE_SIZE: u32 = 100;
 
-/// Which records are looked for. All that is given must fit.
+/// Options that select records. A record must match all specified filters.
 #[derive(Debug, Args)]
 pub(super) struct Filter {
     /// Type of the records
@@ -100,7 +100,7 @@ pub(super) struct Filter {
     until: Option<String>,
 }
 
-/// `record find`.
+/// Arguments of `record find`.
 #[derive(Debug, Args)]
 pub struct Find {
     #[command(flatten)]
@@ -191,14 +191,15 @@ impl Filter {
 }
 
 impl Find {
-    /// Finds them.
+    /// Lists or exports the matching records.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let create = |file| RecordTable::create(file, self.filter.record_type);
         let mut exported = self.output.map(create).transpose()?;
         let mut query = self.filter.read();
         let kind = query.kind;
         if exported.is_some() {
-            // An import would file a partner's record as the member's own.
+            // Export only the member's own records: an import of the table would file a partner's
+            // record as the member's own.
             query.set("member", Some(client.status().await?.member));
         }
         let limit = if self.export { usize::MAX } else { self.limit };
@@ -209,7 +210,7 @@ impl Find {
         let mut resume = None;
         if self.export {
             let member = query.parameters.get("member").map(String::as_str);
-            let needed = Needed { record_type: kind, purpose: self.purpose, member };
+            let needed = RequiredRecords { record_type: kind, purpose: self.purpose, member };
             needed.wait(client, self.incomplete).await?;
         }
         let is_incremental = self.changed_since.is_some();
@@ -222,10 +223,10 @@ impl Find {
         query.set("purpose", self.purpose);
         query.set("changed_since", self.changed_since);
         query.set("withdrawn", self.withdrawn.then_some(true));
-        let request = |cursor: Option<String>, room: usize| {
+        let request = |cursor: Option<String>, remaining: usize| {
             let client = client.clone();
             let query = query.clone();
-            let wanted = PAGE.min(u32::try_from(room).unwrap_or(PAGE));
+            let wanted = PAGE_SIZE.min(u32::try_from(remaining).unwrap_or(PAGE_SIZE));
             tokio::spawn(cut_off::observed(async move {
                 query.page(&client, cursor, wanted).received().await
             }))
@@ -255,7 +256,8 @@ impl Find {
                 page.records.iter().try_for_each(|it| exported.add(it))?;
             } else if !page.records.is_empty() {
                 let rows = page.records.iter().map(|it| row(client, it, self.receipts));
-                let rows: Vec<String> = stream::iter(rows).buffered(AT_ONCE).try_collect().await?;
+                let rows: Vec<String> =
+                    stream::iter(rows).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await?;
                 output::line(format_args!("{}", rows.join("\n")));
             }
         }
@@ -286,8 +288,8 @@ impl Find {
     }
 }
 
-/// What is asked for about single records at the same time.
-pub(super) const AT_ONCE: usize = 8;
+/// Maximum number of concurrent requests about individual records.
+pub(super) const MAX_CONCURRENT_REQUESTS: usize = 8;
 
 /// A record as one line of JSON.
 async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow::Result<String> {
@@ -297,7 +299,7 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
         record: &'a KeptRecord,
         #[serde(skip_serializing_if = "Option::is_none")]
         receipt: Option<String>,
-        /// Not added by `cut_off::marked`, which would respell the document.
+        /// Set here instead of by `cut_off::marked`, which would reformat the document's JSON.
         #[serde(skip_serializing_if = "Option::is_none")]
         node_cut_off_since: Option<String>,
     }
@@ -353,7 +355,7 @@ pub(super) fn reference(document: Option<&RawValue>) -> String {
     ["reference", "number", "name"].iter().find_map(name).unwrap_or("(not shown)").into()
 }
 
-/// Texts and lists of texts, as they stand.
+/// Formats the public facts that are strings or lists of strings, and omits the others.
 fn facts(facts: &Value) -> String {
     let shown = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
@@ -366,9 +368,9 @@ fn facts(facts: &Value) -> String {
     values.filter_map(shown).collect::<Vec<_>>().join(" ")
 }
 
-/// Shows a record to people.
+/// Prints a record as text.
 pub(super) fn print(record: &KeptRecord, added: &additions::Record) {
-    let withdrawn = super::documents::marks(record, added);
+    let withdrawn = super::documents::state_suffix(record, added);
     output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
     output::line(format_args!("owner       {}", record.member));
     output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));

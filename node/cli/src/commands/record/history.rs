@@ -13,10 +13,11 @@ use crate::output::{
     received::{Receive, Received},
 };
 
-/// Characters of a value that are shown: who wants all of it looks at the version.
-const SHOWN: usize = 60;
+/// Maximum number of characters that are shown of a value. `record show --version` prints the whole
+/// value.
+const MAX_VALUE_CHARS: usize = 60;
 
-/// Prints the versions of a record of `member`, of the node's own if absent.
+/// Prints the versions of a record. `member` is its owner, and defaults to the node's member.
 pub(super) async fn run(
     client: &Client,
     (record_type, id, member): (RecordType, &str, Option<&str>),
@@ -47,7 +48,7 @@ fn print(
     RecordVersion { version, author, changes, more_changes }: &RecordVersion,
     added: &additions::Record,
 ) {
-    let withdrawn = super::documents::marks(version, added);
+    let withdrawn = super::documents::state_suffix(version, added);
     let author = author.as_ref().map(|it| format!(", {}", author_of(it)));
     let recorded = output::time(version.recorded_ms);
     let author = author.unwrap_or_default();
@@ -59,7 +60,7 @@ fn print(
 pub(super) fn print_changes(changes: &[Change], more_changes: Option<usize>) {
     for Change { pointer, before, after } in changes {
         let [before, after] =
-            [before, after].map(|it| it.as_ref().map_or("(absent)".into(), shown));
+            [before, after].map(|it| it.as_ref().map_or("(absent)".into(), abbreviate));
         output::line(format_args!("  {pointer}: {before} -> {after}"));
     }
     if let Some(more) = more_changes {
@@ -67,7 +68,8 @@ pub(super) fn print_changes(changes: &[Change], more_changes: Option<usize>) {
     }
 }
 
-/// Who judged, and how: a pseudonym, or an object with it.
+/// Formats a version's author, which is either a pseudonym, or an object with a pseudonym and a
+/// method.
 fn author_of(author: &Value) -> String {
     let text = |name: &str| author.get(name).and_then(Value::as_str);
     let pseudonym = author.as_str().or(text("pseudonym")).unwrap_or_default();
@@ -75,9 +77,9 @@ fn author_of(author: &Value) -> String {
     format!("by {}{method}", output::short(pseudonym))
 }
 
-fn shown(value: &Value) -> String {
+fn abbreviate(value: &Value) -> String {
     let text = value.to_string();
-    match text.char_indices().nth(SHOWN) {
+    match text.char_indices().nth(MAX_VALUE_CHARS) {
         Some((end, _)) => format!("{}...", &text[..end]),
         None => text,
     }
@@ -95,7 +97,7 @@ mod tests {
         assert_eq!(author_of(&json!(pseudonym)), "by 5f0c1e7a9b3d4862");
         let author = json!({ "pseudonym": pseudonym, "method": "goods" });
         assert_eq!(author_of(&author), "by 5f0c1e7a9b3d4862 (goods)");
-        assert_eq!(shown(&json!("ñ".repeat(100))).chars().count(), SHOWN + 3);
-        assert_eq!(shown(&json!({ "a": 1 })), "{\"a\":1}");
+        assert_eq!(abbreviate(&json!("ñ".repeat(100))).chars().count(), MAX_VALUE_CHARS + 3);
+        assert_eq!(abbreviate(&json!({ "a": 1 })), "{\"a\":1}");
     }
 }

@@ -49,9 +49,9 @@ pub(super) fn print(holders: &[HolderAnswer]) {
     }
 }
 
-/// Shows people what a node has told of one period.
-pub(super) fn print_reading(told: &ToldAnswer) {
-    let ToldAnswer { member, node, until_ms, reads, root, .. } = told;
+/// Prints a node's access report for one period.
+pub(super) fn print_access_report(access_report: &ToldAnswer) {
+    let ToldAnswer { member, node, until_ms, reads, root, .. } = access_report;
     let until = output::time(*until_ms);
     output::line(format_args!(
         "Access report of node {node} of {member} for the period ending {until} UTC; root {root}"

@@ -27,10 +27,11 @@ use crate::{
     },
 };
 
-/// Documents of one result. A query that matches more does not name one person.
+/// Maximum number of matching documents. A query with more matches is too broad to identify one
+/// person.
 const MAX_MENTIONS: usize = 20_000;
 
-/// `record mentions`.
+/// Arguments of `record mentions`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("subject").args(["text", "identifier"]).required(true).multiple(true))]
 pub struct Mentions {
@@ -69,7 +70,8 @@ impl Mentions {
                 Failure::usage("bad-file", message, "for JSON, pass --json instead")
             );
         }
-        // Read first: a recovery that ends during the search must not hide a record or a holder.
+        // Check for a recovery before the search. If it ended during the search, the result could
+        // be incomplete without a warning.
         if client.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
             output::notice(format_args!("{RECOVERING}"));
         }

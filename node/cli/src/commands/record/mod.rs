@@ -43,9 +43,9 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// Control results, reference data, reference tables, what documents say, and who authorized
-/// operators are. They stay at the own administration's node; the ledger has their commitments.
-/// docs/using/RECORDS.md says what is in them.
+/// The subcommands of `precinto record`. Records are control results, reference data, reference
+/// tables, and details of documents and operators. The member's node stores them, and the ledger
+/// has their commitments. docs/using/RECORDS.md describes their content.
 #[derive(Debug, Subcommand)]
 pub enum RecordCommand {
     /// Print an example record to use as a template, or the schema that defines its fields; needs
@@ -102,7 +102,7 @@ pub enum RecordCommand {
         /// other fields stay hidden (selective disclosure). May be repeated
         #[arg(long = "field", value_name = "POINTER", requires = "proof")]
         fields: Vec<String>,
-        /// Where a proof goes
+        /// Options for writing a proof
         #[command(flatten)]
         proof: ProofArgs,
     },
@@ -213,13 +213,13 @@ pub enum RecordCommand {
     Mentions(mentions::Mentions),
     /// Erase the replaced versions of your record permanently, at your member and at all partners.
     /// The newest version stays. Needs the role `supervisor`
-    EraseReplaced(erase::Replaced),
+    EraseReplaced(erase::EraseReplacedArgs),
     /// Erase your member's copies of another member's records permanently. Needs the role
     /// `supervisor`
-    EraseCopies(erase::Copies),
+    EraseCopies(erase::EraseCopiesArgs),
 }
 
-/// Does what was asked.
+/// Runs a `record` subcommand.
 pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     let client = || Target::from_args(target)?.client();
     match command {
@@ -267,7 +267,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let is_lost = client.is_lost(record_type, &found).await?;
             if document {
                 documents::note_terms(&found);
-                if let Some(marks) = documents::marks(&found, &added).strip_prefix(", ") {
+                if let Some(marks) = documents::state_suffix(&found, &added).strip_prefix(", ") {
                     output::notice(format_args!("note: this version is {marks}"));
                 }
                 output::line(format_args!("{}", documents::of(&found, &added, is_lost)?));
@@ -313,7 +313,8 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Holders { record_type, id } => {
-            // Read first: a recovery that ends between the two requests must not hide a holder.
+            // Check for a recovery first. If it ended between the two requests, a holder could be
+            // missing without a warning.
             if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
                 output::notice(format_args!("{}", crate::commands::exchange::RECOVERING));
             }
@@ -326,11 +327,11 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Reading { transaction } => {
-            let told = client()?.told_reading(&transaction).received().await?;
+            let access_report = client()?.told_reading(&transaction).received().await?;
             if json {
-                output::json(&told)
+                output::json(&access_report)
             } else {
-                holders::print_reading(&told.decode::<ToldAnswer>()?)
+                holders::print_access_report(&access_report.decode::<ToldAnswer>()?)
             }
             Ok(())
         }

@@ -1,4 +1,4 @@
-//! The irregularities and the route of a control result, in the words of one table cell each.
+//! Short descriptions of a control result's irregularities and route, for table cells.
 
 use precinto_wire::results::{FoundIrregularity, ResultOutline};
 

@@ -26,7 +26,7 @@ pub(super) struct RecordTable {
     destination: Destination,
     out: Box<dyn Write + Send>,
     export: Export,
-    /// The rows, in a file without a name, until all columns are known.
+    /// An anonymous temporary file that buffers the rows until all columns are known.
     spool: BufWriter<File>,
     records: usize,
     omitted: usize,

@@ -164,7 +164,7 @@ pub struct CallArgs {
 
 /// Runs the command.
 pub async fn run(command: RootCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
-    dispatch(command, target, json).await.map_err(explained)
+    dispatch(command, target, json).await.map_err(explain_error)
 }
 
 async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
@@ -312,7 +312,7 @@ fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result
     let files: Vec<String> = files.iter().map(|it| it.1.display().to_string()).collect();
     print::call(&calls[0].request, &files, json);
     if !json {
-        let key = args.next.new_key.iter().map(|it| member_key::shown(it));
+        let key = args.next.new_key.iter().map(|it| member_key::display_name(it));
         output::line(format_args!(
             "\nCreated {}. The key takes effect when an admin runs `precinto root submit {}`\n\
              Each channel needs its own call. Keep the old key until `precinto status` names no channel at any of your nodes",
@@ -323,8 +323,8 @@ fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result
     Ok(())
 }
 
-/// Gives a refusal its code.
-fn explained(error: anyhow::Error) -> anyhow::Error {
+/// Adds an error code to a refused statement, and to the error about a running node.
+fn explain_error(error: anyhow::Error) -> anyhow::Error {
     let message = format!("{error:#}");
     if let Some(objection) = error.downcast_ref::<Objection>() {
         return Failure::failed(objection.code, message, "").into();

@@ -1,6 +1,6 @@
 //! The output of the `root` commands.
 
-use precinto_admin::root::{Applied, Decision, Outcome};
+use precinto_admin::root::{Decision, Outcome, RecoveryReport};
 use precinto_protocol::{
     governance::{RootChange, RootRequest},
     identity::KeyId,
@@ -123,7 +123,7 @@ pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
     line(&format!("The call expires at {expires} UTC"));
 }
 
-pub(super) fn applied(applied: &Applied, json: bool) {
+pub(super) fn applied(applied: &RecoveryReport, json: bool) {
     if json {
         return output::json(applied);
     }
@@ -131,7 +131,7 @@ pub(super) fn applied(applied: &Applied, json: bool) {
         transactions("Transactions of this node that the recovery loses", &applied.lost);
         line(&format!("The report is in {report}"));
     }
-    let Applied { node, epoch, .. } = applied;
+    let RecoveryReport { node, epoch, .. } = applied;
     match applied.outcome {
         Outcome::Survivor => line(&format!("Node {node} is now in epoch {epoch}: start the node")),
         Outcome::Successor => {

@@ -26,14 +26,14 @@ const UNFINISHED: &str = "channels-unfinished";
 
 /// The result. A transaction is absent if the change was already in effect.
 #[derive(Serialize)]
-struct Submitted {
+struct SubmitResult {
     #[serde(flatten)]
     first: Option<RootAnswer>,
     channels: BTreeMap<String, Option<RootAnswer>>,
     channel_differences: Vec<ChannelDifference>,
 }
 
-impl Submitted {
+impl SubmitResult {
     async fn print(&mut self, client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
         let text = |answer: &Option<RootAnswer>| match answer {
             Some(it) => format!("Committed transaction {} in block {}", it.transaction, it.height),
@@ -54,8 +54,8 @@ impl Submitted {
         Ok(())
     }
 
-    fn new(first: Option<RootAnswer>) -> Submitted {
-        Submitted { first, channels: BTreeMap::new(), channel_differences: Vec::new() }
+    fn new(first: Option<RootAnswer>) -> SubmitResult {
+        SubmitResult { first, channels: BTreeMap::new(), channel_differences: Vec::new() }
     }
 }
 
@@ -78,34 +78,36 @@ pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyh
         Document::Call(call) => return calls(file, call, &target, json).await,
     };
     let member = client.status().await?.member;
-    Submitted::new(Some(answer)).print(&client, &member, json).await?;
+    SubmitResult::new(Some(answer)).print(&client, &member, json).await?;
     match action.filter(|_| target.channel() == MAIN_CHANNEL) {
         Some(RootAction::Enable(_)) => output::notice(format_args!(
             "note: each additional channel needs its own statement. Every member runs `precinto status` at each of its \
              nodes, which lists those channels"
         )),
-        Some(RootAction::ReplaceRoot { .. }) => reach::name_other_nodes(&client, &member).await?,
+        Some(RootAction::ReplaceRoot { .. }) => {
+            reach::warn_of_other_nodes(&client, &member).await?
+        }
         _ => {}
     }
     Ok(())
 }
 
-/// Submits a call and, in `main`, those of the other channels. One that fails does not stop the
-/// rest.
+/// Submits a root call and, if the target channel is `main`, the matching calls of the additional
+/// channels. After a failure in an additional channel, continues with the others.
 async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let request = &first.request;
     let is_main = target.channel() == MAIN_CHANNEL;
     let others = if is_main { root::calls_beside(file, request)? } else { Vec::new() };
-    let mut done = Submitted::new(match others.is_empty() {
+    let mut done = SubmitResult::new(match others.is_empty() {
         true => Some(client.submit_root_call(first).await?),
-        false => unless_in_effect(&client, first).await?,
+        false => submit_unless_in_effect(&client, first).await?,
     });
     let served = reach::channels(target).await?;
     let mut failed = Vec::new();
     for (name, call) in others {
         let result = if served.contains(&name) {
-            unless_in_effect(&target.in_channel(&name).client()?, &call).await
+            submit_unless_in_effect(&target.in_channel(&name).client()?, &call).await
         } else {
             let message = format!(
                 "the target node does not serve it. At a node that does, run `precinto --channel {name} root submit {}.{name}`",
@@ -122,7 +124,7 @@ async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> an
     if !is_main {
         return Ok(());
     }
-    reach::name_other_nodes(&client, &request.member).await?;
+    reach::warn_of_other_nodes(&client, &request.member).await?;
     reach::all_succeeded(failed, "Keep the old key. It is safe to repeat this command")?;
     let key_id = Some(KeyId::of(&request.key).to_string());
     let lacks = |it: &&ChannelDifference| it.key_id == key_id || it.code == "not-compared";
@@ -138,7 +140,10 @@ async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> an
     Err(Failure::failed(UNFINISHED, message, hint).into())
 }
 
-async fn unless_in_effect(client: &Client, call: &RootCall) -> anyhow::Result<Option<RootAnswer>> {
+async fn submit_unless_in_effect(
+    client: &Client,
+    call: &RootCall,
+) -> anyhow::Result<Option<RootAnswer>> {
     let RootRequest { channel, member, key, change, .. } = &call.request;
     let (configuration, checkpoint) = client.configuration().await?;
     let in_effect = match change {
@@ -148,7 +153,8 @@ async fn unless_in_effect(client: &Client, call: &RootCall) -> anyhow::Result<Op
                 it.roles.contains(&Role::Admin) && it.status == IdentityStatus::Active
             });
             let new = admins.iter().find(|it| it.public_key == *key);
-            // The call revoked every admin key that was older than its own.
+            // With `revoke_others`, the call is in effect only if no older admin key is still
+            // active.
             new.is_some_and(|new| {
                 !revoke_others || admins.iter().all(|it| it.valid_from_ms >= new.valid_from_ms)
             })

@@ -84,14 +84,39 @@ const AGREEMENTS: [Agreement; 7] = [
     },
 ];
 
-/// Id, parties starting with the proposer, recognized types, first day relative to today, and
-/// state.
-type Arrangement = (&'static str, &'static [&'static str], &'static [&'static str], i32, State);
+struct Arrangement {
+    id: &'static str,
+    /// The parties, starting with the proposer.
+    parties: &'static [&'static str],
+    /// The recognized authorization types.
+    types: &'static [&'static str],
+    /// First day in force, relative to today.
+    from: i32,
+    state: State,
+}
 
 const ARRANGEMENTS: [Arrangement; 3] = [
-    ("uy-br", &["uy-dna", "br-rfb"], &["AEOC", "AEOS"], -540, State::InForce),
-    ("pacific", &["pe-sunat", "cl-sna", "uy-dna"], &["AEOS"], -300, State::InForce),
-    ("br-pe", &["pe-sunat", "br-rfb"], &["AEOC", "AEOS"], 0, State::Proposed),
+    Arrangement {
+        id: "uy-br",
+        parties: &["uy-dna", "br-rfb"],
+        types: &["AEOC", "AEOS"],
+        from: -540,
+        state: State::InForce,
+    },
+    Arrangement {
+        id: "pacific",
+        parties: &["pe-sunat", "cl-sna", "uy-dna"],
+        types: &["AEOS"],
+        from: -300,
+        state: State::InForce,
+    },
+    Arrangement {
+        id: "br-pe",
+        parties: &["pe-sunat", "br-rfb"],
+        types: &["AEOC", "AEOS"],
+        from: 0,
+        state: State::Proposed,
+    },
 ];
 
 /// Returns the members with these ids, or all members for no ids. Returns `None` if the network
@@ -147,7 +172,7 @@ pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
 
 /// Concludes the mutual recognition arrangements.
 pub(super) async fn recognize(members: &[Member]) -> anyhow::Result<()> {
-    for (id, ids, types, from, state) in ARRANGEMENTS {
+    for Arrangement { id, parties: ids, types, from, state } in ARRANGEMENTS {
         let Some(parties) = parties(members, ids) else { continue };
         let arrangement = NewMra {
             id: id.into(),

@@ -19,7 +19,7 @@ use super::{
 use crate::{output, target::Target};
 
 /// Maximum time for which one step is repeated or awaited.
-const FINISHED_WITHIN: Duration = Duration::from_secs(300);
+const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Pause between two attempts.
 const POLL: Duration = Duration::from_millis(200);
@@ -93,7 +93,7 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     }))
     .await?;
 
-    same_height(clients).await?;
+    wait_for_replication(clients).await?;
     for member in members {
         poll("the delivery of the sample records", async || {
             let partners = member.staff.officer.exchange().await?.partners;
@@ -108,12 +108,12 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     )
     .await?;
     if has("models") && has("control-results") {
-        same_height(clients).await?;
+        wait_for_replication(clients).await?;
         let training = members.iter().take(model::MEMBERS).map(model::train);
         try_join_all(training).await.context("failed to train the sample models")?;
     }
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
-    same_height(clients).await?;
+    wait_for_replication(clients).await?;
     let samples = dir.join("samples");
     let seconds = began.elapsed().as_secs_f64();
     output::line(format_args!("Loaded the sample data of {} in {seconds:.1} s", samples.display()));
@@ -145,8 +145,8 @@ async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
     Ok(Member { id, target: Target::of_node(dir, node.id)?, staff, sample, folder, today })
 }
 
-/// Waits until every node has executed the blocks that any node has executed now.
-async fn same_height(nodes: &[Client]) -> anyhow::Result<()> {
+/// Waits until every node has reached the highest height that any node has now.
+async fn wait_for_replication(nodes: &[Client]) -> anyhow::Result<()> {
     let heights = async || {
         let statuses = try_join_all(nodes.iter().map(Client::status)).await?;
         anyhow::Ok(statuses.into_iter().map(|it| it.as_of.height))
@@ -162,7 +162,7 @@ pub(super) async fn poll<T>(
     what: &str,
     attempt: impl AsyncFn() -> anyhow::Result<Option<T>>,
 ) -> anyhow::Result<T> {
-    let deadline = Instant::now() + FINISHED_WITHIN;
+    let deadline = Instant::now() + STEP_TIMEOUT;
     loop {
         match attempt().await {
             Ok(Some(value)) => return Ok(value),
@@ -171,7 +171,7 @@ pub(super) async fn poll<T>(
             }
             _ => ensure!(
                 Instant::now() < deadline,
-                "{what} did not finish within {FINISHED_WITHIN:?}: see the node.log of each node"
+                "{what} did not finish within {STEP_TIMEOUT:?}: see the node.log of each node"
             ),
         }
         sleep(POLL).await;

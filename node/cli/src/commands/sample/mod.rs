@@ -23,14 +23,15 @@ pub use self::load::load;
 use super::aeo::import;
 use crate::{exit::Failure, input::day, output};
 
-/// The list of a sample that `precinto aeo import` takes.
+/// The sample's file of operators, for `precinto aeo import`.
 const OPERATORS: &str = "operators.jsonl";
 
 /// The value of `--shape` that selects every shape.
 const ALL_SHAPES: &str = "all";
 
-/// Make up operators, declarations, control results and X-ray images of an administration. The same
-/// options give the same files; nothing in them is of a real operator, container or person
+/// Generate synthetic operators, declarations, control results and X-ray images of an
+/// administration. The same options give the same files, which describe no real operator, container
+/// or person
 #[derive(Debug, Args)]
 pub struct SampleArgs {
     /// Output directory for the JSON Lines files and the images; must be new or empty
@@ -105,12 +106,12 @@ impl SampleArgs {
     }
 }
 
-/// Where a network on this machine has the sample of a member.
+/// Returns the directory of a member's sample in a local network.
 pub fn folder(network: &Path, member: &str) -> PathBuf {
     network.join("samples").join(member)
 }
 
-/// An operator that the sample of a member authorizes, as scheme and identifier, and the
+/// Returns the first operator in a member's sample: its scheme and identifier as one text, and its
 /// authorization's number.
 pub fn first_operator(network: &Path, member: &str) -> Option<(String, String)> {
     import::first(&folder(network, member).join(OPERATORS))

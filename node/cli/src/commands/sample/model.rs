@@ -6,15 +6,15 @@ use precinto_client::types::{TrainingOptions, TrainingStatus};
 use super::load::{Member, poll};
 
 /// Number of members that start with a model: Uruguay and Brazil in the development network. Each
-/// lengthens the start.
+/// model makes the startup slower.
 pub(super) const MEMBERS: usize = 2;
 
-/// Has the member's node train a candidate. Its name leaves `risk/1` to the first model that a user
-/// trains.
+/// Trains a candidate model on the member's node. The model is named `demo`, so that a user's first
+/// model becomes `risk/1`.
 pub(super) async fn train(member: &Member) -> anyhow::Result<()> {
     let analyst = &member.staff.analyst;
     let mut options = TrainingOptions::default();
-    // Few trees with large steps keep the start short.
+    // Few trees and a high learning rate keep the startup short.
     options.name = Some("demo".into());
     options.trees = Some(20);
     options.learning_rate = Some(0.25);

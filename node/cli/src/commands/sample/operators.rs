@@ -1,7 +1,8 @@
 //! Authorizations of the demo data, with their histories.
 //!
 //! The operators of `operators.jsonl` are only suspended and reinstated, so that importing that
-//! file again changes nothing. Additional operators show expiry, amendment and the permanent ends.
+//! file again changes nothing. Additional operators demonstrate expiry, amendment, withdrawal,
+//! revocation and annulment.
 
 use anyhow::{Context, bail, ensure};
 use precinto_client::types::{
@@ -33,20 +34,29 @@ enum Step {
 /// Number of rows of `operators.jsonl`.
 const LISTED: usize = 50;
 
-/// Additional authorizations, numbered from 51: first and last day relative to today, and whether
-/// the identifier is published.
-const ADDITIONAL: [(i32, Option<i32>, bool); 11] = [
-    (-730, Some(-200), true),
-    (-775, Some(-45), true),
-    (-724, Some(6), true),
-    (-711, Some(19), true),
-    (-703, Some(27), false),
-    (-690, None, true),
-    (-610, None, true),
-    (-280, None, true),
-    (14, Some(1_109), true),
-    (-720, Some(10), true),
-    (-540, None, true),
+/// The terms of an additional authorization.
+struct Grant {
+    /// First day of validity, relative to today.
+    from: i32,
+    /// Last day of validity, relative to today.
+    until: Option<i32>,
+    /// Whether the identifier is published.
+    publish: bool,
+}
+
+/// Additional authorizations, numbered from 51.
+const ADDITIONAL: [Grant; 11] = [
+    Grant { from: -730, until: Some(-200), publish: true },
+    Grant { from: -775, until: Some(-45), publish: true },
+    Grant { from: -724, until: Some(6), publish: true },
+    Grant { from: -711, until: Some(19), publish: true },
+    Grant { from: -703, until: Some(27), publish: false },
+    Grant { from: -690, until: None, publish: true },
+    Grant { from: -610, until: None, publish: true },
+    Grant { from: -280, until: None, publish: true },
+    Grant { from: 14, until: Some(1_109), publish: true },
+    Grant { from: -720, until: Some(10), publish: true },
+    Grant { from: -540, until: None, publish: true },
 ];
 
 /// Histories by authorization number, with each step's effective day relative to today. The
@@ -139,11 +149,7 @@ async fn submit(member: &Member, rows: Vec<BatchRow>) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn certify(
-    member: &Member,
-    company: &Company,
-    (from, until, publish): (i32, Option<i32>, bool),
-) -> BatchRow {
+fn certify(member: &Member, company: &Company, Grant { from, until, publish }: Grant) -> BatchRow {
     BatchRow::Certify(CertifyRequest {
         scheme: company.scheme.into(),
         identifier: company.identifier.clone(),

@@ -16,7 +16,7 @@ use crate::{
     commands::{record::attach, tx},
 };
 
-/// Records in one request: few enough that a busy machine responds in time.
+/// Number of records per request. It is small, so that a busy machine responds in time.
 const BATCH: usize = 100;
 
 /// Files JSON documents, and returns the ids of their records. Filing is idempotent, so a batch is
@@ -67,8 +67,8 @@ pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
 }
 
 /// Files a member's control results, their corrections, and a duplicate of one result under another
-/// reference. Returns the id of the duplicate, whose withdrawal leaves the training data as the
-/// sample has it.
+/// reference. Returns the id of the duplicate. The demo withdraws that record later, so the
+/// training data still equals the sample.
 pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
     let inspector = &member.staff.inspector;
     let results = read(member, "control-results.jsonl")?;

@@ -12,7 +12,8 @@ use crate::{
     commands::{record::upload, tx},
 };
 
-/// The taxonomy that the sample images name. Only a mistaken annotator uses `tool.drill`.
+/// The label taxonomy of the sample images. `tool.drill` occurs only in deliberately wrong
+/// annotations.
 const LABELS: &str = "\
 code,title
 cargo.pallet,Pallet
@@ -22,31 +23,38 @@ tool.drill,Drill
 weapon.pistol,Pistol
 ";
 
-/// Versions of each member's table of duties: label, first day relative to today, and file. The
-/// second version adds, removes and changes rows.
-const DUTIES: [(&str, i32, &str); 2] = [
-    (
-        "1",
-        -400,
-        "code,text,percent\n080390,Bananas,10\n090111,Coffee,10\n220421,Wine,20\n640411,Sports footwear,35\n\
+/// A version of each member's table of duties.
+struct DutyVersion {
+    label: &'static str,
+    /// First day in force, relative to today.
+    from: i32,
+    file: &'static str,
+}
+
+/// The second version adds, removes and changes rows.
+const DUTIES: [DutyVersion; 2] = [
+    DutyVersion {
+        label: "1",
+        from: -400,
+        file: "code,text,percent\n080390,Bananas,10\n090111,Coffee,10\n220421,Wine,20\n640411,Sports footwear,35\n\
          851713,Smartphones,16\n852872,Television sets,20\n",
-    ),
-    (
-        "2",
-        -60,
-        "code,text,percent\n080390,Bananas,10\n090111,Coffee,8\n220421,Wine,20\n640411,Sports footwear,30\n\
+    },
+    DutyVersion {
+        label: "2",
+        from: -60,
+        file: "code,text,percent\n080390,Bananas,10\n090111,Coffee,8\n220421,Wine,20\n640411,Sports footwear,30\n\
          851713,Smartphones,16\n854143,Solar modules,0\n",
-    ),
+    },
 ];
 
 /// Publishes `common/cargo-labels`, and two versions of each member's `import-duties`.
 pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(members.iter().map(async |member| {
         let officer = &member.staff.officer;
-        // The sample scans follow immediately, and a busy node may not have fetched the table by
-        // then.
+        // Upload the labels to every node: the sample scans follow immediately, and a busy node may
+        // not have fetched the table by then.
         upload(&mut Cursor::new(LABELS), officer, true).await?;
-        for (label, from, file) in DUTIES {
+        for DutyVersion { label, from, file } in DUTIES {
             upload(&mut Cursor::new(file), officer, true).await?;
             let duties = version("import-duties", TableKind::Duties, label, member.day(from), file);
             tx::committed(&officer.publish_table(&duties, Some(WAIT)).await?)?;

@@ -15,7 +15,7 @@ use precinto_client::{
 use precinto_protocol::aeo::Date;
 use precinto_records::read_declaration;
 
-use super::{ScoreArgs, Scored, outcome::Outcome};
+use super::{ScoreArgs, ScoreResults, outcome::Outcome};
 use crate::{
     commands::{
         model::{data, evaluate, health, read_model, registry, table},
@@ -30,26 +30,29 @@ use crate::{
 };
 
 /// A valid declaration.
-struct Declared<'a> {
+struct ValidDeclaration<'a> {
     document: &'a Document,
     reference: String,
     consignment: Consignment,
 }
 
-/// What the registry knows of a model.
+/// A model's card and health from the registry. Both are absent for a model file.
 #[derive(Default)]
-struct Known {
+struct RegistryInfo {
     card: Option<Card>,
     health: Option<ModelHealth>,
 }
 
 /// Returns the valid declarations, and the outcomes of the others.
-fn validate<'a>(documents: &'a [Document], member: &str) -> (Vec<Declared<'a>>, Vec<Outcome>) {
+fn validate<'a>(
+    documents: &'a [Document],
+    member: &str,
+) -> (Vec<ValidDeclaration<'a>>, Vec<Outcome>) {
     let mut valid = Vec::new();
     let mut invalid = Vec::new();
     for document in documents {
         match read_declaration(document.text.as_bytes()) {
-            Ok(declaration) => valid.push(Declared {
+            Ok(declaration) => valid.push(ValidDeclaration {
                 document,
                 reference: declaration["reference"].as_str().unwrap_or_default().into(),
                 consignment: Consignment::of_declaration(&declaration, member),
@@ -66,8 +69,8 @@ impl ScoreArgs {
         client: &Client,
         documents: &[Document],
         json: bool,
-    ) -> anyhow::Result<Scored> {
-        let (model, Known { card, health }) = self.load(client, json).await?;
+    ) -> anyhow::Result<ScoreResults> {
+        let (model, RegistryInfo { card, health }) = self.load(client, json).await?;
         let name = card.as_ref().map(|it| it.reference.clone());
         let until = card.as_ref().and_then(|it| Date::parse(&it.data.until));
         let member = client.status().await?.member;
@@ -105,7 +108,9 @@ impl ScoreArgs {
             notices = evaluate::summary(&review);
             warnings.extend(review.warnings);
         }
-        for (Declared { document, reference, consignment }, score) in declared.iter().zip(scores) {
+        for (ValidDeclaration { document, reference, consignment }, score) in
+            declared.iter().zip(scores)
+        {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
             score.reference = Some(reference.clone());
             score.later_results |= self.backtest && until.is_some_and(|it| it >= consignment.day());
@@ -115,7 +120,7 @@ impl ScoreArgs {
         let mut warnings =
             warnings.into_iter().map(convert).collect::<Result<Vec<ModelWarning>, _>>()?;
         warnings.extend(health.iter().flat_map(|it| it.warnings.clone()));
-        Ok(Scored {
+        Ok(ScoreResults {
             outcomes,
             warnings,
             standing: health.and_then(|it| it.since_training),
@@ -124,7 +129,7 @@ impl ScoreArgs {
         })
     }
 
-    async fn load(&self, client: &Client, json: bool) -> anyhow::Result<(Model, Known)> {
+    async fn load(&self, client: &Client, json: bool) -> anyhow::Result<(Model, RegistryInfo)> {
         if let Some(file) = &self.model_file {
             if self.backtest {
                 output::notice(format_args!(
@@ -138,7 +143,7 @@ impl ScoreArgs {
                     model.feature_version()
                 ));
             }
-            return Ok((model, Known::default()));
+            return Ok((model, RegistryInfo::default()));
         }
         let registered = registry::find(client, self.model.as_deref()).await?;
         let AnyCard::Risk(card) = &registered.card else {
@@ -148,7 +153,7 @@ impl ScoreArgs {
         let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;
         let health = health::of(client, &registered).await?;
         let model = model.or_in(card.currency).or_of_version(card.feature_version);
-        Ok((model, Known { card: Some(Card::clone(card)), health }))
+        Ok((model, RegistryInfo { card: Some(Card::clone(card)), health }))
     }
 }
 
@@ -182,7 +187,7 @@ pub(super) async fn print_features(
     let columns = [("reference", false), ("line", true)].into_iter();
     let mut rows =
         TableWriter::new(out, xlsx, columns.chain(features.iter().map(|it| (it.name, true))))?;
-    for Declared { reference, consignment, .. } in &declared {
+    for ValidDeclaration { reference, consignment, .. } in &declared {
         for (line, values) in scorer.by_line(consignment) {
             let keys = [reference.clone(), line.to_string()];
             rows.row(keys.into_iter().chain(table::cells(&values).take(features.len())))?;

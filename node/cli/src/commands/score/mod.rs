@@ -79,19 +79,20 @@ pub struct ScoreArgs {
 
 /// The outcomes of a file, with the warnings about the model.
 #[derive(Default)]
-struct Scored {
+struct ScoreResults {
     outcomes: Vec<Outcome>,
     warnings: Vec<ModelWarning>,
     standing: Option<ModelStanding>,
-    /// The figures of a backtest.
+    /// Lines that summarize the metrics of a backtest.
     notices: Vec<String>,
-    /// Declarations that were scored with hindsight, and are not among the outcomes.
+    /// Number of declarations that were scored with later results (hindsight), and that `--top`
+    /// removed from `outcomes`.
     more_hindsight: usize,
 }
 
-impl Scored {
+impl ScoreResults {
     /// Adds a later part of the file. Its warnings replace those with the same code.
-    fn extend(&mut self, Scored { outcomes, warnings, standing, .. }: Scored) {
+    fn extend(&mut self, ScoreResults { outcomes, warnings, standing, .. }: ScoreResults) {
         self.outcomes.extend(outcomes);
         self.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
         self.warnings.extend(warnings);
@@ -105,7 +106,7 @@ impl ScoreArgs {
         let Declarations { documents, refused } = self.table.read(&self.file)?;
         let bad_rows = refused
             .into_iter()
-            .map(|(reference, place, faults)| Outcome::refused(reference, place, faults));
+            .map(|invalid| Outcome::refused(invalid.reference, invalid.place, invalid.faults));
         if self.features {
             let invalid = bad_rows.len();
             bad_rows.for_each(|it| it.print());
@@ -124,18 +125,19 @@ impl ScoreArgs {
             None => self.at_node(client, &documents, self.reasons, json).await?,
             Some(top) => self.top_at_node(client, documents, top, json).await?,
         };
-        // Scoring never waits for a verdict, but a model's health does.
+        // A scoring request does not wait for the model's evaluation. A health request does, so
+        // send one to get the verdict.
         if scored.standing.as_ref().is_some_and(|it| it.verdict == "pending") {
             let model = registry::find(client, self.model.as_deref()).await?;
             if let Some(it) = health::of(client, &model).await? {
-                scored.extend(Scored {
+                scored.extend(ScoreResults {
                     warnings: it.warnings,
                     standing: it.since_training,
-                    ..Scored::default()
+                    ..ScoreResults::default()
                 });
             }
         }
-        let Scored { mut outcomes, warnings, standing, notices, more_hindsight } = scored;
+        let ScoreResults { mut outcomes, warnings, standing, notices, more_hindsight } = scored;
         let hindsight = more_hindsight + with_hindsight(&outcomes);
         outcomes.extend(bad_rows);
         outcomes.sort_by_key(Outcome::place);
@@ -150,7 +152,7 @@ impl ScoreArgs {
         }
         notices.iter().for_each(|it| output::notice(format_args!("{it}")));
         health::warn(&warnings);
-        health::doubt(standing.as_ref());
+        health::note_inconclusive(standing.as_ref());
         self.report_hindsight(hindsight);
         conclude(outcomes.iter().filter(|it| it.is_refused()).count())
     }
@@ -178,16 +180,17 @@ impl ScoreArgs {
         mut documents: Vec<Document>,
         top: usize,
         json: bool,
-    ) -> anyhow::Result<Scored> {
-        let Scored { mut outcomes, warnings, .. } =
+    ) -> anyhow::Result<ScoreResults> {
+        let ScoreResults { mut outcomes, warnings, .. } =
             self.at_node(client, &documents, 0, json).await?;
         let hindsight = with_hindsight(&outcomes);
         outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
         let more_hindsight = hindsight - with_hindsight(&outcomes);
         outcomes.sort_by_key(Outcome::place);
         documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
-        // Only the warnings about the whole file count: its highest scores are unusual by design.
-        Ok(Scored {
+        // Keep the warnings about the whole file. The top declarations are outliers by definition,
+        // so warnings about them alone would mislead.
+        Ok(ScoreResults {
             warnings,
             more_hindsight,
             ..self.at_node(client, &documents, self.reasons, json).await?
@@ -200,24 +203,24 @@ impl ScoreArgs {
         documents: &[Document],
         reasons: usize,
         json: bool,
-    ) -> anyhow::Result<Scored> {
-        // Begins with the first response: until then the node may be loading, which has its own
-        // bar.
+    ) -> anyhow::Result<ScoreResults> {
+        // The progress bar starts with the first response. Until then, the node may be loading an
+        // index, which has its own bar.
         let mut progress = None;
         let start = || Progress::new("Scoring", Some(documents.len()), !json);
         let mut batches = batches(documents).into_iter();
-        let mut all = Scored::default();
+        let mut all = ScoreResults::default();
         let mut options = ScoreOptions {
             model: self.model.clone(),
             reasons: Some(reasons),
             random_share: self.random_share,
         };
-        let mut add = |scored: Scored| {
+        let mut add = |scored: ScoreResults| {
             progress.get_or_insert_with(start).add(scored.outcomes.len());
             all.extend(scored);
         };
-        // The first response names the model for all others, even if a supervisor activates another
-        // one meanwhile.
+        // All later requests use the model of the first response, even if a supervisor activates
+        // another model meanwhile.
         for batch in batches.by_ref() {
             let scored = send(client, batch, &options).await?;
             let named = || scored.outcomes.iter().find_map(|it| it.model.clone());
@@ -242,13 +245,15 @@ async fn send(
     client: &Client,
     batch: &[Document],
     options: &ScoreOptions,
-) -> anyhow::Result<Scored> {
+) -> anyhow::Result<ScoreResults> {
     // A text that is not JSON cannot be part of a request.
     let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_fit(&it.text));
     let refuse =
         |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
-    let mut scored =
-        Scored { outcomes: unfit.into_iter().filter_map(refuse).collect(), ..Scored::default() };
+    let mut scored = ScoreResults {
+        outcomes: unfit.into_iter().filter_map(refuse).collect(),
+        ..ScoreResults::default()
+    };
     if !fit.is_empty() {
         let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
         let texts = texts.collect::<Result<Vec<_>, _>>()?;
@@ -256,7 +261,8 @@ async fn send(
             .when_loaded(client, || client.score_in_detail(&texts, options))
             .await
         {
-            // A large model explains fewer declarations at a time.
+            // With a large model, the node accepts fewer declarations per request, so split the
+            // batch.
             Err(error) if error.code() == Some("too-many-items") && batch.len() > 1 => {
                 let (first, second) = batch.split_at(batch.len() / 2);
                 let mut scored = Box::pin(send(client, first, options)).await?;

@@ -33,7 +33,8 @@ pub(super) struct Outcome {
     pub(super) model: Option<String>,
     #[serde(flatten)]
     pub(super) score: DetailedScore,
-    /// The reference, also of a refused declaration. In JSON, only a scored one has it.
+    /// The declaration's reference, even if the declaration was refused. The JSON output has a
+    /// reference only for scored declarations.
     #[serde(skip)]
     reference: Option<String>,
 }
@@ -173,8 +174,8 @@ pub(super) fn keep_top(
     Ok(())
 }
 
-/// Writes a row for each declaration, including the refused ones. Each row has the warnings, which
-/// a reader of the file never saw.
+/// Writes a row for each declaration, including the refused ones. Each row repeats the model's
+/// warnings, because a reader of the file does not see the terminal output.
 pub(super) fn write_table(
     outcomes: &[Outcome],
     warnings: &[ModelWarning],

@@ -6,17 +6,17 @@ use clap::Args;
 use precinto_client::{Client, ClientError};
 use precinto_import::tables::{self, Correlation};
 
-use super::{named, published};
+use super::{parse_table_name, published};
 use crate::{
     exit::Failure,
     input,
     output::{self, Table},
 };
 
-/// A list of codes is read whole: more than any nomenclature has.
+/// Maximum size of the list of codes on standard input. It exceeds the size of any nomenclature.
 const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
 
-/// `table correlate`.
+/// Arguments of `table correlate`.
 #[derive(Debug, Args)]
 pub struct Correlate {
     /// HS codes, with or without dots, spaces and `ex`; - reads the codes from standard input, one
@@ -31,18 +31,18 @@ pub struct Correlate {
     to: u16,
     /// Correlation table, which lists every code that changed; default for these two editions:
     /// common/hs-2017-2022
-    #[arg(long, value_name = "OWNER/NAME", value_parser = named)]
+    #[arg(long, value_name = "OWNER/NAME", value_parser = parse_table_name)]
     table: Option<(String, String)>,
 }
 
 impl Correlate {
-    /// Says what became of the codes.
+    /// Prints the corresponding codes of the target edition.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let older = self.from.min(self.to);
         let newer = self.from.max(self.to);
         let table = self.table.unwrap_or_else(|| ("common".into(), format!("hs-{older}-{newer}")));
         let found = published::in_force(client, (&table.0, &table.1), None, None).await;
-        let (version, file) = found.map_err(|error| explained(error, &table))?;
+        let (version, file) = found.map_err(|error| explain_error(error, &table))?;
         let correlation = Correlation::read(&file, &version.source, self.from, self.to)
             .map_err(|error| published::unreadable(&version, error))?;
         let text;
@@ -88,8 +88,8 @@ impl Correlate {
     }
 }
 
-/// What to do if there is no such table: it is no part of a new network.
-fn explained(error: anyhow::Error, (owner, name): &(String, String)) -> anyhow::Error {
+/// Adds a hint to the error about a missing table, because a new network has no correlation tables.
+fn explain_error(error: anyhow::Error, (owner, name): &(String, String)) -> anyhow::Error {
     let code = error.downcast_ref::<ClientError>().and_then(ClientError::code);
     if code != Some("unknown-table") {
         return error;

@@ -1,4 +1,4 @@
-//! `table diff`: what changed between two days.
+//! `table diff`: compares the versions of a table that are in force on two days.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,14 +9,14 @@ use precinto_import::tables::Contents;
 use precinto_tabular::fold;
 use serde::Serialize;
 
-use super::{named, published};
+use super::{parse_table_name, published};
 use crate::{output, proof::ProofArgs};
 
-/// `table diff`.
+/// Arguments of `table diff`.
 #[derive(Debug, Args)]
 pub struct Diff {
     /// Owner and name of the table
-    #[arg(value_name = "OWNER/NAME", value_parser = named)]
+    #[arg(value_name = "OWNER/NAME", value_parser = parse_table_name)]
     table: (String, String),
     /// Date of the old version, YYYY-MM-DD
     old: String,
@@ -64,10 +64,10 @@ impl From<Contents> for Rows {
     }
 }
 
-/// What changed, by key.
+/// The differences between two versions of a table.
 #[derive(Debug, Default, PartialEq, Eq, Serialize)]
 struct Difference {
-    /// Columns by which rows are known.
+    /// The columns that identify a row.
     key: Vec<String>,
     /// Columns that the old version did not have.
     added_columns: Vec<String>,
@@ -75,13 +75,13 @@ struct Difference {
     removed_columns: Vec<String>,
     added: Vec<BTreeMap<String, String>>,
     removed: Vec<BTreeMap<String, String>>,
-    changed: Vec<Changed>,
+    changed: Vec<ChangedRow>,
 }
 
-/// A row that is in both versions.
+/// A row that is in both versions, with different values.
 #[derive(Debug, PartialEq, Eq, Serialize)]
-struct Changed {
-    /// Fields of the key.
+struct ChangedRow {
+    /// The row's values in the key columns.
     key: Vec<String>,
     /// Old and new value by column.
     fields: BTreeMap<String, [String; 2]>,
@@ -105,7 +105,11 @@ impl Diff {
         if json {
             output::json(&serde_json::json!({ "old": was, "new": is, "difference": difference }));
         } else {
-            output::line(format_args!("{owner}/{name}: from {} to {}", words(&was), words(&is)));
+            output::line(format_args!(
+                "{owner}/{name}: from {} to {}",
+                describe_version(&was),
+                describe_version(&is)
+            ));
             print(&difference);
         }
         let times = [self.new.as_deref(), known];
@@ -126,21 +130,21 @@ async fn read(
     Ok((version, contents.into()))
 }
 
-fn words(version: &TableVersion) -> String {
+fn describe_version(version: &TableVersion) -> String {
     format!("{} (in force from {})", version.label, version.effective)
 }
 
-/// Removes the rows without a code if no key tells them apart, as in a tariff. Returns their
-/// numbers.
+/// Removes the rows without a code, such as a tariff's subtitles, if the rows have no unique key
+/// otherwise. Returns the number of rows removed from each version.
 fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
     let mut collide = false;
     for rows in &mut versions {
         let mut key = key.to_vec();
-        respell(&mut key, &rows.columns);
+        match_headings(&mut key, &rows.columns);
         collide |= match key.first() {
             Some(first) => {
                 rows.code = rows.columns.iter().position(|it| it == first);
-                rows.by(&key).is_err()
+                rows.index_by(&key).is_err()
             }
             None => default_key(rows, rows).is_err(),
         };
@@ -151,14 +155,14 @@ fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
 /// Compares the rows of two versions.
 ///
 /// # Errors
-/// If the key does not tell rows apart.
+/// If the key is not unique.
 fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Difference> {
-    respell(&mut old.columns, &new.columns);
-    respell(&mut key, &new.columns);
+    match_headings(&mut old.columns, &new.columns);
+    match_headings(&mut key, &new.columns);
     let old = &old;
     let key = if key.is_empty() { default_key(old, new)? } else { key };
-    let before = old.by(&key)?;
-    let after = new.by(&key)?;
+    let before = old.index_by(&key)?;
+    let after = new.index_by(&key)?;
     let only = |one: &Rows, other: &Rows| {
         one.columns.iter().filter(|it| !other.columns.contains(it)).cloned().collect()
     };
@@ -182,7 +186,7 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
                 let fields: BTreeMap<_, _> = fields.collect();
                 if !fields.is_empty() {
                     let key = key.iter().map(|it| (*it).to_owned()).collect();
-                    difference.changed.push(Changed { key, fields });
+                    difference.changed.push(ChangedRow { key, fields });
                 }
             }
             (None, None) => {}
@@ -191,8 +195,8 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
     Ok(difference)
 }
 
-/// Spells names like the headings from which they differ only in case, accents or spaces.
-fn respell(names: &mut [String], headings: &[String]) {
+/// Replaces each name with the heading from which it differs only in case, accents or spaces.
+fn match_headings(names: &mut [String], headings: &[String]) {
     let folded: Vec<String> = headings.iter().map(|heading| fold(heading)).collect();
     for at in 0..names.len() {
         let name = fold(&names[at]);
@@ -204,13 +208,14 @@ fn respell(names: &mut [String], headings: &[String]) {
     }
 }
 
-/// The code column, or else the first column, that tells the rows of both versions apart.
+/// Returns a column whose values are unique in both versions: the code column if possible, and
+/// otherwise the first such column.
 fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
-    let does = |column: &&String| {
+    let is_unique = |column: &&String| {
         let key = std::slice::from_ref(*column);
-        old.by(key).is_ok() && new.by(key).is_ok()
+        old.index_by(key).is_ok() && new.index_by(key).is_ok()
     };
-    let found = new.code.iter().map(|at| &new.columns[*at]).chain(&new.columns).find(does);
+    let found = new.code.iter().map(|at| &new.columns[*at]).chain(&new.columns).find(is_unique);
     found
         .map(|column| vec![column.clone()])
         .context("no column has unique values: specify the key columns with --key")
@@ -228,8 +233,8 @@ impl Rows {
         self.rows.extract_if(.., is_uncoded).count()
     }
 
-    /// The rows by the fields of these columns. Rows that are equal in every field count once.
-    fn by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
+    /// Indexes the rows by their values in the `key` columns. Identical rows count once.
+    fn index_by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
         let place = |column: &String| {
             let place = self.columns.iter().position(|it| it == column);
             place.with_context(|| format!("column {column:?} is missing from one or both versions"))
@@ -267,7 +272,7 @@ fn print(difference: &Difference) {
             output::line(format_args!("{sign} {}", fields.join(" | ")));
         }
     }
-    for Changed { key, fields } in changed {
+    for ChangedRow { key, fields } in changed {
         let fields = fields.iter().map(|(column, [was, is])| format!("{column} {was:?} -> {is:?}"));
         let fields: Vec<String> = fields.collect();
         output::line(format_args!("~ {} | {}", key.join(" | "), fields.join(", ")));
@@ -311,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_are_added_removed_and_changed_by_their_key_wherever_they_stand() {
+    fn rows_are_matched_by_key_regardless_of_position() {
         let old = "section,code,duty\nI,0101,5\nI,0102,10\nI,0103,0\n";
         let new = "code;section;duty;unit\n0104;I;7;kg\n0102;I;12;kg\n0101;I;5;kg\n";
         let found = difference(old, new, &[]).unwrap();
@@ -322,7 +327,7 @@ mod tests {
         assert_eq!((found.added.len(), &found.added[0]["code"][..]), (1, "0104"));
         assert_eq!((found.removed.len(), &found.removed[0]["code"][..]), (1, "0103"));
         let duty = BTreeMap::from([("duty".into(), ["10".into(), "12".into()])]);
-        assert_eq!(found.changed, [Changed { key: vec!["0102".into()], fields: duty }]);
+        assert_eq!(found.changed, [ChangedRow { key: vec!["0102".into()], fields: duty }]);
     }
 
     #[test]

@@ -23,8 +23,8 @@ use crate::{
     target::Target,
 };
 
-/// Reference tables: nomenclatures, rates, codes and schemas. The ledger has the SHA-256 of each
-/// version; the files lie at the nodes of those who have them.
+/// The subcommands of `precinto table`. Reference tables are nomenclatures, rates, codes and
+/// schemas. The ledger has the SHA-256 hash of each version, and the nodes store the files.
 #[derive(Debug, Subcommand)]
 pub enum TableCommand {
     /// Publish a version of a table
@@ -34,7 +34,7 @@ pub enum TableCommand {
     /// Show the version of a table that is in force on a date
     Show {
         /// Owner and name of the table
-        #[arg(value_name = "OWNER/NAME", value_parser = named)]
+        #[arg(value_name = "OWNER/NAME", value_parser = parse_table_name)]
         table: (String, String),
         /// Date on which the version is in force, YYYY-MM-DD; default: today
         #[arg(long = "effective", alias = "day", value_name = "DATE")]
@@ -49,7 +49,7 @@ pub enum TableCommand {
     /// List all versions of a table by start date, latest first
     Versions {
         /// Owner and name of the table
-        #[arg(value_name = "OWNER/NAME", value_parser = named)]
+        #[arg(value_name = "OWNER/NAME", value_parser = parse_table_name)]
         table: (String, String),
     },
     /// Withdraw a version that was published by mistake; the previous version applies again
@@ -71,7 +71,7 @@ pub enum TableCommand {
     /// Download the file of the version that is in force on a date
     Fetch {
         /// Owner and name of the table
-        #[arg(value_name = "OWNER/NAME", value_parser = named)]
+        #[arg(value_name = "OWNER/NAME", value_parser = parse_table_name)]
         table: (String, String),
         /// Date on which the version is in force, YYYY-MM-DD; default: today
         #[arg(long = "effective", alias = "day", value_name = "DATE")]
@@ -84,14 +84,14 @@ pub enum TableCommand {
     Correlate(correlate::Correlate),
 }
 
-/// A table as it is written: a member's id, or `common`, and the name.
-fn named(text: &str) -> Result<(String, String), String> {
+/// Parses `OWNER/NAME`, where the owner is a member's id or `common`.
+fn parse_table_name(text: &str) -> Result<(String, String), String> {
     let parts = text.split_once('/').filter(|(owner, name)| !owner.is_empty() && !name.is_empty());
     let (owner, name) = parts.ok_or("write owner and name, as in common/hs or uy-dna/tariff")?;
     Ok((owner.into(), name.into()))
 }
 
-/// Does what was asked.
+/// Runs a `table` subcommand.
 pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     // A dry run of `publish` needs no node.
     let client = || target.client();

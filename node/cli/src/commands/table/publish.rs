@@ -25,16 +25,16 @@ use crate::{
     target::Target,
 };
 
-/// A file is read whole; the largest tariffs have some ten megabytes.
+/// Maximum size of a file, which is read into memory. The largest tariffs have tens of megabytes.
 const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 
 /// Number of codes that are printed.
 const MAX_SHOWN: usize = 10;
 
-/// Number of errors that are printed: as many as a publisher can accept.
+/// Maximum number of printed errors. It equals the number of bad rows that a publisher can accept.
 const MAX_ERRORS: usize = 20;
 
-/// `table publish`.
+/// Arguments of `table publish`.
 #[derive(Debug, Args)]
 pub struct Publish {
     /// Table file, as it was issued: CSV, XLSX, XLS, ODS or JSON
@@ -129,7 +129,7 @@ impl Publish {
         if self.dry_run {
             return Ok(());
         }
-        // The file goes first, so that the node can check records as soon as the version exists.
+        // Upload the file first, so that the node can check records as soon as the version exists.
         let client = target.client()?;
         upload(&mut Cursor::new(bytes), &client, json).await?;
         let request = PublishRequest {

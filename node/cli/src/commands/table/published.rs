@@ -4,11 +4,11 @@ use precinto_client::{Client, types::TableVersion};
 
 use crate::exit::Failure;
 
-/// Returns the version of a table that is in force on a day (default: today) as it was `known` at
-/// a time, and its file.
+/// Returns the version of a table that is in force on `day` (default: today), and its file. Uses
+/// only data that was recorded by the time `known`.
 ///
 /// # Errors
-/// If there is no such version, or its file is out of reach.
+/// If there is no such version, or its file is unavailable.
 pub(super) async fn in_force(
     client: &Client,
     (owner, name): (&str, &str),
@@ -20,7 +20,7 @@ pub(super) async fn in_force(
     Ok((version, file))
 }
 
-/// Converts an error in the file of a published version.
+/// Builds the failure for a published version whose file cannot be parsed.
 pub(super) fn unreadable(version: &TableVersion, error: precinto_import::Error) -> Failure {
     let message = format!("cannot read version {} of the table: {error}", version.label);
     let hint =

@@ -22,33 +22,33 @@ use crate::{
     target::Target,
 };
 
-/// How long a node may take to execute and sign what another one has committed already.
-const SIGNED_WITHIN: Duration = Duration::from_secs(5);
+/// Maximum wait for nodes to execute and sign a transaction that is already committed.
+const SIGNING_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Pause between two questions: a node signs a checkpoint a tenth of a second after a block.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Pause between two requests. A node signs a checkpoint about 100 ms after a block.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What was written.
+/// The result of `tx receipt`.
 #[derive(Serialize)]
-struct Collected<'a> {
+struct ReceiptReport<'a> {
     file: &'a Path,
-    receipts: Vec<Signed>,
+    receipts: Vec<ReceiptSigner>,
 }
 
-/// Whose receipt, and over which log.
+/// The signer of a receipt, with the size and root of the log that it signed.
 #[derive(Serialize)]
-pub(crate) struct Signed {
+pub(crate) struct ReceiptSigner {
     node: u64,
     member: String,
     size: u64,
     root: String,
 }
 
-impl Signed {
-    pub(crate) fn new(signer: &Signer, checkpoint: &Checkpoint) -> Signed {
+impl ReceiptSigner {
+    pub(crate) fn new(signer: &Signer, checkpoint: &Checkpoint) -> ReceiptSigner {
         let size = checkpoint.size;
         let root = checkpoint.root.to_hex();
-        Signed { node: signer.node, member: signer.member.clone(), size, root }
+        ReceiptSigner { node: signer.node, member: signer.member.clone(), size, root }
     }
 }
 
@@ -70,20 +70,20 @@ pub async fn collect(
     };
     // A node of an earlier release has no current trust file.
     let verifier = current::verifier(&client).await.ok();
-    let deadline = Instant::now() + SIGNED_WITHIN;
-    let (whole, refusal) = loop {
-        let whole =
-            SealedStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
-        let refusal = verifier.as_ref().and_then(|it| it.receipts(&whole).err());
+    let deadline = Instant::now() + SIGNING_TIMEOUT;
+    let (sealed, refusal) = loop {
+        let sealed = SealedStatement::decode(&fetch_receipts(&client, id).await?)
+            .map_err(|it| bad(it.to_string()))?;
+        let refusal = verifier.as_ref().and_then(|it| it.receipts(&sealed).err());
         if refusal.is_none() || Instant::now() >= deadline {
-            break (whole, refusal);
+            break (sealed, refusal);
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_INTERVAL).await;
     };
     let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
     let (signed, unknown) =
-        check(&whole.transparent, &signers).map_err(|it| bad(it.to_string()))?;
-    if whole.transparent.statement.id() != id || unknown > 0 {
+        check(&sealed.transparent, &signers).map_err(|it| bad(it.to_string()))?;
+    if sealed.transparent.statement.id() != id || unknown > 0 {
         return Err(bad(
             "a receipt is for another transaction, or is signed by an unknown key".into()
         )
@@ -108,20 +108,21 @@ pub async fn collect(
     }
     let file = out.unwrap_or_else(|| format!("{id}.cose").into());
     let cannot = || format!("cannot write {}", file.display());
-    std::fs::write(&file, whole.encode()).with_context(cannot)?;
-    print(&Collected { file: &file, receipts: signed }, json);
+    std::fs::write(&file, sealed.encode()).with_context(cannot)?;
+    print(&ReceiptReport { file: &file, receipts: signed }, json);
     Ok(())
 }
 
-/// Asks until the node has signed what covers the transaction, or will not.
-async fn ask(client: &Client, id: TransactionId) -> anyhow::Result<Vec<u8>> {
-    let deadline = Instant::now() + SIGNED_WITHIN;
+/// Fetches the receipts of a transaction. Retries temporary errors, because the node may not have
+/// signed a checkpoint that covers the transaction yet.
+async fn fetch_receipts(client: &Client, id: TransactionId) -> anyhow::Result<Vec<u8>> {
+    let deadline = Instant::now() + SIGNING_TIMEOUT;
     loop {
         match client.sealed_receipts(id).await {
             Err(ClientError::Problem(problem))
                 if problem.retryable && Instant::now() < deadline =>
             {
-                sleep(PAUSE).await;
+                sleep(RETRY_INTERVAL).await;
             }
             answer => return Ok(answer?),
         }
@@ -133,31 +134,31 @@ fn signer(node: &Node) -> Option<Signer> {
     Some(Signer { node: node.id, member: node.member.clone(), key })
 }
 
-/// Verifies every receipt by one of `signers`. Returns these, and the number of receipts by other
-/// keys.
+/// Verifies every receipt that one of `signers` signed. Returns their signers, and the number of
+/// receipts with unknown keys.
 fn check(
     file: &TransparentStatement,
     signers: &[Signer],
-) -> Result<(Vec<Signed>, usize), ReceiptError> {
+) -> Result<(Vec<ReceiptSigner>, usize), ReceiptError> {
     let leaf = file.statement.encode();
     let mut signed = Vec::new();
     for receipt in &file.receipts {
         let mut keys =
             signers.iter().filter_map(|it| Some((it, PublicKey::from_bytes(&it.key).ok()?)));
         if let Some((signer, key)) = keys.find(|(_, key)| key.key_id() == receipt.key_id) {
-            signed.push(Signed::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
+            signed.push(ReceiptSigner::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
         }
     }
     let unknown = file.receipts.len() - signed.len();
     Ok((signed, unknown))
 }
 
-fn print(collected: &Collected<'_>, json: bool) {
+fn print(collected: &ReceiptReport<'_>, json: bool) {
     if json {
         return output::json(collected);
     }
     let mut table = Table::new(["MEMBER", "NODE", "LEAVES", "ROOT"]);
-    for Signed { node, member, size, root } in &collected.receipts {
+    for ReceiptSigner { node, member, size, root } in &collected.receipts {
         table.row([member.clone(), node.to_string(), size.to_string(), root.clone()]);
     }
     output::table(&table);

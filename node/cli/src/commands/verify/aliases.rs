@@ -11,29 +11,30 @@ use serde::Serialize;
 use super::shown::Names;
 use crate::output;
 
-/// What members said of an identifier.
+/// The alias declarations for one identifier.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownAliases {
-    /// Its lookup tag.
+    /// The identifier's lookup tag.
     pub(super) tag: String,
-    /// By member and operator, each time that it was said, also what was retired.
+    /// Every declaration, including retired ones, grouped by member and operator.
     declarations: Vec<ShownDeclaration>,
 }
 
 #[derive(Debug, Serialize)]
 struct ShownDeclaration {
     member: String,
-    /// Lookup tag of the operator that the identifier is to mean.
+    /// Lookup tag of the operator to which the alias refers.
     operator: String,
     mode: String,
     from_ms: u64,
-    /// Absent if it was in force.
+    /// The time at which the declaration was retired; absent if it was still in force.
     #[serde(skip_serializing_if = "Option::is_none")]
     until_ms: Option<u64>,
 }
 
-/// What these records say of the identifier with this tag; `None` if one is no declaration.
-pub(super) fn shown(tag: String, records: &[Record], as_of: AsOf) -> Option<ShownAliases> {
+/// Decodes the alias declarations for the identifier with the lookup tag `tag`. Returns `None` if a
+/// record is not a declaration.
+pub(super) fn interpret(tag: String, records: &[Record], as_of: AsOf) -> Option<ShownAliases> {
     let mut declarations = Vec::new();
     for record in records {
         let RecordValue::Plain(value) = &record.value else { return None };
@@ -50,7 +51,7 @@ pub(super) fn shown(tag: String, records: &[Record], as_of: AsOf) -> Option<Show
     Some(ShownAliases { tag, declarations })
 }
 
-/// Prints it for people.
+/// Prints the declarations as text.
 pub(super) fn print(aliases: &ShownAliases, names: &Names) {
     let name = names.of(&aliases.tag);
     output::line(format_args!("Members that declared {name} an alias of another operator:"));

@@ -14,10 +14,11 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::shown::{Names, Shown};
+use super::shown::{Names, ShownClaim};
 use crate::{commands::aeo::mra::print_mra, exit::Failure, named::Named, output};
 
-/// A question about a benefit. Each option replaces its part of a stored question.
+/// Options that describe a benefit. Each option overrides the corresponding part of the question
+/// that the proof stores.
 #[derive(Clone, Debug, Default, PartialEq, Args)]
 #[group(conflicts_with = "document")]
 pub(super) struct BenefitArgs {
@@ -41,7 +42,7 @@ pub(super) struct BenefitArgs {
     aeo_type: Option<AeoType>,
 }
 
-/// An arrangement as it was known, or its absence.
+/// An arrangement as it was recorded at the requested time, or the fact that it does not exist.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownArrangement {
     #[serde(skip)]
@@ -89,7 +90,8 @@ struct ShownResult {
 }
 
 impl BenefitArgs {
-    /// Returns the options that ask a stored question, if that is about a benefit.
+    /// Converts a stored question into the equivalent options. Returns `None` if the question is
+    /// not about a benefit.
     pub(super) fn of(subject: &Subject) -> Option<BenefitArgs> {
         let Subject::Benefit { party, issuer, mra, aeo_type, role, .. } = subject.clone() else {
             return None;
@@ -128,14 +130,16 @@ impl BenefitArgs {
     /// eligible, or `None` if no arrangement matches.
     pub(super) fn decide(
         &self,
-        shown: &mut [Shown],
+        shown: &mut [ShownClaim],
         proven: &ProvenOperators,
         tags: &[Hash],
         as_of: AsOf,
     ) -> Option<bool> {
         let mut any_due = None;
         for shown in shown {
-            let (Shown::Arrangement(it) | Shown::NoArrangement(it)) = shown else { continue };
+            let (ShownClaim::Arrangement(it) | ShownClaim::NoArrangement(it)) = shown else {
+                continue;
+            };
             if self.mra.as_ref().is_some_and(|id| id != it.id()) {
                 continue;
             }
@@ -186,10 +190,10 @@ fn result(it: Eligibility, removals: &Removals) -> ShownResult {
 
 /// Describes the arrangement `id` with the acceptances and departures that were recorded by
 /// `as_of`.
-pub(super) fn shown(id: String, mra: Option<Mra>, as_of: AsOf) -> Shown {
+pub(super) fn interpret(id: String, mra: Option<Mra>, as_of: AsOf) -> ShownClaim {
     let Some(Mra { terms, proposed_by, mut acceptances, mut departures, .. }) = mra.clone() else {
         let terms = ShownTerms::Absent { id };
-        return Shown::NoArrangement(Box::new(ShownArrangement {
+        return ShownClaim::NoArrangement(Box::new(ShownArrangement {
             mra,
             terms,
             eligibility: vec![],
@@ -226,7 +230,7 @@ pub(super) fn shown(id: String, mra: Option<Mra>, as_of: AsOf) -> Shown {
         .collect();
     let known = Box::new(types::Mra { proposal, proposed_by, acceptances, departures });
     let terms = ShownTerms::Present { mra: known, accepted };
-    Shown::Arrangement(Box::new(ShownArrangement { mra, terms, eligibility: vec![] }))
+    ShownClaim::Arrangement(Box::new(ShownArrangement { mra, terms, eligibility: vec![] }))
 }
 
 impl ShownArrangement {
@@ -237,7 +241,7 @@ impl ShownArrangement {
         }
     }
 
-    /// Sums up the decisions.
+    /// Summarizes the decisions in one line.
     pub(super) fn answer(&self) -> String {
         let words = |it: &ShownDecision| match (it.due, it.complete) {
             (true, _) => {

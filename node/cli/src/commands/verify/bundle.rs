@@ -1,5 +1,5 @@
-//! Verifying a file with one bundle: its stored question first, then the question of the options,
-//! then all its claims.
+//! Verifies a file with one proof bundle. Answers the question that the file stores, then the
+//! question as the options modify it, and lists all claims.
 
 use precinto_protocol::{
     aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
@@ -11,14 +11,14 @@ use precinto_protocol::{
 };
 
 use super::{
-    Verify, Verifying,
+    Verify, VerifyContext,
     benefit::BenefitArgs,
     claims,
     description::Description,
     exported, listed,
-    newest::{About, Ask, Part, key_of},
-    question::{Answered, cut_off, operator},
-    shown::{self, Names, Shown},
+    newest::{Part, Query, QueryKind, key_of},
+    question::{AnsweredQuestion, cut_off, operator},
+    shown::{self, Names, ShownClaim},
     signers::{self, refused_with_key},
     subject::Subject,
     trust,
@@ -26,8 +26,8 @@ use super::{
 use crate::{commands::record::export::ExportedRecord, output};
 
 /// A verified file.
-struct Opened<'a> {
-    with: &'a Verifying<'a>,
+struct VerifiedFile<'a> {
+    ctx: &'a VerifyContext<'a>,
     file: &'a ProofFile,
     proven: ProvenAnswer,
     removals: Removals,
@@ -35,38 +35,42 @@ struct Opened<'a> {
 }
 
 /// Answers the question of a file whose bundle is verified.
-fn answer(file: &ProofFile, proven: Proven, with: &Verifying<'_>) -> anyhow::Result<ProvenAnswer> {
+fn answer(
+    file: &ProofFile,
+    proven: Proven,
+    ctx: &VerifyContext<'_>,
+) -> anyhow::Result<ProvenAnswer> {
     let key = file
         .question
         .as_ref()
         .and_then(|it| operator(&it.subject))
-        .map(|_| with.key())
+        .map(|_| ctx.key())
         .transpose()?
         .flatten();
-    let contract = |name: &str| with.trusted.contracts.get(name).copied();
+    let contract = |name: &str| ctx.trusted.contracts.get(name).copied();
     Ok(file.answer(proven, contract, key).map_err(refused_with_key)?)
 }
 
-impl<'a> Opened<'a> {
+impl<'a> VerifiedFile<'a> {
     fn new(
         file: &'a ProofFile,
         proven: Proven,
-        with: &'a Verifying<'a>,
-    ) -> anyhow::Result<Opened<'a>> {
-        let proven = answer(file, proven, with)?;
+        ctx: &'a VerifyContext<'a>,
+    ) -> anyhow::Result<VerifiedFile<'a>> {
+        let proven = answer(file, proven, ctx)?;
         let removals = Removals::proven(&file.bundle, &proven.proven.signers);
-        let operators = with
+        let operators = ctx
             .trusted
             .contracts
             .get(aeo::CONTRACT)
             .map(|id| ProvenOperators::read(&file.bundle, *id));
         let operators = operators.unwrap_or_default().with_removals(removals.clone());
-        Ok(Opened { with, file, proven, removals, operators })
+        Ok(VerifiedFile { ctx, file, proven, removals, operators })
     }
 
-    fn shown(&self, as_of: AsOf) -> Vec<Shown> {
+    fn claims_at(&self, as_of: AsOf) -> Vec<ShownClaim> {
         let mut shown =
-            Shown::all(&self.file.bundle, &self.with.trusted.contracts, &self.removals, as_of);
+            ShownClaim::all(&self.file.bundle, &self.ctx.trusted.contracts, &self.removals, as_of);
         shown.iter_mut().for_each(|it| it.add_names(&self.proven.details));
         shown
     }
@@ -80,9 +84,9 @@ impl<'a> Opened<'a> {
         }
         let time_ms = self.file.bundle.head.block.time_ms;
         let text = format!("{} {}", identifier.scheme, identifier.value);
-        self.shown(AsOf { effective_ms: time_ms, recorded_ms: time_ms }).iter().find_map(|it| {
+        self.claims_at(AsOf { effective_ms: time_ms, recorded_ms: time_ms }).iter().find_map(|it| {
             match it {
-                Shown::Authorizations(all)
+                ShownClaim::Authorizations(all)
                     if all
                         .authorizations
                         .iter()
@@ -95,23 +99,32 @@ impl<'a> Opened<'a> {
         })
     }
 
-    fn answer(&self, question: &Question) -> anyhow::Result<Answered> {
-        let shown = self.shown(question.as_of);
+    fn answer(&self, question: &Question) -> anyhow::Result<AnsweredQuestion> {
+        let shown = self.claims_at(question.as_of);
         if self.file.question.as_ref() == Some(question) {
-            return Ok(Answered::new(question, &self.proven, &shown));
+            return Ok(AnsweredQuestion::new(question, &self.proven, &shown));
         }
         let mut file = self.file.clone();
         file.question = Some(question.clone());
-        Ok(Answered::new(question, &answer(&file, self.proven.proven.clone(), self.with)?, &shown))
+        Ok(AnsweredQuestion::new(
+            question,
+            &answer(&file, self.proven.proven.clone(), self.ctx)?,
+            &shown,
+        ))
     }
 
-    /// Adds the eligibility under each arrangement to `shown`, and returns whether anything that
-    /// counts is in force.
-    fn decide(&self, shown: &mut [Shown], asked: &Asked<'_>, as_of: AsOf) -> anyhow::Result<bool> {
+    /// Adds the eligibility under each arrangement to `shown`. Returns whether the query's subject
+    /// is eligible or, if there is no arrangement, whether it is in force.
+    fn decide(
+        &self,
+        shown: &mut [ShownClaim],
+        asked: &UserQuery<'_>,
+        as_of: AsOf,
+    ) -> anyhow::Result<bool> {
         let subject = asked.subject;
         let operators = &self.operators;
-        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
-        let in_force = shown.iter().any(|shown| counts(shown) && shown.in_force());
+        let is_relevant = |shown: &ShownClaim| subject.is_none_or(|subject| subject.has(shown));
+        let in_force = shown.iter().any(|shown| is_relevant(shown) && shown.in_force());
         let tags = match (subject, asked.tag) {
             (Some(Subject::Document { .. }), _) => return Ok(in_force),
             (Some(Subject::Operator { tag, .. }), _) => vec![tag.parse()?],
@@ -122,9 +135,9 @@ impl<'a> Opened<'a> {
             return Ok(due);
         }
         asked.options.refuse()?;
-        if subject.is_none() && shown.iter().any(|it| matches!(it, Shown::Aliases(_))) {
-            // The proof lists all authorizations of an alias's operator, also those that the alias
-            // does not lead to.
+        if subject.is_none() && shown.iter().any(|it| matches!(it, ShownClaim::Aliases(_))) {
+            // The proof lists all authorizations of an alias's operator. Count only those to which
+            // the alias applies.
             let mut reached =
                 tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
             let status = |it| operators.removals().authorization(&it, as_of).0;
@@ -134,8 +147,8 @@ impl<'a> Opened<'a> {
     }
 }
 
-/// The question of the options, with the stored question in place of the options that are absent.
-struct Asked<'a> {
+/// The user's query. Options that are not specified default to the file's stored question.
+struct UserQuery<'a> {
     subject: Option<&'a Subject>,
     tag: Option<Hash>,
     options: &'a BenefitArgs,
@@ -148,20 +161,20 @@ impl Verify {
         &self,
         file: &ProofFile,
         exported: Option<&ExportedRecord>,
-        with: &Verifying<'_>,
+        ctx: &VerifyContext<'_>,
     ) -> anyhow::Result<Description> {
         let bundle = &file.bundle;
-        let trusted = with.trusted;
-        let opened =
-            Opened::new(file, with.verifier.bundle(bundle).map_err(refused_with_key)?, with)?;
-        let proven = &opened.proven.proven;
+        let trusted = ctx.trusted;
+        let verified =
+            VerifiedFile::new(file, ctx.verifier.bundle(bundle).map_err(refused_with_key)?, ctx)?;
+        let proven = &verified.proven.proven;
         let proven_ms = bundle.head.block.time_ms;
         let subject =
-            self.subject(with.target, proven.checkpoint.genesis, |it| opened.tag_of(it))?;
+            self.subject(ctx.target, proven.checkpoint.genesis, |it| verified.tag_of(it))?;
         let subject = subject.as_ref();
         let as_of = self.as_of(proven_ms, file.question.as_ref().map(|it| it.as_of))?;
-        let question = file.question.as_ref().map(|it| self.changed(it, subject, as_of));
-        let asked = Asked {
+        let question = file.question.as_ref().map(|it| self.apply_options(it, subject, as_of));
+        let asked = UserQuery {
             subject,
             tag: question.as_ref().and_then(|it| operator(&it.subject)).map(|it| it.tag),
             options: &self.benefit,
@@ -171,21 +184,21 @@ impl Verify {
                 .unwrap_or_else(|| self.benefit.clone()),
         };
 
-        let mut shown = opened.shown(as_of);
+        let mut shown = verified.claims_at(as_of);
         let record = exported
             .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
             .transpose()?;
         let (unaltered, is_current) =
             record.as_ref().map_or((Ok(()), true), |it| (it.check(), it.current));
-        shown.extend(record.map(Shown::Record));
+        shown.extend(record.map(ShownClaim::Record));
         let files = listed::files(&shown);
         let has_files = !files.is_empty();
         let listed = files.into_iter().find(
             |it| matches!(subject, Some(Subject::Document { digest, .. }) if *digest == it.sha256),
         );
         let listing = listed.as_ref().map(listed::ShownFile::answer);
-        shown.extend(listed.map(Shown::File));
-        let stored = file.question.as_ref().map(|it| opened.answer(it)).transpose()?;
+        shown.extend(listed.map(ShownClaim::File));
+        let stored = file.question.as_ref().map(|it| verified.answer(it)).transpose()?;
         let about = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
@@ -193,7 +206,9 @@ impl Verify {
             // guess.
             let is_open = stored
                 .as_ref()
-                .map_or(self.check && !shown.iter().any(Shown::has_status), |it| it.yes.is_none());
+                .map_or(self.check && !shown.iter().any(ShownClaim::has_status), |it| {
+                    it.yes.is_none()
+                });
             if about.is_err() || is_open {
                 return Err(trust::unknown_contract(&format!("with id {id}")).into());
             }
@@ -204,14 +219,14 @@ impl Verify {
         }
         about?;
 
-        let in_force = opened.decide(&mut shown, &asked, as_of)? && is_current;
+        let in_force = verified.decide(&mut shown, &asked, as_of)? && is_current;
         let now = AsOf { effective_ms: proven_ms, recorded_ms: proven_ms };
         let other = question
             .filter(|it| Some(it) != file.question.as_ref())
-            .map(|it| opened.answer(&it))
+            .map(|it| verified.answer(&it))
             .transpose()?;
         let last = other.as_ref().or(stored.as_ref());
-        let present = last.map(|it| opened.answer(&at(&it.asked, now))).transpose()?;
+        let present = last.map(|it| verified.answer(&with_times(&it.asked, now))).transpose()?;
         let since = last.zip(present).filter(|(then, now)| then.reason != now.reason);
         let since = since
             .map(|(_, now)| format!("At the time of the proof, the answer is: {}", now.verdict()));
@@ -221,40 +236,42 @@ impl Verify {
             "The question is about a day after the proof, so the answer can still change."
                 .to_owned()
         });
-        let is_own = subject.is_some() || self.benefit != BenefitArgs::default();
-        let mut passes = last.map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_own));
-        // Whoever holds the file chooses its times, so they alone must not pass the verifier's own
-        // question.
-        if let Some(answer) =
-            last.filter(|_| passes && self.known.is_none() && (is_own || self.effective.is_some()))
-        {
+        let is_user_query = subject.is_some() || self.benefit != BenefitArgs::default();
+        let mut passes =
+            last.map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_user_query));
+        // Anyone who holds the file can edit the times of its question. If the user asks their own
+        // question, the answer must therefore also be yes without those times.
+        if let Some(answer) = last.filter(|_| {
+            passes && self.known.is_none() && (is_user_query || self.effective.is_some())
+        }) {
             let own = if self.effective.is_some() {
                 AsOf { recorded_ms: proven_ms, ..as_of }
             } else {
                 now
             };
-            passes = opened.answer(&at(&answer.asked, own))?.yes == Some(true)
-                && (!is_own || opened.decide(&mut opened.shown(own), &asked, own)?);
+            passes = verified.answer(&with_times(&answer.asked, own))?.yes == Some(true)
+                && (!is_user_query
+                    || verified.decide(&mut verified.claims_at(own), &asked, own)?);
             let cause = "the answer is yes only for the date or the cut-off that the file states";
             warnings
                 .extend((self.check && !passes).then(|| format!("--check fails, because {cause}")));
         }
-        if self.check && last.is_none() && !passes && !shown.iter().any(Shown::has_status) {
+        if self.check && last.is_none() && !passes && !shown.iter().any(ShownClaim::has_status) {
             let cause = "the file has no authorization, document or exported record";
             warnings.push(format!("--check fails, because {cause}"));
         }
 
-        let has_key = asked.tag.is_some() && with.key()?.is_some();
+        let has_key = asked.tag.is_some() && ctx.key()?.is_some();
         let has_key =
             has_key || (subject.is_some() && self.lookup_key.is_some() && other.is_none());
         let rows = claims::all(&shown, |it| {
             subject.is_none_or(|subject| subject.has(it))
-                || (listing.is_some() && matches!(it, Shown::Versions { .. }))
+                || (listing.is_some() && matches!(it, ShownClaim::Versions { .. }))
         });
         let mut finding = stored
             .as_ref()
-            .map_or_else(|| claims::finding(&rows), |it| it.finding(proven_ms, has_key));
-        if stored.is_none() && shown.iter().any(Shown::depends_on_time) {
+            .map_or_else(|| claims::finding(&rows), |answer| answer.finding(proven_ms, has_key));
+        if stored.is_none() && shown.iter().any(ShownClaim::depends_on_time) {
             let on = output::time(as_of.effective_ms);
             let cut_off = cut_off(as_of, proven_ms);
             finding.question = format!("none; the result is for {on} UTC{cut_off}");
@@ -265,46 +282,49 @@ impl Verify {
         if let Err(altered) = &unaltered {
             finding.answer = altered.to_string();
         }
-        let mut it = signers::proven(finding, &with.verifier, bundle, proven);
-        it.other =
-            other.as_ref().map(|it| it.finding(proven_ms, has_key || self.lookup_key.is_some()));
-        it.other
+        let mut description = signers::proven(finding, &ctx.verifier, bundle, proven);
+        description.other = other
+            .as_ref()
+            .map(|answer| answer.finding(proven_ms, has_key || self.lookup_key.is_some()));
+        description
+            .other
             .as_mut()
-            .unwrap_or(&mut it.finding)
+            .unwrap_or(&mut description.finding)
             .notes
             .extend(forecast.into_iter().chain(since));
-        it.warnings.extend(warnings);
-        let mut report = super::report(&with.verifier, (bundle, proven), as_of, &shown);
+        description.warnings.extend(warnings);
+        let mut report = super::report(&ctx.verifier, (bundle, proven), as_of, &shown);
         report.about = subject.map(Subject::key);
         report.stored = stored.as_ref();
         report.asked = other.as_ref();
-        it.json = serde_json::to_value(report)?;
-        it.limits = "later changes; that the data recorded by members is true";
-        it.passes = passes;
-        it.altered = unaltered.err().map(Into::into);
+        description.json = serde_json::to_value(report)?;
+        description.limits = "later changes; that the data recorded by members is true";
+        description.passes = passes;
+        description.altered = unaltered.err().map(Into::into);
 
-        let versions = rows.into_iter().filter_map(|it| it.version).map(About::Version);
-        let abouts = match &file.question {
-            Some(question) => vec![About::Stored(question.clone())],
-            None => versions.chain([About::Claims]).collect(),
+        let versions = rows.into_iter().filter_map(|it| it.version).map(QueryKind::Version);
+        let kinds = match &file.question {
+            Some(question) => vec![QueryKind::Stored(question.clone())],
+            None => versions.chain([QueryKind::Claims]).collect(),
         };
-        // The proof of a status omits the aliases of an identifier that has none.
+        // A status proof omits the listing of aliases if the identifier has none. Add its prefix,
+        // so that an alias in a newer file is considered.
         let contract = trusted.contracts.get(aeo::CONTRACT);
         let aliases = contract.zip(asked.tag).and_then(|(id, tag)| key_of(*id, aeo::ALIAS, tag));
         let prefixes =
             || bundle.listings().map(|it| it.prefix.clone()).chain(aliases.clone()).collect();
-        let asks =
-            abouts.into_iter().map(|about| Ask { about, as_of, prefixes: prefixes() }).collect();
-        it.parts = vec![Part { bundle: bundle.clone(), proven: proven.clone(), asks }];
+        let queries =
+            kinds.into_iter().map(|about| Query { about, as_of, prefixes: prefixes() }).collect();
+        description.parts = vec![Part { bundle: bundle.clone(), proven: proven.clone(), queries }];
         let names = Names::new(&shown, subject);
         let has_fields = bundle.disclosure.is_some();
-        it.details = Some(Box::new(move || print_claims(&shown, &names, has_fields)));
-        Ok(it)
+        description.details = Some(Box::new(move || print_claims(&shown, &names, has_fields)));
+        Ok(description)
     }
 
-    /// Returns a stored question in which each option replaces its part.
-    fn changed(&self, stored: &Question, subject: Option<&Subject>, as_of: AsOf) -> Question {
-        let mut changed = at(stored, as_of);
+    /// Returns the stored question with the options applied.
+    fn apply_options(&self, stored: &Question, subject: Option<&Subject>, as_of: AsOf) -> Question {
+        let mut changed = with_times(stored, as_of);
         self.benefit.change(&mut changed.subject);
         if let (
             question::Subject::Operator { operator, .. }
@@ -318,45 +338,49 @@ impl Verify {
     }
 }
 
-fn at(question: &Question, as_of: AsOf) -> Question {
+fn with_times(question: &Question, as_of: AsOf) -> Question {
     let mut question = question.clone();
     question.as_of = as_of;
     question
 }
 
 /// Answers a question from listings that are already verified.
-pub(super) fn again(
-    about: &About,
+pub(super) fn reevaluate(
+    about: &QueryKind,
     as_of: AsOf,
     (bundle, proven): (ProofBundle, Proven),
-    with: &Verifying<'_>,
+    ctx: &VerifyContext<'_>,
 ) -> anyhow::Result<String> {
     let file = ProofFile::from(bundle);
-    let opened = Opened::new(&file, proven, with)?;
-    let mut shown = opened.shown(as_of);
+    let verified = VerifiedFile::new(&file, proven, ctx)?;
+    let mut shown = verified.claims_at(as_of);
     let answers = match about {
-        About::Stored(question) => vec![opened.answer(&at(question, as_of))?.verdict()],
-        About::Version(own) => {
+        QueryKind::Stored(question) => {
+            vec![verified.answer(&with_times(question, as_of))?.verdict()]
+        }
+        QueryKind::Version(own) => {
             let versions = shown.iter().flat_map(|it| match it {
-                Shown::Versions { versions } => &versions[..],
+                ShownClaim::Versions { versions } => &versions[..],
                 _ => &[],
             });
-            vec![own.fate(versions)]
+            vec![own.status(versions)]
         }
         _ => {
-            let operators = &opened.operators;
+            let operators = &verified.operators;
             BenefitArgs::default().decide(&mut shown, operators, &operators.identifiers(), as_of);
-            let rows = claims::all(&shown, |it| !matches!(it, Shown::Versions { .. }));
+            let rows = claims::all(&shown, |it| !matches!(it, ShownClaim::Versions { .. }));
             rows.into_iter().map(|it| it.answer).collect()
         }
     };
     Ok(output::plain(&answers.join("; ")))
 }
 
-fn print_claims(shown: &[Shown], names: &Names, has_fields: bool) {
-    let is_details = |it: &Shown| matches!(it, Shown::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
-    // Next to authorizations, the issuer's record only vouches for the holder's name.
-    let names_holder = !has_fields && shown.iter().any(|it| matches!(it, Shown::Authorizations(_)));
+fn print_claims(shown: &[ShownClaim], names: &Names, has_fields: bool) {
+    let is_details = |it: &ShownClaim| matches!(it, ShownClaim::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
+    // In a proof of authorizations, the issuer's record serves only to prove the holder's name, so
+    // it is not printed separately.
+    let names_holder =
+        !has_fields && shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     shown
         .iter()
         .filter(|it| !(names_holder && is_details(it)))

@@ -16,7 +16,7 @@ use crate::output;
 /// The subject of a call.
 #[derive(Debug, PartialEq, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub(super) enum About {
+pub(super) enum CallSubject {
     /// A notarized record. A withdrawal has neither a version nor a commitment.
     Record {
         #[serde(rename = "type")]
@@ -39,33 +39,32 @@ struct First<T>(#[n(0)] T);
 
 /// The arguments of every change of an authorization start with the operator and the number.
 #[derive(Decode)]
-struct Numbered(#[n(1)] String);
+struct AuthorizationNumber(#[n(1)] String);
 
 /// Reads arguments, which a newer method may have wrapped in an array with its conditions.
 fn arguments<T: for<'b> Decode<'b, ()>>(call: &Call) -> Option<T> {
     decode(&call.args).or_else(|_| decode(&call.args).map(|First(it)| it)).ok()
 }
 
-impl About {
+impl CallSubject {
     /// Returns `None` for a call of any other kind.
-    pub(super) fn of(call: &Call) -> Option<About> {
-        let number = |number| About::Authorization { number };
+    pub(super) fn of(call: &Call) -> Option<CallSubject> {
+        let number = |number| CallSubject::Authorization { number };
         match (call.contract.as_str(), call.method.as_str()) {
             (
                 aeo::CONTRACT,
                 "certify" | "amend" | "suspend" | "reinstate" | "withdraw" | "revoke" | "annul",
-            ) => arguments(call).map(|Numbered(it)| number(it)),
+            ) => arguments(call).map(|AuthorizationNumber(it)| number(it)),
             (aeo::CONTRACT, "approve" | "decline") => {
                 arguments(call).map(|it: Decide| number(it.number))
             }
-            (documents::CONTRACT, _) => {
-                arguments(call).map(|First::<Hash>(it)| About::Document { digest: it.to_hex() })
-            }
-            (contract, method) => About::record(record_type(contract)?, method, &call.args),
+            (documents::CONTRACT, _) => arguments(call)
+                .map(|First::<Hash>(it)| CallSubject::Document { digest: it.to_hex() }),
+            (contract, method) => CallSubject::record(record_type(contract)?, method, &call.args),
         }
     }
 
-    fn record(record_type: &'static str, method: &str, args: &[u8]) -> Option<About> {
+    fn record(record_type: &'static str, method: &str, args: &[u8]) -> Option<CallSubject> {
         let notarized =
             |version, it: Notarize<AnyFacts>| (it.id, Some(version), Some(it.commitment.to_hex()));
         let (id, version, commitment) = match method {
@@ -80,19 +79,23 @@ impl About {
             }
             _ => return None,
         };
-        Some(About::Record { record_type, id: id.to_string(), version, commitment })
+        Some(CallSubject::Record { record_type, id: id.to_string(), version, commitment })
     }
 }
 
-impl std::fmt::Display for About {
+impl std::fmt::Display for CallSubject {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            About::Record { record_type, id, version: None, .. } => write!(f, "{record_type} {id}"),
-            About::Record { record_type, id, version: Some(it), .. } => {
+            CallSubject::Record { record_type, id, version: None, .. } => {
+                write!(f, "{record_type} {id}")
+            }
+            CallSubject::Record { record_type, id, version: Some(it), .. } => {
                 write!(f, "{record_type} {id}, version {it}")
             }
-            About::Authorization { number } => write!(f, "authorization {}", output::plain(number)),
-            About::Document { digest } => write!(f, "document with SHA-256 {digest}"),
+            CallSubject::Authorization { number } => {
+                write!(f, "authorization {}", output::plain(number))
+            }
+            CallSubject::Document { digest } => write!(f, "document with SHA-256 {digest}"),
         }
     }
 }

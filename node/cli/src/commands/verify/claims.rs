@@ -1,23 +1,23 @@
-//! The answers of a proof without a question.
+//! Summaries of the claims in a proof that stores no question.
 
 use precinto_protocol::aeo;
 
 use super::{
     description::Finding,
     record::{ShownVersion, record_type},
-    shown::Shown,
+    shown::ShownClaim,
 };
 use crate::output::plain;
 
-/// Subjects that one finding names.
+/// Maximum number of subjects that one finding lists.
 const MAX_NAMED: usize = 10;
 
-/// What a proof says about one thing.
-pub(super) struct Claimed {
+/// A proof's result for one subject, such as an authorization or a record.
+pub(super) struct ClaimSummary {
     kind: &'static str,
     subject: String,
     pub(super) answer: String,
-    /// The version, if the thing is a record.
+    /// The version, if the subject is a record.
     pub(super) version: Option<ShownVersion>,
 }
 
@@ -30,19 +30,23 @@ fn joined(mut all: Vec<String>) -> String {
     plain(&all.join("; "))
 }
 
-/// Returns the answers of the claims that `counts`, the leading one first. There is at least one.
-pub(super) fn all(shown: &[Shown], counts: impl Fn(&Shown) -> bool) -> Vec<Claimed> {
-    let row = |kind, subject, answer| Claimed { kind, subject, answer, version: None };
+/// Summarizes the claims that `is_relevant` accepts. Arrangements are always included, and come
+/// first. The result is never empty.
+pub(super) fn all(
+    shown: &[ShownClaim],
+    is_relevant: impl Fn(&ShownClaim) -> bool,
+) -> Vec<ClaimSummary> {
+    let row = |kind, subject, answer| ClaimSummary { kind, subject, answer, version: None };
     let mut rows = Vec::new();
-    let has_authorizations = shown.iter().any(|it| matches!(it, Shown::Authorizations(_)));
+    let has_authorizations = shown.iter().any(|it| matches!(it, ShownClaim::Authorizations(_)));
     for it in shown {
         match it {
-            Shown::Arrangement(it) | Shown::NoArrangement(it) => {
+            ShownClaim::Arrangement(it) | ShownClaim::NoArrangement(it) => {
                 let kind = if has_authorizations { "benefit" } else { "arrangement" };
                 rows.insert(0, row(kind, format!("arrangement {}", it.id()), it.answer()));
             }
-            _ if !counts(it) => {}
-            Shown::Transaction(it) => {
+            _ if !is_relevant(it) => {}
+            ShownClaim::Transaction(it) => {
                 let about = it.about.as_ref().map(ToString::to_string);
                 let subject = about.unwrap_or_else(|| format!("transaction {}", it.id));
                 let rejected = it.code.as_ref().map(|code| format!("REJECTED [{code}]"));
@@ -50,7 +54,7 @@ pub(super) fn all(shown: &[Shown], counts: impl Fn(&Shown) -> bool) -> Vec<Claim
                 let answer = format!("{status}: {}.{} by {}", it.contract, it.method, it.member);
                 rows.push(row("transaction", subject, answer));
             }
-            Shown::Authorizations(all) => {
+            ShownClaim::Authorizations(all) => {
                 for it in &all.authorizations {
                     let answer = match it.standing == aeo::Standing::Valid.name() {
                         true => format!("{} VALID", it.number),
@@ -59,11 +63,11 @@ pub(super) fn all(shown: &[Shown], counts: impl Fn(&Shown) -> bool) -> Vec<Claim
                     rows.push(row("status", it.title(), answer));
                 }
             }
-            Shown::Versions { versions } if !has_authorizations => {
+            ShownClaim::Versions { versions } if !has_authorizations => {
                 let records = versions.chunk_by(|a, b| (&a.member, &a.id) == (&b.member, &b.id));
                 rows.extend(records.map(|it| record(it, shown)));
             }
-            Shown::Document(it) => {
+            ShownClaim::Document(it) => {
                 let answer = match it.answer() {
                     (Some(true), _) => "VALID".into(),
                     (_, reason) => format!("NOT VALID: {reason}"),
@@ -74,7 +78,7 @@ pub(super) fn all(shown: &[Shown], counts: impl Fn(&Shown) -> bool) -> Vec<Claim
                     answer,
                 ));
             }
-            Shown::Table(it) => {
+            ShownClaim::Table(it) => {
                 let subject = format!("table {}/{}", it.owner, it.name);
                 rows.push(row("table", subject, format!("in force: {}", it.answer().1)));
             }
@@ -91,8 +95,8 @@ pub(super) fn all(shown: &[Shown], counts: impl Fn(&Shown) -> bool) -> Vec<Claim
     rows
 }
 
-/// Sums up the result of [`all`].
-pub(super) fn finding(rows: &[Claimed]) -> Finding {
+/// Combines the summaries from [`all`] into one finding.
+pub(super) fn finding(rows: &[ClaimSummary]) -> Finding {
     Finding {
         kind: rows[0].kind,
         subject: joined(rows.iter().map(|it| it.subject.clone()).collect()),
@@ -103,14 +107,14 @@ pub(super) fn finding(rows: &[Claimed]) -> Finding {
 
 /// Describes a record by the version that the file exports or discloses, or else by its newest
 /// version.
-fn record(all: &[ShownVersion], shown: &[Shown]) -> Claimed {
+fn record(all: &[ShownVersion], shown: &[ShownClaim]) -> ClaimSummary {
     let newest = &all[all.len() - 1];
     let is_same = |member: &String, id: &String| (member, id) == (&newest.member, &newest.id);
     let chosen = shown.iter().rev().find_map(|it| match it {
-        Shown::Record(it) if is_same(&it.member, &it.id) => {
+        ShownClaim::Record(it) if is_same(&it.member, &it.id) => {
             Some(("exported record", it.number, it.reference.as_deref()))
         }
-        Shown::Fields(it) if is_same(&it.member, &it.id) => Some((
+        ShownClaim::Fields(it) if is_same(&it.member, &it.id) => Some((
             "record fields",
             it.number,
             it.fields.get("/reference").and_then(|it| it.as_str()),
@@ -122,5 +126,5 @@ fn record(all: &[ShownVersion], shown: &[Shown]) -> Claimed {
     let name = reference.map_or_else(|| own.id.clone(), |it| format!("{it} ({})", own.id));
     let record_type = record_type(&own.contract).unwrap_or("record");
     let subject = format!("{record_type} {name} of {}, version {number}", own.member);
-    Claimed { kind, subject, answer: own.fate(all.iter()), version: Some(own.clone()) }
+    ClaimSummary { kind, subject, answer: own.status(all.iter()), version: Some(own.clone()) }
 }

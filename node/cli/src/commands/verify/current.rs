@@ -146,8 +146,8 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
         .into())
 }
 
-/// Whether a recovery cut the log below the pin. The head of its seal is the first block after the
-/// cut.
+/// Whether a recovery truncated the log before the pinned size. The head of a recovery's seal is
+/// the first block after the cut.
 fn is_cut_off(pin: &Pin, served: &Verifier) -> bool {
     let mut epoch = 0;
     served.seals.iter().any(|DatedSeal { seal, .. }| {

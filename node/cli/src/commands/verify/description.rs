@@ -1,5 +1,5 @@
-//! The one description of a verified file, from which the terminal's text, the JSON and a report's
-//! row are rendered.
+//! The description of a verified file. The text output, the JSON output and a report's row are all
+//! rendered from it.
 
 use precinto_protocol::proof::Pin;
 use serde::Serialize;
@@ -31,7 +31,7 @@ pub(super) struct Entry {
     pub(super) entry: String,
     pub(super) subject: String,
     pub(super) answer: String,
-    /// The evidence that the entry means the subject.
+    /// The kind of evidence that links the entry to the subject.
     pub(super) link: &'static str,
     /// In a report: the answer with the newest data, if that differs.
     pub(super) overtaken: Option<String>,
@@ -42,21 +42,21 @@ pub(super) struct Description {
     pub(super) finding: Finding,
     /// The answer to the file's question after the options changed it.
     pub(super) other: Option<Finding>,
-    /// Who signed, and as of when.
+    /// The line that names the signing members and the time of the proof.
     pub(super) signed: Option<String>,
-    /// What the verifier lacks, whatever the form of its output.
+    /// Warnings about the limits of this verification. They are printed in both text and JSON mode.
     pub(super) warnings: Vec<String>,
     /// Prints the records from which the answer follows.
     pub(super) details: Option<Box<dyn FnOnce()>>,
-    /// What is not proven.
+    /// The text after "Not proven:".
     pub(super) limits: &'static str,
     pub(super) json: Value,
     /// Whether `--check` succeeds.
     pub(super) passes: bool,
-    /// The failure that follows the description of an altered record.
+    /// The error for an altered record. It is returned after the description has been printed.
     pub(super) altered: Option<anyhow::Error>,
     pub(super) pin: Option<Pin>,
-    /// The signed data, with the questions that a report asks again.
+    /// The signed data with its questions, which a report answers again using newer files.
     pub(super) parts: Vec<Part>,
 }
 

@@ -13,28 +13,28 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::shown::Shown;
+use super::shown::ShownClaim;
 use crate::{commands::document::goods::describe, output};
 
-/// A document, and all that was recorded of it.
+/// A document with its recorded history.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownDocument {
     /// SHA-256 of its file.
     pub(super) document: String,
-    /// How it stood; absent if it was not recorded by the time of `--known`.
+    /// The document's state at the requested time; absent if it was not recorded by the time of
+    /// `--known`.
     #[serde(flatten)]
-    stood: Option<Stood>,
+    state: Option<DocumentState>,
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
-    /// By whom it was held, and what ended it, the oldest first; what came after the asked time,
-    /// too.
+    /// All changes of holder and status, oldest first, including changes after the requested time.
     changes: Vec<ShownChange>,
 }
 
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
-struct Stood {
+struct DocumentState {
     document_kind: &'static str,
     issuer: String,
     valid_from: String,
@@ -49,9 +49,9 @@ struct ShownChange {
     action: &'static str,
     recorded_ms: u64,
     transaction: String,
-    /// Why the document was revoked.
+    /// The reason for a revocation.
     reason: Option<&'static str>,
-    /// Public key of who held the title from then on.
+    /// Public key of the title's holder after the change.
     holder: Option<String>,
 }
 
@@ -64,7 +64,7 @@ pub(super) struct ShownMovements {
 }
 
 impl ShownMovements {
-    /// Prints the movements for people.
+    /// Prints the movements as text.
     pub(super) fn print(&self) {
         let none = if self.movements.is_empty() { " none" } else { "" };
         output::line(format_args!(
@@ -78,25 +78,25 @@ impl ShownMovements {
 }
 
 impl ShownDocument {
-    /// Returns whether it was in force, unless that is not proven, and its status.
+    /// Returns whether the document was in force (`None` if that is not proven), and its status.
     pub(super) fn answer(&self) -> (Option<bool>, String) {
-        let status = self.stood.as_ref().map_or("not-issued", |it| it.standing);
+        let status = self.state.as_ref().map_or("not-issued", |it| it.standing);
         ((status != ISSUER_UNPROVEN).then(|| self.in_force()), status.into())
     }
 
-    /// Whether it was in force.
+    /// Whether the document was in force at the requested time.
     pub(super) fn in_force(&self) -> bool {
-        self.stood.as_ref().is_some_and(|it| it.standing == DocumentStanding::Valid.name())
+        self.state.as_ref().is_some_and(|it| it.standing == DocumentStanding::Valid.name())
     }
 }
 
 /// Interprets a listing; `None` if it is neither a document's history nor a carnet's movements.
-pub(super) fn shown(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> {
+pub(super) fn interpret(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<ShownClaim> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, digest] = parts.as_slice() else { return None };
     match kind.as_slice() {
-        HISTORY => history(listing, digest, removals, as_of).map(Shown::Document),
-        MOVEMENTS => movements(listing, digest, as_of).map(Shown::Movements),
+        HISTORY => history(listing, digest, removals, as_of).map(ShownClaim::Document),
+        MOVEMENTS => movements(listing, digest, as_of).map(ShownClaim::Movements),
         _ => None,
     }
 }
@@ -137,7 +137,7 @@ fn history(
         .map(|(then, last)| (then.document.status, last.document.status));
     Some(ShownDocument {
         document: hex::encode(digest),
-        stood: then.map(|it| stood(&it, removals, as_of)),
+        state: then.map(|it| document_state(&it, removals, as_of)),
         later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
         changes: entries
             .iter()
@@ -147,9 +147,9 @@ fn history(
     })
 }
 
-fn stood(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> Stood {
+fn document_state(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> DocumentState {
     let document = &answer.document;
-    Stood {
+    DocumentState {
         document_kind: document.kind.name(),
         issuer: document.issuer.clone(),
         valid_from: document.valid_from.to_string(),
@@ -170,13 +170,15 @@ fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
     }
 }
 
-/// Prints it for people.
+/// Prints a document and its history as text.
 pub(super) fn print(shown: &ShownDocument) {
-    let ShownDocument { document, stood, later_status, changes, .. } = shown;
+    let ShownDocument { document, state, later_status, changes, .. } = shown;
     output::line(format_args!("Document with SHA-256 {document}:"));
-    match stood {
+    match state {
         None => output::line(format_args!("  not issued by any member at that time")),
-        Some(Stood { document_kind, issuer, valid_from, valid_until, standing, .. }) => {
+        Some(DocumentState {
+            document_kind, issuer, valid_from, valid_until, standing, ..
+        }) => {
             let until = valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
             output::line(format_args!(
                 "  {document_kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}"

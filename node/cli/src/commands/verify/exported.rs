@@ -11,17 +11,17 @@ use precinto_protocol::{
 use precinto_server::keyfile;
 use serde::Serialize;
 
-use super::{listed::Revealed, record, refused, shown::Shown};
+use super::{listed::RevealedFields, record, refused, shown::ShownClaim};
 use crate::{
     commands::record::export::{ExportedRecord, FORMAT},
     exit::Failure,
     output,
 };
 
-/// Largest file, in bytes: a record at its limits, its disclosure and a proof.
+/// Maximum size of a file. It allows the largest record with its disclosure and its proof.
 pub(super) const MAX_BYTES: usize = 64 * 1024 * 1024;
 
-/// Altered fields that are printed for people.
+/// Maximum number of altered fields in the text output.
 const MAX_SHOWN: usize = 50;
 
 /// Result of comparing the document with the notarized version.
@@ -42,13 +42,13 @@ pub(super) struct ShownRecord {
     /// Whether this is the newest document of the record, and the record is not withdrawn.
     pub(super) current: bool,
     /// Empty if the document is the notarized one.
-    altered: Vec<Altered>,
+    altered: Vec<AlteredField>,
 }
 
 /// A field that differs. An absent value means that the field is missing on that side.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
-struct Altered {
+struct AlteredField {
     pointer: String,
     notarized: Option<serde_json::Value>,
     found: Option<serde_json::Value>,
@@ -79,11 +79,11 @@ pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>,
     Ok(Some((exported, bundle.map_err(|error| refused(&error))?)))
 }
 
-/// Compares the document with the version that the verified proof shows. `proven` explains the
-/// bundle's claims in their order, and `contracts` are ids by name.
+/// Compares the document with the version in the verified proof. `proven` has one entry for each of
+/// the bundle's claims, in the same order. `contracts` maps contract names to ids.
 pub(super) fn compare(
     exported: &ExportedRecord,
-    (bundle, proven): (&ProofBundle, &[Shown]),
+    (bundle, proven): (&ProofBundle, &[ShownClaim]),
     contracts: &BTreeMap<String, u32>,
 ) -> Result<ShownRecord, Failure> {
     let ExportedRecord { member, id, version: number, .. } = exported;
@@ -93,16 +93,17 @@ pub(super) fn compare(
     let secret = Secret::new(*keyfile::parse(&exported.secret).map_err(invalid)?);
     let fields = disclosure.fields.into_iter().map(|it| it.field).collect();
     let notarized = Record::new(record_type, disclosure.schema, fields).map_err(invalid)?;
-    // The commitment of exactly these fields, not a disclosure's path, shows that none is left out.
+    // Recompute the commitment from exactly these fields. This proves that no field is omitted,
+    // which the disclosure's Merkle path cannot prove.
     let commitment = notarized.commit(&secret).to_hex();
 
-    // An owner could notarize the same commitment in another contract, and hide a withdrawal behind
-    // it.
+    // Accept only versions from the record type's own contract. An owner could otherwise hide a
+    // withdrawal by notarizing the same commitment in another contract.
     let contract = precinto_records::contract(record_type)
         .map(|name| super::trust::contract_id(contracts, name))
         .transpose()?;
     let versions = bundle.claims.iter().zip(proven).flat_map(|claim| match claim {
-        (Claim::Listing(listing), Shown::Versions { versions })
+        (Claim::Listing(listing), ShownClaim::Versions { versions })
             if contract == Some(listing.prefix.contract()) =>
         {
             &versions[..]
@@ -145,12 +146,12 @@ fn reference(fields: &[Field]) -> Option<String> {
 
 const HINT: &str = "do not rely on this document; ask the record's owner for a new export";
 
-fn differences(notarized: &[Field], found: &[Field]) -> Vec<Altered> {
+fn differences(notarized: &[Field], found: &[Field]) -> Vec<AlteredField> {
     let [notarized, found]: [BTreeMap<_, _>; 2] =
         [notarized, found].map(|all| all.iter().map(|it| (&it.pointer, &it.value)).collect());
     let pointers: BTreeSet<_> = notarized.keys().chain(found.keys()).collect();
     let altered = pointers.into_iter().filter(|it| notarized.get(**it) != found.get(**it));
-    let describe = |pointer: &&String| Altered {
+    let describe = |pointer: &&String| AlteredField {
         pointer: (*pointer).clone(),
         notarized: notarized.get(*pointer).map(|it| record::json(it)),
         found: found.get(*pointer).map(|it| record::json(it)),
@@ -171,9 +172,9 @@ impl ShownRecord {
     }
 
     /// Returns the fields as the owner notarized them, whatever the exported document says.
-    pub(super) fn revealed(&self) -> Revealed<'_> {
+    pub(super) fn revealed(&self) -> RevealedFields<'_> {
         let ShownRecord { notarized: (record_type, fields), member, id, number, .. } = self;
-        Revealed { record_type: *record_type, member, id, number: *number, fields }
+        RevealedFields { record_type: *record_type, member, id, number: *number, fields }
     }
 
     pub(super) fn print(&self) {
@@ -184,7 +185,7 @@ impl ShownRecord {
                  all {fields} fields"
             ));
         }
-        for Altered { pointer, notarized, found } in self.altered.iter().take(MAX_SHOWN) {
+        for AlteredField { pointer, notarized, found } in self.altered.iter().take(MAX_SHOWN) {
             let [notarized, found] = [notarized, found]
                 .map(|it| it.as_ref().map_or("nothing".into(), ToString::to_string));
             output::line(format_args!(

@@ -13,11 +13,11 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::{
-    Verify, Verifying,
+    Verify, VerifyContext,
     benefit::BenefitArgs,
     current,
     description::{Description, Entry, Finding},
-    newest::{About, Ask, Part, key_of},
+    newest::{Part, Query, QueryKind, key_of},
     question::{cut_off, holder},
     refused, report,
     signers::{self, refused_by_chain, refused_with_key},
@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{commands::aeo::check::clipped, exit::Failure, output};
 
-/// What a list proof proves.
+/// The verified result of a list proof.
 #[derive(Serialize)]
 struct ShownList<'a> {
     kind: &'static str,
@@ -58,11 +58,11 @@ struct ShownRow<'a> {
 
 impl Verify {
     /// Verifies the proof of `precinto aeo check`.
-    pub(super) fn list(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Description> {
-        let about_more = self.operator.is_some()
+    pub(super) fn list(&self, file: &[u8], ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
+        let has_query_options = self.operator.is_some()
             || self.document.is_some()
             || self.benefit != BenefitArgs::default();
-        if about_more || self.effective.is_some() || self.known.is_some() {
+        if has_query_options || self.effective.is_some() || self.known.is_some() {
             let message = "the file is the proof of a checked list, which states its own question";
             let hint = "leave out --operator, --document, --effective, --known, --mra, --party, --issuer, --role and --type";
             return Err(Failure::failed("no-proof", message, hint).into());
@@ -75,9 +75,9 @@ impl Verify {
             }
             error => refused(&error),
         })?;
-        let verifier = &with.verifier;
-        let trusted = with.trusted;
-        let key = with.key()?;
+        let verifier = &ctx.verifier;
+        let trusted = ctx.trusted;
+        let key = ctx.key()?;
         let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
         let details = trusted.contracts.get(details::CONTRACT).copied();
         let results =
@@ -97,46 +97,46 @@ impl Verify {
                 .collect(),
         };
         let finding = shown.finding(results.as_of, bundle.head.block.time_ms);
-        let mut it = signers::proven(finding, verifier, bundle, proven);
-        it.json =
+        let mut description = signers::proven(finding, verifier, bundle, proven);
+        description.json =
             serde_json::to_value(report(verifier, (bundle, proven), results.as_of, &[shown]))?;
-        it.limits = "that the list is complete; that an entry has no other reading; later changes; that the data \
+        description.limits = "that the list is complete; that an entry has no other reading; later changes; that the data \
                      recorded by members is true";
-        it.passes = results.rows.iter().all(ProvenRow::is_due);
+        description.passes = results.rows.iter().all(ProvenRow::is_due);
         let mut inquiry = Inquiry::new(list.party, list.as_of);
         inquiry.aeo_type = list.aeo_type;
         inquiry.role = list.role;
         let part = |ListPart { rows, bundle, .. }| {
-            let asks = rows.into_iter().map(|row| ask(&inquiry, row, contract)).collect();
-            Part { bundle, proven: proven.clone(), asks }
+            let queries = rows.into_iter().map(|row| query(&inquiry, row, contract)).collect();
+            Part { bundle, proven: proven.clone(), queries }
         };
-        it.parts = list.parts.into_iter().map(part).collect();
-        Ok(it)
+        description.parts = list.parts.into_iter().map(part).collect();
+        Ok(description)
     }
 }
 
-fn ask(inquiry: &Inquiry, row: ListRow, contract: u32) -> Ask {
+fn query(inquiry: &Inquiry, row: ListRow, contract: u32) -> Query {
     let own = row
         .subjects
         .iter()
         .flat_map(|it| [aeo::HISTORY, aeo::ALIAS].map(|kind| key_of(contract, kind, it.tag)));
     let prefixes =
         own.chain([StateKey::new(contract).component(aeo::MRA).ok()]).flatten().collect();
-    Ask { about: About::Row(inquiry.clone(), row), as_of: inquiry.as_of, prefixes }
+    Query { about: QueryKind::Row(inquiry.clone(), row), as_of: inquiry.as_of, prefixes }
 }
 
 /// Answers a row from listings that are already verified.
-pub(super) fn again(
+pub(super) fn reevaluate(
     inquiry: &Inquiry,
     row: &ListRow,
     as_of: AsOf,
     (bundle, proven): (ProofBundle, Proven),
-    with: &Verifying<'_>,
+    ctx: &VerifyContext<'_>,
 ) -> anyhow::Result<String> {
     let mut list = ListProof::new(inquiry.clone());
     list.as_of = as_of;
     list.push(vec![row.clone()], bundle);
-    let contract = trust::contract_id(&with.trusted.contracts, aeo::CONTRACT)?;
+    let contract = trust::contract_id(&ctx.trusted.contracts, aeo::CONTRACT)?;
     let results = list.results(|_| Ok(proven.clone()), contract, None, None)?;
     Ok(ShownRow::new(row, &results.rows[0]).answer())
 }
@@ -147,7 +147,7 @@ pub(crate) async fn rows_at_node(
     client: &Client,
     list: &ListProof,
 ) -> anyhow::Result<Vec<ProvenRow>> {
-    // How many members must have signed is the later verifier's choice.
+    // One signature is enough here. The file's recipient later chooses how many members to require.
     let trusted = TrustFile { members: Some(1), ..current::fetch(client).await? };
     let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
     Ok(list.verify(&trust::parse(&trusted)?, contract, None).map_err(refused_by_chain)?.rows)
@@ -228,8 +228,8 @@ impl ShownList<'_> {
         )
     }
 
-    /// Returns the line that reconciles the totals with the officer's, and the line about the
-    /// officer's claims.
+    /// Returns up to two notes. One explains why the totals differ from the officer's result. The
+    /// other counts the rows whose link to an authorization is only the officer's claim.
     fn notes(&self) -> impl Iterator<Item = String> {
         let absent = self.count(|it| it.proven && it.number.is_none());
         let open = self.count(|it| it.reason == "not-identified");

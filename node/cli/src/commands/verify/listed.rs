@@ -6,11 +6,11 @@ use precinto_protocol::commitment::RecordType;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::shown::Shown;
+use super::shown::ShownClaim;
 use crate::output::plain;
 
 /// The notarized fields that a file reveals of one version of a record.
-pub(super) struct Revealed<'a> {
+pub(super) struct RevealedFields<'a> {
     pub(super) record_type: RecordType,
     pub(super) member: &'a str,
     pub(super) id: &'a str,
@@ -40,18 +40,18 @@ pub(super) struct ShownFile {
 }
 
 /// Returns the files that an exported record or the disclosed fields of a record list.
-pub(super) fn files(shown: &[Shown]) -> Vec<ShownFile> {
+pub(super) fn files(shown: &[ShownClaim]) -> Vec<ShownFile> {
     let records = shown.iter().filter_map(|it| match it {
-        Shown::Record(record) => Some(record.revealed()),
-        Shown::Fields(fields) => Some(fields.revealed()),
+        ShownClaim::Record(record) => Some(record.revealed()),
+        ShownClaim::Fields(fields) => Some(fields.revealed()),
         _ => None,
     });
     records.flat_map(|it| it.files(shown)).collect()
 }
 
-impl Revealed<'_> {
+impl RevealedFields<'_> {
     /// Returns the listed files. `shown` has the proven versions of the record.
-    fn files(&self, shown: &[Shown]) -> Vec<ShownFile> {
+    fn files(&self, shown: &[ShownClaim]) -> Vec<ShownFile> {
         let current = self.is_current(shown);
         let file = |(pointer, digest): (&String, &Value)| {
             let pointer = pointer.strip_suffix("/sha256")?;
@@ -73,13 +73,13 @@ impl Revealed<'_> {
         self.fields.iter().filter_map(file).collect()
     }
 
-    fn is_current(&self, shown: &[Shown]) -> bool {
+    fn is_current(&self, shown: &[ShownClaim]) -> bool {
         let all = shown.iter().flat_map(|it| match it {
-            Shown::Versions { versions } => &versions[..],
+            ShownClaim::Versions { versions } => &versions[..],
             _ => &[],
         });
-        // An owner could notarize the same commitment in another contract, and hide a withdrawal
-        // behind it.
+        // Accept only versions from the record type's own contract. An owner could otherwise hide a
+        // withdrawal by notarizing the same commitment in another contract.
         let contract = precinto_records::contract(self.record_type);
         let versions = all.filter(|it| {
             it.member == self.member && it.id == self.id && Some(it.contract.as_str()) == contract
@@ -96,7 +96,7 @@ impl ShownFile {
         self.current && !self.has_own_status
     }
 
-    /// Says which of the record's files this is.
+    /// Describes the file's position in the record, such as `photo 2`.
     pub(super) fn answer(&self) -> String {
         let (list, position) =
             self.pointer.trim_start_matches('/').split_once('/').unwrap_or_default();

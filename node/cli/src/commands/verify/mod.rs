@@ -6,7 +6,6 @@ mod benefit;
 mod bundle;
 mod call;
 mod claims;
-mod convicted;
 pub mod current;
 mod description;
 mod documents;
@@ -14,6 +13,7 @@ mod exported;
 pub(crate) mod list;
 mod listed;
 mod lookup;
+mod misconduct;
 mod newest;
 mod note;
 mod question;
@@ -55,19 +55,19 @@ use serde::Serialize;
 use zeroize::Zeroizing;
 
 use self::{
-    benefit::BenefitArgs, description::Description, note::NoteFile, question::Answered,
-    signers::Replaced, subject::Subject, trust::TrustFile,
+    benefit::BenefitArgs, description::Description, note::NoteFile, question::AnsweredQuestion,
+    signers::SignerReplacement, subject::Subject, trust::TrustFile,
 };
 use super::document::file::digest;
 use crate::{
-    exit::{Failure, Negative},
+    exit::{ConditionNotMet, Failure},
     input,
     output::{self, qr},
     target::TargetArgs,
 };
 use precinto_server::{genesis::read_genesis, keyfile};
 
-/// What is to be verified, and what is believed.
+/// Arguments of `precinto verify`: the file to verify, and the keys to trust.
 #[derive(Debug, Args)]
 pub struct Verify {
     /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file
@@ -128,7 +128,7 @@ pub struct Verify {
     check: bool,
 }
 
-/// What was found, for machines.
+/// The JSON output for a verified proof.
 #[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Report<'a, T> {
@@ -140,18 +140,18 @@ struct Report<'a, T> {
     log_root: String,
     epoch: u64,
     signer_set: u64,
-    signers_replaced: Option<Replaced>,
+    signers_replaced: Option<SignerReplacement>,
     effective_ms: u64,
     known_ms: u64,
-    /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is
-    /// proven is no answer.
+    /// Lookup tag of `--operator`, or SHA-256 of `--document`. Only claims about this subject
+    /// answer the query.
     about: Option<&'a str>,
     /// The answer to the question that the file stores.
     #[serde(rename = "answer")]
-    stored: Option<&'a Answered>,
+    stored: Option<&'a AnsweredQuestion>,
     /// The answer to that question after the options changed it.
     #[serde(rename = "answer_to_options")]
-    asked: Option<&'a Answered>,
+    asked: Option<&'a AnsweredQuestion>,
     proves: &'a [T],
 }
 
@@ -162,8 +162,8 @@ struct SignedBy<'a> {
     time_s: u64,
 }
 
-/// What all files of one run are verified with.
-struct Verifying<'a> {
+/// The trust settings and keys that are used for all files of one run.
+struct VerifyContext<'a> {
     trusted: &'a TrustFile,
     verifier: Verifier,
     genesis: &'a Path,
@@ -172,7 +172,7 @@ struct Verifying<'a> {
     key: OnceCell<Zeroizing<[u8; 32]>>,
 }
 
-impl Verifying<'_> {
+impl VerifyContext<'_> {
     /// Returns the channel's lookup key, if the user has it. Most kinds of file never read it.
     fn key(&self) -> anyhow::Result<Option<&[u8; 32]>> {
         if let (Some(file), None) = (&self.key_file, self.key.get()) {
@@ -184,7 +184,7 @@ impl Verifying<'_> {
 }
 
 impl Verify {
-    /// Verifies the file or directory, and says what it proves.
+    /// Verifies the file or directory, and prints the result.
     pub fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
         let genesis = self.genesis.clone().unwrap_or_else(|| target.genesis_and_keys().0);
         let mut trusted = match &self.trust {
@@ -193,9 +193,9 @@ impl Verify {
         };
         let fingerprint = trust::parse(&trusted)?.fingerprint(&trusted.contracts);
         trusted.members = self.members.or(trusted.members);
-        let with = self.verifying(&trusted, &genesis, target)?;
+        let ctx = self.build_context(&trusted, &genesis, target)?;
         if self.report.is_some() || self.file.is_dir() {
-            return self.many(&with, fingerprint, json);
+            return self.verify_all(&ctx, fingerprint, json);
         }
         let file = read(&self.file)?;
         let has_identifiers = ListProof::has_label(&file)
@@ -209,45 +209,46 @@ impl Verify {
             )
             .into());
         }
-        let mut described = self.one(&file, &with)?;
+        let mut described = self.verify_file(&file, &ctx)?;
         if !described.finding.entries.is_empty() {
             described
                 .warnings
-                .extend(newest::without_cut_off(std::mem::take(&mut described.parts), &with));
+                .extend(newest::cut_off_warning(std::mem::take(&mut described.parts), &ctx));
         }
         described.print(json);
         self.conclude(&mut described, &trusted)
     }
 
-    /// Applies the options that act on a file's description.
-    fn conclude(&self, it: &mut Description, trusted: &TrustFile) -> anyhow::Result<()> {
-        it.altered.take().map_or(Ok(()), Err)?;
-        if let Some((file, pin)) = self.remember.as_ref().zip(it.pin) {
+    /// Fails for an altered record, then applies `--remember` and `--check`.
+    fn conclude(&self, description: &mut Description, trusted: &TrustFile) -> anyhow::Result<()> {
+        description.altered.take().map_or(Ok(()), Err)?;
+        if let Some((file, pin)) = self.remember.as_ref().zip(description.pin) {
             trust::remember(trusted, &pin, file)?;
         }
-        if self.check && !it.passes { Err(Negative.into()) } else { Ok(()) }
+        if self.check && !description.passes { Err(ConditionNotMet.into()) } else { Ok(()) }
     }
 
-    fn verifying<'a>(
+    fn build_context<'a>(
         &self,
         trusted: &'a TrustFile,
         genesis: &'a Path,
         target: &'a TargetArgs,
-    ) -> anyhow::Result<Verifying<'a>> {
+    ) -> anyhow::Result<VerifyContext<'a>> {
         let verifier = trust::parse(trusted)?;
-        // A key that the user cannot read is as good as none, unless the user named it.
+        // Ignore an unreadable key file, unless the user specified it.
         let own =
             || self.own_key(target, verifier.trust.channel).filter(|it| keyfile::read(it).is_ok());
-        // With --operator, the key may be of another channel, and its refusal says so.
+        // With --operator, `subject` reads the specified key instead. That key may belong to
+        // another channel, which the resulting error explains.
         let key_file = self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(own);
-        Ok(Verifying { trusted, verifier, genesis, target, key_file, key: OnceCell::new() })
+        Ok(VerifyContext { trusted, verifier, genesis, target, key_file, key: OnceCell::new() })
     }
 
     /// Verifies one file of any kind.
-    fn one(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Description> {
+    fn verify_file(&self, file: &[u8], ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
         if let Some(note) = NoteFile::read(file)? {
             self.refuse_questions("a signed note proves only the state of the log")?;
-            return Ok(note.verify(&with.verifier, &self.witnesses)?);
+            return Ok(note.verify(&ctx.verifier, &self.witnesses)?);
         }
         if !self.witnesses.is_empty() {
             let message = "only signed notes and tlog-proofs have cosignatures of witnesses";
@@ -255,22 +256,22 @@ impl Verify {
             return Err(Failure::failed("no-proof", message, hint).into());
         }
         if ListProof::has_label(file) {
-            return self.list(file, with);
+            return self.list(file, ctx);
         }
-        if summary::is_one(file) {
+        if summary::is_summary(file) {
             self.refuse_questions("an audit summary states only the result of that audit")?;
-            return Ok(summary::verify(file, with)?);
+            return Ok(summary::verify(file, ctx)?);
         }
         if let Some((exported, bundle)) = exported::read(file)? {
-            return self.bundle(&bundle.into(), Some(&exported), with);
+            return self.bundle(&bundle.into(), Some(&exported), ctx);
         }
         if let Ok(receipts) = SealedStatement::decode(file) {
             self.refuse_questions("receipts prove only that a transaction was committed")?;
-            return Ok(receipts::verify(&receipts, &with.verifier)?);
+            return Ok(receipts::verify(&receipts, &ctx.verifier)?);
         }
         match Trace::decode(file) {
             Err(ProofError::UnknownFormat) => {}
-            trace => return self.trace(&trace.map_err(|error| refused(&error))?, with),
+            trace => return self.trace(&trace.map_err(|error| refused(&error))?, ctx),
         }
         match Evidence::decode(file) {
             Err(ProofError::UnknownFormat) => {}
@@ -285,19 +286,22 @@ impl Verify {
             }
             evidence => {
                 self.benefit.refuse()?;
-                return convicted::show(evidence, with);
+                return misconduct::show(evidence, ctx);
             }
         }
         match ProofFile::decode(file) {
             Err(ProofError::UnknownFormat) => Err(unknown(file).into()),
-            read => self.bundle(&read.map_err(|error| refused(&error))?, None, with),
+            read => self.bundle(&read.map_err(|error| refused(&error))?, None, ctx),
         }
     }
 
     /// Fails with `message` if an option needs a proof bundle.
     fn refuse_questions(&self, message: &str) -> Result<(), Failure> {
-        let about_more = self.operator.is_some() || self.document.is_some() || self.check;
-        if about_more || self.effective.is_some() || self.known.is_some() || self.remember.is_some()
+        let has_query_options = self.operator.is_some() || self.document.is_some() || self.check;
+        if has_query_options
+            || self.effective.is_some()
+            || self.known.is_some()
+            || self.remember.is_some()
         {
             let hint =
                 "leave out --operator, --document, --check, --effective, --known and --remember";
@@ -307,31 +311,32 @@ impl Verify {
     }
 
     /// Verifies the proof of `precinto model trace`.
-    fn trace(&self, trace: &Trace, with: &Verifying<'_>) -> anyhow::Result<Description> {
-        let about_more = self.operator.is_some() || self.document.is_some();
-        if about_more || self.effective.is_some() || self.known.is_some() {
+    fn trace(&self, trace: &Trace, ctx: &VerifyContext<'_>) -> anyhow::Result<Description> {
+        let has_query_options = self.operator.is_some() || self.document.is_some();
+        if has_query_options || self.effective.is_some() || self.known.is_some() {
             let message = "the file is a proof about a model's training set";
             let hint = "leave out --operator, --document, --effective and --known";
             return Err(Failure::failed("no-proof", message, hint).into());
         }
         self.benefit.refuse()?;
-        let (traced, proven) = trace::verify(trace, &with.verifier, with.trusted)?;
+        let (traced, proven) = trace::verify(trace, &ctx.verifier, ctx.trusted)?;
         let as_of = self.as_of(trace.model.head.block.time_ms, None)?;
-        let mut it = signers::proven(traced.finding(trace), &with.verifier, &trace.model, &proven);
-        it.json = serde_json::to_value(report(
-            &with.verifier,
+        let mut description =
+            signers::proven(traced.finding(trace), &ctx.verifier, &trace.model, &proven);
+        description.json = serde_json::to_value(report(
+            &ctx.verifier,
             (&trace.model, &proven),
             as_of,
             &[&traced],
         ))?;
-        it.limits = "that the trainer used only the records in the model's manifest";
-        it.passes = traced.included;
-        it.details = Some(Box::new(move || traced.print()));
-        Ok(it)
+        description.limits = "that the trainer used only the records in the model's manifest";
+        description.passes = traced.included;
+        description.details = Some(Box::new(move || traced.print()));
+        Ok(description)
     }
 
-    /// What the proof must be about, if that is said. Without a lookup key, `in_file` finds an
-    /// identifier's tag.
+    /// Returns the subject that `--operator` or `--document` specifies, if any. Without a lookup
+    /// key, `in_file` searches the proof for the identifier's tag.
     fn subject(
         &self,
         target: &TargetArgs,
@@ -381,8 +386,8 @@ impl Verify {
         beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
     }
 
-    /// The times that are asked about; where none is named, those of the `stored` question, or else
-    /// the proof's own.
+    /// Returns the effective time and the cut-off of the query. Each defaults to that of the
+    /// `stored` question, or else to the time of the proof.
     fn as_of(&self, proven_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
         let time = |text: &Option<String>| {
             let read = text.as_deref().map(precinto_api::read_time).transpose();
@@ -410,7 +415,7 @@ impl Verify {
             .into());
         }
         let stored = stored.unwrap_or(AsOf { effective_ms: proven_ms, recorded_ms: proven_ms });
-        // A question without a date of its own is about the time up to which data counts.
+        // If the question has no separate effective time, `--known` sets the effective time too.
         let known_only = known.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
             effective_ms: effective.or(known_only).unwrap_or(stored.effective_ms),
@@ -419,16 +424,18 @@ impl Verify {
     }
 }
 
-/// A file, or as much of it as shows that it is too large.
+/// Reads a file to verify, and decodes it if it is the text of QR codes. An oversized file is
+/// truncated to one byte over the limit, so that decoding refuses it.
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     let mut bytes = input::read(file, MAX_LIST_BYTES + 1)?;
     if !ListProof::has_label(&bytes) {
         bytes.truncate(exported::MAX_BYTES + 1);
     }
-    Ok(qr::unscanned(bytes)?)
+    Ok(qr::decode_if_scanned(bytes)?)
 }
 
-/// Refuses a file of no known kind. A label of a later release is no sign of forgery.
+/// Builds the failure for a file of unknown format. A format label from a later release is reported
+/// as unsupported, because it does not indicate forgery.
 fn unknown(file: &[u8]) -> Failure {
     let mut start = minicbor::Decoder::new(file);
     let label = start.array().and_then(|_| start.str()).ok();
@@ -505,7 +512,7 @@ fn report<'a, T>(
         log_root: proven.checkpoint.root.to_hex(),
         epoch: proven.checkpoint.epoch,
         signer_set: proven.signers.version,
-        signers_replaced: Replaced::of(verifier, &proven.signers),
+        signers_replaced: SignerReplacement::of(verifier, &proven.signers),
         effective_ms: as_of.effective_ms,
         known_ms: as_of.recorded_ms,
         about: None,

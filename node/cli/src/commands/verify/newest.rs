@@ -1,5 +1,5 @@
-//! The rule for overtaken files: each question is asked again with the newest signed data of all
-//! files (docs/assurance/FORMATS.md).
+//! Detects overtaken files, whose answer changes with newer data. Each file's questions are
+//! answered again with the newest signed data of all files (docs/assurance/FORMATS.md).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,25 +17,25 @@ use precinto_protocol::{
     state::StateKey,
 };
 
-use super::{Verifying, bundle, list, record::ShownVersion};
+use super::{VerifyContext, bundle, list, record::ShownVersion};
 
 /// A verified bundle, with the questions that it answers.
 pub(super) struct Part {
     pub(super) bundle: ProofBundle,
     pub(super) proven: Proven,
-    pub(super) asks: Vec<Ask>,
+    pub(super) queries: Vec<Query>,
 }
 
 /// A question, with the prefixes of the listings on which its answer depends.
-pub(super) struct Ask {
-    pub(super) about: About,
+pub(super) struct Query {
+    pub(super) about: QueryKind,
     pub(super) as_of: AsOf,
     pub(super) prefixes: Vec<StateKey>,
 }
 
-pub(super) enum About {
+pub(super) enum QueryKind {
     Stored(Question),
-    /// What a proof without a question shows, except for records.
+    /// All claims of a proof that stores no question, except claims about records.
     Claims,
     /// Whether this version of a record is current.
     Version(ShownVersion),
@@ -43,8 +43,8 @@ pub(super) enum About {
 }
 
 /// A question with its answer from its own file.
-pub(super) struct Asked {
-    ask: Ask,
+pub(super) struct AnsweredQuery {
+    query: Query,
     answer: String,
     /// The digests of the listings that gave the answer.
     inputs: Vec<Hash>,
@@ -53,8 +53,8 @@ pub(super) struct Asked {
 /// The digest of a listing's records, and the file that has them.
 type Input = (Hash, Rc<str>);
 
-/// A listing with its origin.
-struct Listed {
+/// The records of a listing, with the file that has them.
+struct FileListing {
     rank: (u32, u64),
     file: Rc<str>,
     records: Vec<Record>,
@@ -62,9 +62,9 @@ struct Listed {
 
 /// The newest listing of each prefix.
 #[derive(Default)]
-pub(super) struct Newest {
-    listings: BTreeMap<StateKey, Listed>,
-    /// The prefixes of former members, which concern every question.
+pub(super) struct NewestData {
+    listings: BTreeMap<StateKey, FileListing>,
+    /// The prefixes of the listings of removed members. A removal can affect any answer.
     removals: BTreeSet<StateKey>,
     /// The newest head, with a signer of each member that was in any file's signer set.
     head: Option<(Head, Proven)>,
@@ -74,38 +74,47 @@ fn rank(head: &Head) -> (u32, u64) {
     (head.block.epoch, head.block.height)
 }
 
-/// Returns the key of a kind of record of an operator.
+/// Returns the state key under which an operator's records of one kind are stored.
 pub(super) fn key_of(contract: u32, kind: &[u8], tag: Hash) -> Option<StateKey> {
     StateKey::new(contract).component(kind).ok()?.component(tag.as_bytes()).ok()
 }
 
-/// Returns a warning if a file's own data changes any of its answers.
-pub(super) fn without_cut_off(mut parts: Vec<Part>, with: &Verifying<'_>) -> Option<String> {
+/// Returns a warning if the file has data from after its cut-off that changes any of its answers.
+pub(super) fn cut_off_warning(mut parts: Vec<Part>, ctx: &VerifyContext<'_>) -> Option<String> {
     parts.retain(|part| {
-        part.asks.iter().any(|it| it.as_of.recorded_ms < part.bundle.head.block.time_ms)
+        part.queries.iter().any(|it| it.as_of.recorded_ms < part.bundle.head.block.time_ms)
     });
-    let mut own = Newest::default();
-    let asked = Vec::from_iter(parts.into_iter().flat_map(|it| own.add("", it, with)));
-    let count = asked.iter().filter_map(|it| own.change(it, with)).count();
+    let mut own = NewestData::default();
+    let asked = Vec::from_iter(parts.into_iter().flat_map(|it| own.add("", it, ctx)));
+    let count = asked.iter().filter_map(|it| own.change(it, ctx)).count();
     (count > 0).then(|| format!("without its cut-off, the file's own data changes {count} of its answers; --report shows them"))
 }
 
-impl Newest {
+impl NewestData {
     /// Adds the listings of a file, and returns its questions.
-    pub(super) fn add(&mut self, file: &str, part: Part, with: &Verifying<'_>) -> Vec<Asked> {
-        let mut own = Newest::default();
+    pub(super) fn add(
+        &mut self,
+        file: &str,
+        part: Part,
+        ctx: &VerifyContext<'_>,
+    ) -> Vec<AnsweredQuery> {
+        let mut own = NewestData::default();
         own.insert(file, &part);
         self.insert(file, &part);
-        let asked = |ask: Ask| {
-            let (answer, inputs) = own.answer(&ask, ask.as_of.recorded_ms, with)?;
-            Some(Asked { ask, answer, inputs: inputs.into_iter().map(|it| it.0).collect() })
+        let asked = |query: Query| {
+            let (answer, inputs) = own.answer(&query, query.as_of.recorded_ms, ctx)?;
+            Some(AnsweredQuery {
+                query,
+                answer,
+                inputs: inputs.into_iter().map(|it| it.0).collect(),
+            })
         };
-        part.asks.into_iter().filter_map(asked).collect()
+        part.queries.into_iter().filter_map(asked).collect()
     }
 
     /// Returns a note with the answer that the newest data gives, if that differs.
-    pub(super) fn change(&self, asked: &Asked, with: &Verifying<'_>) -> Option<String> {
-        let (answer, inputs) = self.answer(&asked.ask, u64::MAX, with)?;
+    pub(super) fn change(&self, asked: &AnsweredQuery, ctx: &VerifyContext<'_>) -> Option<String> {
+        let (answer, inputs) = self.answer(&asked.query, u64::MAX, ctx)?;
         let newer = inputs.iter().filter(|it| !asked.inputs.contains(&it.0));
         let files = Vec::from_iter(BTreeSet::from_iter(newer.map(|it| &*it.1)));
         (answer != asked.answer).then(|| match files.join(", ") {
@@ -123,7 +132,7 @@ impl Newest {
             self.removals.extend(Removals::read_listing(listing).map(|_| listing.prefix.clone()));
             if self.listings.get(&listing.prefix).is_none_or(|it| it.rank < own) {
                 let records = listing.records().to_vec();
-                let listed = Listed { rank: own, file: Rc::clone(&file), records };
+                let listed = FileListing { rank: own, file: Rc::clone(&file), records };
                 self.listings.insert(listing.prefix.clone(), listed);
             }
         }
@@ -161,7 +170,7 @@ impl Newest {
         Some((records, all.last()?.1.file.clone()))
     }
 
-    /// Returns the history of each operator to which a listing of aliases leads.
+    /// If `prefix` lists aliases, returns the history prefix of each operator to which they refer.
     fn targets(&self, prefix: &StateKey) -> Vec<StateKey> {
         let is_aliases = prefix.components().next().is_some_and(|it| it == aeo::ALIAS);
         let records = is_aliases.then(|| self.records(prefix)).flatten();
@@ -172,17 +181,18 @@ impl Newest {
         records.into_iter().flat_map(|it| it.0).filter_map(target).collect()
     }
 
-    /// Answers from the data recorded by a time, and returns the listings that have records.
+    /// Answers a query from the data that was recorded by `recorded_ms`. Also returns the non-empty
+    /// listings that were used.
     fn answer(
         &self,
-        ask: &Ask,
+        query: &Query,
         recorded_ms: u64,
-        with: &Verifying<'_>,
+        ctx: &VerifyContext<'_>,
     ) -> Option<(String, Vec<Input>)> {
         let (head, proven) = self.head.clone()?;
-        let targets = ask.prefixes.iter().flat_map(|it| self.targets(it));
+        let targets = query.prefixes.iter().flat_map(|it| self.targets(it));
         let prefixes: BTreeSet<_> =
-            ask.prefixes.iter().chain(&self.removals).cloned().chain(targets).collect();
+            query.prefixes.iter().chain(&self.removals).cloned().chain(targets).collect();
         let mut claims = Vec::new();
         let mut inputs = Vec::new();
         for prefix in prefixes {
@@ -193,11 +203,13 @@ impl Newest {
             let found = Found::All { records, steps: Vec::new() };
             claims.push(Claim::Listing(Listing { prefix, found }));
         }
-        let as_of = AsOf { recorded_ms: recorded_ms.min(head.block.time_ms), ..ask.as_of };
+        let as_of = AsOf { recorded_ms: recorded_ms.min(head.block.time_ms), ..query.as_of };
         let bundle = ProofBundle { seals: Vec::new(), head, claims, disclosure: None };
-        let answer = match &ask.about {
-            About::Row(inquiry, row) => list::again(inquiry, row, as_of, (bundle, proven), with),
-            about => bundle::again(about, as_of, (bundle, proven), with),
+        let answer = match &query.about {
+            QueryKind::Row(inquiry, row) => {
+                list::reevaluate(inquiry, row, as_of, (bundle, proven), ctx)
+            }
+            about => bundle::reevaluate(about, as_of, (bundle, proven), ctx),
         };
         Some((answer.unwrap_or_else(|error| format!("{error:#}")), inputs))
     }

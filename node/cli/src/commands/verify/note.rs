@@ -25,17 +25,17 @@ const PROOF_HEADER: &str = "c2sp.org/tlog-proof@v1\n";
 /// A note, perhaps with a statement's inclusion proof. Nothing is verified yet.
 pub(super) struct NoteFile {
     pub(super) note: Note,
-    included: Option<Included>,
+    included: Option<InclusionProof>,
 }
 
-struct Included {
+struct InclusionProof {
     statement: Statement,
     index: u64,
     path: Vec<Hash>,
 }
 
 #[derive(Serialize)]
-struct Witnessed<'a> {
+struct WitnessSignature<'a> {
     name: &'a str,
     time_s: u64,
 }
@@ -60,7 +60,7 @@ impl NoteFile {
         let (included, text) = match text.strip_prefix(PROOF_HEADER) {
             Some(proof) => proof
                 .split_once("\n\n")
-                .and_then(|(lines, note)| Some((Some(Included::parse(lines)?), note)))
+                .and_then(|(lines, note)| Some((Some(InclusionProof::parse(lines)?), note)))
                 .ok_or_else(|| malformed("the tlog-proof is malformed".into()))?,
             None if text.starts_with("precinto/") => (None, text),
             None => return Ok(None),
@@ -77,7 +77,7 @@ impl NoteFile {
     ) -> Result<Description, Failure> {
         let (checkpoint, attested) = verifier.note(&self.note).map_err(refused_signatures)?;
         let Checkpoint { size, root, .. } = checkpoint;
-        if let Some(Included { statement, index, path }) = &self.included {
+        if let Some(InclusionProof { statement, index, path }) = &self.included {
             verify_inclusion(&leaf_hash(&statement.encode()), *index, size, path, &root)
                 .map_err(|error| refused(&error.into()))?;
         }
@@ -99,7 +99,7 @@ impl NoteFile {
                 (Finding { kind: "checkpoint", subject, answer: log, ..Finding::default() }, vec![])
             }
         };
-        finding.notes.extend(witnessed.iter().map(|Witnessed { name, time_s }| {
+        finding.notes.extend(witnessed.iter().map(|WitnessSignature { name, time_s }| {
             format!(
                 "Witness {name} states that this log existed by {} UTC, and extends every log of this channel and \
                  epoch that the witness cosigned before.",
@@ -110,22 +110,22 @@ impl NoteFile {
             let name = name.escape_debug();
             format!("Not checked: the signature of {name}; specify its key with --witness.")
         }));
-        let mut it = signers::attested(finding, verifier, &attested);
-        it.json["log_size"] = size.into();
-        it.json["log_root"] = root.to_hex().into();
-        it.json["witnesses"] = json!(witnessed);
-        it.json["unchecked_witnesses"] = json!(unchecked);
-        it.json["proves"] = proves.into();
-        it.limits = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \
+        let mut description = signers::attested(finding, verifier, &attested);
+        description.json["log_size"] = size.into();
+        description.json["log_root"] = root.to_hex().into();
+        description.json["witnesses"] = json!(witnessed);
+        description.json["unchecked_witnesses"] = json!(unchecked);
+        description.json["proves"] = proves.into();
+        description.limits = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \
                      check the entries";
-        Ok(it)
+        Ok(description)
     }
 
     fn witnessed<'k>(
         &self,
         checkpoint: &Checkpoint,
         key: &'k VerifierKey,
-    ) -> Result<Witnessed<'k>, Failure> {
+    ) -> Result<WitnessSignature<'k>, Failure> {
         let name = &key.name;
         let time_s = checkpoint.cosigned(key, &self.note).ok_or_else(|| {
             let reason = match key.line(&self.note) {
@@ -135,18 +135,18 @@ impl NoteFile {
             let hint = "check the key, and request a new note from a node that uses this witness";
             Failure::failed("proof-refused", format!("NOT WITNESSED: {reason}"), hint)
         })?;
-        Ok(Witnessed { name, time_s })
+        Ok(WitnessSignature { name, time_s })
     }
 }
 
-impl Included {
-    fn parse(text: &str) -> Option<Included> {
+impl InclusionProof {
+    fn parse(text: &str) -> Option<InclusionProof> {
         let mut lines = text.split('\n');
         let leaf = Base64::decode_vec(lines.next()?.strip_prefix("extra ")?).ok()?;
         let index = lines.next()?.strip_prefix("index ")?.parse().ok()?;
         let hash = |line| Some(Hash(Base64::decode_vec(line).ok()?.try_into().ok()?));
         let path = lines.map(hash).collect::<Option<_>>()?;
-        Some(Included { statement: Statement::decode(&leaf).ok()?, index, path })
+        Some(InclusionProof { statement: Statement::decode(&leaf).ok()?, index, path })
     }
 }
 

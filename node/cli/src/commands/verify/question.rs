@@ -10,14 +10,14 @@ use precinto_protocol::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{description::Finding, shown::Shown};
+use super::{description::Finding, shown::ShownClaim};
 use crate::output::{self, plain};
 
 const UNPROVEN: &str = "unproven";
 
 /// A question, and the answer that the proof gives.
 #[derive(Serialize)]
-pub(super) struct Answered {
+pub(super) struct AnsweredQuestion {
     /// The question's parts. No member signed them.
     question: Value,
     /// Absent if the proof lacks data on which the answer depends.
@@ -40,7 +40,8 @@ pub(super) fn holder(issuer: &str, number: &str, name: Option<&str>) -> String {
     plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
 }
 
-/// Returns the clause of a question that leaves out data which the proof may have.
+/// Returns the clause that states a question's cut-off. It is empty unless the cut-off is earlier
+/// than the proof.
 pub(super) fn cut_off(AsOf { recorded_ms, .. }: AsOf, proven_ms: u64) -> String {
     match recorded_ms < proven_ms {
         true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),
@@ -82,14 +83,20 @@ fn parts(Question { as_of, subject, .. }: &Question) -> Value {
     parts
 }
 
-impl Answered {
+impl AnsweredQuestion {
     /// Combines the protocol's answer with `shown`, the proof's claims at the question's times.
-    pub(super) fn new(asked: &Question, proven: &ProvenAnswer, shown: &[Shown]) -> Answered {
+    pub(super) fn new(
+        asked: &Question,
+        proven: &ProvenAnswer,
+        shown: &[ShownClaim],
+    ) -> AnsweredQuestion {
         let listed = shown.iter().find_map(|it| match (&asked.subject, it) {
-            (Subject::Document(digest), Shown::Document(it)) if it.document == digest.to_hex() => {
+            (Subject::Document(digest), ShownClaim::Document(it))
+                if it.document == digest.to_hex() =>
+            {
                 Some(it.answer())
             }
-            (Subject::Table { owner, name }, Shown::Table(it))
+            (Subject::Table { owner, name }, ShownClaim::Table(it))
                 if (owner, name) == (&it.owner, &it.name) =>
             {
                 Some(it.answer())
@@ -102,7 +109,7 @@ impl Answered {
             .authorization
             .as_ref()
             .map(|StandingAuthorization { authorization, .. }| authorization);
-        Answered {
+        AnsweredQuestion {
             question: parts(asked),
             yes,
             reason,
@@ -133,11 +140,11 @@ impl Answered {
         }
     }
 
-    /// Puts the question into words.
-    fn words(&self, proven_ms: u64) -> String {
+    /// Formats the question as a sentence.
+    fn sentence(&self, proven_ms: u64) -> String {
         let effective_ms = self.asked.as_of.effective_ms;
         let on = format!("on {} UTC", output::time(effective_ms));
-        let words = match &self.asked.subject {
+        let sentence = match &self.asked.subject {
             Subject::Operator { operator, party } => {
                 format!(
                     "Does {} have a valid authorization {on}, asked by {party}",
@@ -158,7 +165,7 @@ impl Answered {
             ),
             _ => format!("A question that this release cannot show, {on}"),
         };
-        plain(&format!("{words}{}?", cut_off(self.asked.as_of, proven_ms)))
+        plain(&format!("{sentence}{}?", cut_off(self.asked.as_of, proven_ms)))
     }
 
     fn subject(&self) -> String {
@@ -174,8 +181,8 @@ impl Answered {
         }
     }
 
-    /// States what ties the question's identifier to the answer, or else what remains the officer's
-    /// claim.
+    /// Describes the evidence that links the question's identifier to the answer. Without evidence,
+    /// states that the link is only the officer's claim.
     fn link(&self, has_key: bool) -> Option<String> {
         let identifier = identifier(operator(&self.asked.subject)?);
         let claim = match (self.tie, &self.number) {
@@ -203,7 +210,7 @@ impl Answered {
                 _ => "status",
             },
             subject: self.subject(),
-            question: self.words(proven_ms),
+            question: self.sentence(proven_ms),
             answer: self.verdict(),
             notes: Vec::from_iter(self.link(has_key)),
             ..Finding::default()

@@ -4,7 +4,7 @@ use precinto_protocol::{proof::Verifier, receipt::SealedStatement, statement::St
 use serde_json::{Value, json};
 
 use super::{
-    call::About,
+    call::CallSubject,
     description::{Description, Finding},
     signers::{self, refused_signatures},
 };
@@ -14,20 +14,22 @@ use crate::{exit::Failure, output};
 pub(super) fn verify(file: &SealedStatement, verifier: &Verifier) -> Result<Description, Failure> {
     let attested = verifier.receipts(file).map_err(refused_signatures)?;
     let (finding, proves) = committed(&file.transparent.statement);
-    let mut it = signers::attested(finding, verifier, &attested);
-    it.json["unknown_signers"] = (file.transparent.receipts.len() - attested.signed.len()).into();
-    it.json["proves"] = json!([proves]);
-    it.limits = "when it was committed; later changes; that the data recorded by members is true";
-    Ok(it)
+    let mut description = signers::attested(finding, verifier, &attested);
+    description.json["unknown_signers"] =
+        (file.transparent.receipts.len() - attested.signed.len()).into();
+    description.json["proves"] = json!([proves]);
+    description.limits =
+        "when it was committed; later changes; that the data recorded by members is true";
+    Ok(description)
 }
 
-/// Describes a statement that is in the log, for people and for machines.
+/// Describes a statement that is in the log, for the text and the JSON output.
 pub(super) fn committed(statement: &Statement) -> (Finding, Value) {
     let id = statement.id().to_string();
     let call = statement.call();
     let mut value = json!({ "kind": "transaction", "id": id, "contract": call.contract, "method": call.method, "status": "committed" });
     let mut subject = format!("transaction {id}");
-    if let Some(about) = About::of(call) {
+    if let Some(about) = CallSubject::of(call) {
         subject = format!("{about}, in {subject}");
         value["about"] = json!(about);
     }

@@ -13,12 +13,12 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::listed::Revealed;
+use super::listed::RevealedFields;
 use crate::output;
 
 type Facts = BTreeMap<&'static str, String>;
 
-/// A version of a record that its owner keeps.
+/// A notarized version of a private record.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct ShownVersion {
     #[serde(skip)]
@@ -28,7 +28,7 @@ pub(super) struct ShownVersion {
     pub(super) number: u32,
     pub(super) commitment: String,
     schema: String,
-    /// What everybody may know, by name.
+    /// The record's public facts, by name.
     pub(super) facts: Facts,
     pub(super) recorded_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -37,7 +37,7 @@ pub(super) struct ShownVersion {
 
 impl ShownVersion {
     /// Says whether this version is current, given all known versions of its record.
-    pub(super) fn fate<'a>(&'a self, all: impl Iterator<Item = &'a ShownVersion>) -> String {
+    pub(super) fn status<'a>(&'a self, all: impl Iterator<Item = &'a ShownVersion>) -> String {
         let same = all.filter(|it| (&it.member, &it.id) == (&self.member, &self.id));
         let newest = same.max_by_key(|it| it.number).unwrap_or(self);
         match newest.withdrawn {
@@ -54,7 +54,7 @@ pub(super) fn record_type(contract: &str) -> Option<&'static str> {
     all.find(|it| precinto_records::contract(*it) == Some(contract)).map(|it| it.name())
 }
 
-/// Fields of a record, and of which version.
+/// The disclosed fields of one version of a record.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownFields {
     #[serde(skip)]
@@ -62,18 +62,19 @@ pub(super) struct ShownFields {
     pub(super) member: String,
     pub(super) id: String,
     pub(super) number: u32,
-    /// By JSON pointer.
+    /// The values, by JSON pointer.
     pub(super) fields: BTreeMap<String, serde_json::Value>,
 }
 
 impl ShownFields {
-    pub(super) fn revealed(&self) -> Revealed<'_> {
+    pub(super) fn revealed(&self) -> RevealedFields<'_> {
         let ShownFields { record_type, member, id, number, fields } = self;
-        Revealed { record_type: *record_type, member, id, number: *number, fields }
+        RevealedFields { record_type: *record_type, member, id, number: *number, fields }
     }
 }
 
-/// The versions of a listing of this contract; `None` if it is of something else.
+/// Decodes the record versions in a listing of `contract`. Returns `None` if the listing holds
+/// other data.
 pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVersion>> {
     let kind = listing.prefix.components().next()?;
     if ![records::HISTORY, records::RECORD].contains(&kind.as_slice()) {
@@ -179,7 +180,7 @@ pub(super) fn json(value: &Value) -> serde_json::Value {
     }
 }
 
-/// Prints versions for people.
+/// Prints versions as text.
 pub(super) fn print_versions(versions: &[ShownVersion]) {
     for it in versions {
         let withdrawn = it.withdrawn.map_or_else(String::new, |why| format!(", withdrawn ({why})"));
@@ -194,7 +195,7 @@ pub(super) fn print_versions(versions: &[ShownVersion]) {
     }
 }
 
-/// Prints disclosed fields for people.
+/// Prints disclosed fields as text.
 pub(super) fn print_fields(it: &ShownFields) {
     let ShownFields { member, id, number, fields, .. } = it;
     output::line(format_args!("Fields of record {id}, version {number}, as {member} recorded it:"));

@@ -23,7 +23,7 @@ use serde::Serialize;
 use super::{
     aliases::{self, ShownAliases},
     benefit::{self, ShownArrangement},
-    call::About,
+    call::CallSubject,
     documents::{ShownDocument, ShownMovements},
     exported::ShownRecord,
     listed::ShownFile,
@@ -38,23 +38,23 @@ use crate::{
     output::{self, Table, plain as printable, short},
 };
 
-/// One thing that is proven.
+/// A proven claim, prepared for output.
 #[derive(Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub(super) enum Shown {
-    /// What became of a transaction.
+pub(super) enum ShownClaim {
+    /// The outcome of a transaction.
     Transaction(ShownTransaction),
     /// All authorizations of an operator, or one of them.
     Authorizations(ShownAuthorizations),
     /// An arrangement.
     Arrangement(Box<ShownArrangement>),
-    /// No arrangement of this id.
+    /// The absence of an arrangement with the requested id.
     NoArrangement(Box<ShownArrangement>),
-    /// Declarations that an identifier means other operators.
+    /// Declarations that an identifier is an alias of other operators.
     Aliases(ShownAliases),
     /// Versions of notarized records.
     Versions { versions: Vec<ShownVersion> },
-    /// Fields of a record that its owner keeps.
+    /// Disclosed fields of a private record.
     Fields(ShownFields),
     /// A whole record, compared with its notarized version.
     Record(ShownRecord),
@@ -68,9 +68,9 @@ pub(super) enum Shown {
     Table(ShownTable),
     /// A member that was removed from the network.
     FormerMember { member: String, removed_ms: u64 },
-    /// An issuer or a party of which the proof does not show whether it was removed.
+    /// An issuer or a party whose membership the proof neither confirms nor denies.
     UnprovenMember { member: String },
-    /// Something that this program knows no words for.
+    /// State records that this binary cannot interpret.
     Records { prefix: String, records: usize },
 }
 
@@ -82,7 +82,7 @@ pub(super) struct ShownTransaction {
     pub(super) contract: String,
     pub(super) method: String,
     pub(super) member: String,
-    pub(super) about: Option<About>,
+    pub(super) about: Option<CallSubject>,
     roles: Vec<String>,
     status: &'static str,
     pub(super) code: Option<String>,
@@ -96,16 +96,16 @@ pub(super) struct ShownTransaction {
 pub(super) struct ShownAuthorizations {
     /// The operator's lookup tag.
     pub(super) operator: String,
-    /// The one member whose authorizations are proven, if not those of all are.
+    /// The issuer, if the proof covers only that member's authorizations.
     by: Option<String>,
-    /// The one authorization that the proof is about, if it is not about all of the operator's.
+    /// The authorization's number, if the proof covers only one authorization.
     number: Option<String>,
-    /// How many are proven, recorded by then or later.
+    /// Number of proven authorizations, including those recorded after the requested time.
     recorded: usize,
-    /// As they stood; those that were not recorded yet are left out.
+    /// The authorizations at the requested time, without those that were recorded later.
     pub(super) authorizations: Vec<ShownAuthorization>,
-    /// Every party's decisions to withhold the operator's benefits or to lift that, recorded by
-    /// then or later.
+    /// All parties' decisions to withhold or restore the operator's benefits, including those
+    /// recorded after the requested time.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     withholdings: Vec<WithholdingAnswer>,
 }
@@ -117,7 +117,7 @@ pub(super) struct ShownAuthorization {
     pub(super) number: String,
     /// The holder's legal name in the issuer's record, if the proof discloses it.
     name: Option<String>,
-    /// The identifier that the authorization publishes, after its scheme.
+    /// The scheme and the identifier, if the authorization publishes them.
     pub(super) identifier: Option<String>,
     types: Vec<String>,
     roles: Vec<String>,
@@ -160,9 +160,9 @@ pub(super) struct Names(BTreeMap<String, String>);
 
 impl Names {
     /// Names the subject by its identifier, and each other operator by its first authorization.
-    pub(super) fn new(shown: &[Shown], subject: Option<&Subject>) -> Names {
+    pub(super) fn new(shown: &[ShownClaim], subject: Option<&Subject>) -> Names {
         let holders = shown.iter().filter_map(|it| match it {
-            Shown::Authorizations(it) => Some((
+            ShownClaim::Authorizations(it) => Some((
                 it.operator.clone(),
                 format!("the holder of {}", it.authorizations.first()?.title()),
             )),
@@ -180,38 +180,39 @@ impl Names {
     }
 }
 
-impl Shown {
-    /// Of every claim, as of the times that are asked about. `contracts` are ids by name.
+impl ShownClaim {
+    /// Interprets every claim of a bundle at the times `as_of`. `contracts` maps contract names to
+    /// ids.
     pub(super) fn all(
         bundle: &ProofBundle,
         contracts: &BTreeMap<String, u32>,
         removals: &Removals,
         as_of: AsOf,
-    ) -> Vec<Shown> {
+    ) -> Vec<ShownClaim> {
         let listed = |listing: &Listing| {
             let id = listing.prefix.contract();
             let name = contracts.iter().find(|(_, it)| **it == id)?.0;
             match name.as_str() {
-                aeo::CONTRACT => of_aeo(listing, removals, as_of),
-                documents::CONTRACT => super::documents::shown(listing, removals, as_of),
-                tables::CONTRACT => super::tables::shown(listing, as_of).map(Shown::Table),
-                name => Some(Shown::Versions { versions: record::versions(listing, name)? }),
+                aeo::CONTRACT => interpret_aeo(listing, removals, as_of),
+                documents::CONTRACT => super::documents::interpret(listing, removals, as_of),
+                tables::CONTRACT => super::tables::interpret(listing, as_of).map(ShownClaim::Table),
+                name => Some(ShownClaim::Versions { versions: record::versions(listing, name)? }),
             }
         };
         let shown = |claim: &Claim| match claim {
-            Claim::Transaction(claim) => Shown::Transaction(transaction(claim, bundle)),
+            Claim::Transaction(claim) => ShownClaim::Transaction(transaction(claim, bundle)),
             Claim::Listing(listing) => listed(listing).unwrap_or_else(|| records(listing)),
         };
-        let fields = record::disclosed(bundle).map(Shown::Fields);
+        let fields = record::disclosed(bundle).map(ShownClaim::Fields);
         // Removals come last, so that the requested records keep their positions.
         let is_removal =
             |it: &Claim| matches!(it, Claim::Listing(it) if Removals::read_listing(it).is_some());
-        let former = removals.former().iter().map(|it| Shown::FormerMember {
+        let former = removals.former().iter().map(|it| ShownClaim::FormerMember {
             member: it.member.id.clone(),
             removed_ms: it.removed_ms,
         });
         let unproven = bundle.named_members().into_iter().filter(|it| removals.is_unproven(it));
-        let members = former.chain(unproven.map(|member| Shown::UnprovenMember { member }));
+        let members = former.chain(unproven.map(|member| ShownClaim::UnprovenMember { member }));
         bundle
             .claims
             .iter()
@@ -224,7 +225,7 @@ impl Shown {
 
     /// Gives each authorization the disclosed name of its holder.
     pub(super) fn add_names(&mut self, details: &Details) {
-        let Shown::Authorizations(all) = self else { return };
+        let ShownClaim::Authorizations(all) = self else { return };
         for it in &mut all.authorizations {
             it.name = details.holder(&it.member, &it.number).and_then(|it| it.name.clone());
         }
@@ -232,25 +233,33 @@ impl Shown {
 
     /// Whether another effective time could give another result.
     pub(super) fn depends_on_time(&self) -> bool {
-        matches!(self, Shown::Authorizations(_) | Shown::Document(_) | Shown::Table(_))
-    }
-
-    /// Whether `--check` can ask about it.
-    pub(super) fn has_status(&self) -> bool {
         matches!(
             self,
-            Shown::Authorizations(_) | Shown::Document(_) | Shown::Record(_) | Shown::File(_)
+            ShownClaim::Authorizations(_) | ShownClaim::Document(_) | ShownClaim::Table(_)
         )
     }
 
-    /// Whether an authorization or a document in force is among it.
+    /// Whether the claim has a status that `--check` can test.
+    pub(super) fn has_status(&self) -> bool {
+        matches!(
+            self,
+            ShownClaim::Authorizations(_)
+                | ShownClaim::Document(_)
+                | ShownClaim::Record(_)
+                | ShownClaim::File(_)
+        )
+    }
+
+    /// Whether the claim has a valid authorization or document, or a current record or file.
     pub(super) fn in_force(&self) -> bool {
         let valid = aeo::Standing::Valid.to_string();
         match self {
-            Shown::Authorizations(all) => all.authorizations.iter().any(|it| it.standing == valid),
-            Shown::Document(document) => document.in_force(),
-            Shown::Record(record) => record.current,
-            Shown::File(file) => file.in_force(),
+            ShownClaim::Authorizations(all) => {
+                all.authorizations.iter().any(|it| it.standing == valid)
+            }
+            ShownClaim::Document(document) => document.in_force(),
+            ShownClaim::Record(record) => record.current,
+            ShownClaim::File(file) => file.in_force(),
             _ => false,
         }
     }
@@ -267,7 +276,7 @@ fn transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransacti
         contract: statement.call().contract.clone(),
         method: statement.call().method.clone(),
         member: claim.outcome.member.clone(),
-        about: About::of(statement.call()),
+        about: CallSubject::of(statement.call()),
         roles: claim.outcome.roles.iter().map(ToString::to_string).collect(),
         status,
         code,
@@ -276,23 +285,24 @@ fn transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransacti
     }
 }
 
-fn records(listing: &Listing) -> Shown {
+fn records(listing: &Listing) -> ShownClaim {
     let prefix = hex::encode(listing.prefix.as_bytes());
-    Shown::Records { prefix, records: listing.records().len() }
+    ShownClaim::Records { prefix, records: listing.records().len() }
 }
 
-/// Records of the contract `aeo`; `None` if they are of a kind without words.
-fn of_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> {
+/// Interprets a listing of the contract `aeo`. Returns `None` for an unknown kind of record.
+fn interpret_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<ShownClaim> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let text = |at: usize| parts.get(at).map(|part| String::from_utf8_lossy(part).into_owned());
-    // A longer prefix lists nothing, or only a part, so it proves no absence.
+    // Limit the prefix's length: a longer prefix matches only some of the records, or none, and so
+    // cannot prove absence.
     let of = |kind: &[u8], most: usize| (2..=most).contains(&parts.len()) && parts[0] == kind;
     if of(aeo::HISTORY, 4) {
         let records =
             Vec::from_iter(listing.records().iter().filter(|it| !concerns_withholding(it)));
         let histories = records.iter().map(|record| history(&record.value, removals, as_of));
         let decisions = listing.records().iter().filter_map(read_log).flatten();
-        return Some(Shown::Authorizations(ShownAuthorizations {
+        return Some(ShownClaim::Authorizations(ShownAuthorizations {
             operator: hex::encode(&parts[1]),
             by: text(2),
             number: text(3),
@@ -302,15 +312,15 @@ fn of_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> 
         }));
     }
     if of(aeo::ALIAS, 2) {
-        let shown = aliases::shown(hex::encode(&parts[1]), listing.records(), as_of);
-        return shown.map(Shown::Aliases);
+        let shown = aliases::interpret(hex::encode(&parts[1]), listing.records(), as_of);
+        return shown.map(ShownClaim::Aliases);
     }
     if of(aeo::MRA, 2) {
         let mra = match listing.records().first() {
             Some(record) => Some(plain(&record.value)?),
             None => None,
         };
-        return Some(benefit::shown(text(1)?, mra, as_of));
+        return Some(benefit::interpret(text(1)?, mra, as_of));
     }
     None
 }
@@ -325,8 +335,8 @@ where
     }
 }
 
-/// How an authorization stood, by its whole history. `None` if it is none; `Some(None)` if nothing
-/// was recorded by then.
+/// Derives an authorization's status at `as_of` from its history. Returns `None` if `value` is not
+/// a history, and `Some(None)` if nothing was recorded by that time.
 fn history(
     value: &RecordValue,
     removals: &Removals,
@@ -334,9 +344,9 @@ fn history(
 ) -> Option<Option<ShownAuthorization>> {
     let RecordValue::Log(entries) = value else { return None };
     let all = read_history(value)?;
-    let Some(stood) = aeo::standing(&all, as_of) else { return Some(None) };
-    let (standing, since_ms) = removals.authorization(&stood, as_of);
-    let authorization = stood.authorization;
+    let Some(state) = aeo::standing(&all, as_of) else { return Some(None) };
+    let (standing, since_ms) = removals.authorization(&state, as_of);
+    let authorization = state.authorization;
     let changes = entries.iter().zip(&all).zip(phases(&all, as_of.recorded_ms));
     let changes = changes.map(|((entry, recorded), phase)| ShownChange {
         action: recorded.transition.action.to_string(),
@@ -364,10 +374,10 @@ fn history(
     }))
 }
 
-/// Prints it for people.
-pub(super) fn print(shown: &Shown, names: &Names) {
+/// Prints a claim as text.
+pub(super) fn print(shown: &ShownClaim, names: &Names) {
     match shown {
-        Shown::Transaction(it) => {
+        ShownClaim::Transaction(it) => {
             let status = match &it.code {
                 Some(code) => format!("refused [{code}]"),
                 None => "committed".to_owned(),
@@ -384,25 +394,25 @@ pub(super) fn print(shown: &Shown, names: &Names) {
             ));
             it.about.iter().for_each(|it| output::line(format_args!("  About: {it}")));
         }
-        Shown::Authorizations(all) => print_authorizations(all, &names.of(&all.operator)),
-        Shown::Document(document) => super::documents::print(document),
-        Shown::Movements(movements) => movements.print(),
-        Shown::Table(table) => super::tables::print(table),
-        Shown::Arrangement(it) | Shown::NoArrangement(it) => it.print(names),
-        Shown::Aliases(it) => aliases::print(it, names),
-        Shown::Versions { versions } => record::print_versions(versions),
-        Shown::Record(record) => record.print(),
-        Shown::Fields(fields) => record::print_fields(fields),
-        Shown::File(file) => {
+        ShownClaim::Authorizations(all) => print_authorizations(all, &names.of(&all.operator)),
+        ShownClaim::Document(document) => super::documents::print(document),
+        ShownClaim::Movements(movements) => movements.print(),
+        ShownClaim::Table(table) => super::tables::print(table),
+        ShownClaim::Arrangement(it) | ShownClaim::NoArrangement(it) => it.print(names),
+        ShownClaim::Aliases(it) => aliases::print(it, names),
+        ShownClaim::Versions { versions } => record::print_versions(versions),
+        ShownClaim::Record(record) => record.print(),
+        ShownClaim::Fields(fields) => record::print_fields(fields),
+        ShownClaim::File(file) => {
             output::line(format_args!("{}, with SHA-256 {}", file.answer(), file.sha256))
         }
-        Shown::FormerMember { member, removed_ms } => {
+        ShownClaim::FormerMember { member, removed_ms } => {
             output::line(format_args!("{}", members::left(member, *removed_ms)));
         }
-        Shown::UnprovenMember { member } => output::line(format_args!(
+        ShownClaim::UnprovenMember { member } => output::line(format_args!(
             "Not proven: that {member} is a member. It is not among the signers, and the proof omits whether it left."
         )),
-        Shown::Records { prefix, records } => {
+        ShownClaim::Records { prefix, records } => {
             output::line(format_args!("{records} records under the state key {prefix}"));
         }
     }
@@ -487,8 +497,8 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
     }
 }
 
-/// Of what there would be one more, if there was one: a bundle may list less than all of an
-/// operator's authorizations.
+/// Describes the authorizations that a listing covers, such as `authorization by uy-dna`. A listing
+/// may cover only some of an operator's authorizations, and proves absence only for those.
 fn covered(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
     let number = number.as_ref().map(|number| format!(" {number}")).unwrap_or_default();
     format!("authorization{number} by {}", by.as_deref().unwrap_or("any member"))

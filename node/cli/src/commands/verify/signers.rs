@@ -12,25 +12,26 @@ use super::{
     description::{Description, Finding},
     refused, signed_by,
 };
-use crate::{commands::tx::receipt::Signed, exit::Failure, output};
+use crate::{commands::tx::receipt::ReceiptSigner, exit::Failure, output};
 
 const CURRENT_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --output \
      FILE` or downloads from the explorer";
 
-/// The replacement of the set that signed. Only a trust file states its height and time.
+/// The point at which a file's signer set was replaced. The height and the time are known only from
+/// a trust file.
 #[derive(Clone, Copy, Default, Serialize)]
-pub(super) struct Replaced {
+pub(super) struct SignerReplacement {
     height: Option<u64>,
     time_ms: Option<u64>,
 }
 
-impl Replaced {
-    pub(super) fn of(verifier: &Verifier, signers: &SignerSet) -> Option<Replaced> {
+impl SignerReplacement {
+    pub(super) fn of(verifier: &Verifier, signers: &SignerSet) -> Option<SignerReplacement> {
         let seal = verifier.replacement(signers)?;
-        Some(Replaced { height: Some(seal.height), time_ms: Some(seal.time_ms) })
+        Some(SignerReplacement { height: Some(seal.height), time_ms: Some(seal.time_ms) })
     }
 
-    fn words(self, signers: &SignerSet) -> String {
+    fn sentence(self, signers: &SignerSet) -> String {
         let when = self.height.zip(self.time_ms);
         let when =
             when.map(|(height, ms)| format!(" at height {height}, {} UTC", output::time(ms)));
@@ -47,7 +48,7 @@ fn describe(
     mut finding: Finding,
     members: Vec<String>,
     (signers, epoch): (&SignerSet, u64),
-    replaced: Option<Replaced>,
+    replaced: Option<SignerReplacement>,
 ) -> Description {
     if epoch > 0 {
         finding.notes.push(format!(
@@ -55,7 +56,7 @@ fn describe(
              before a recovery may be missing."
         ));
     }
-    finding.notes.extend(replaced.map(|it| it.words(signers)));
+    finding.notes.extend(replaced.map(|it| it.sentence(signers)));
     let count = members.len();
     let all = signers.members();
     let signed = Some(format!("Proven by {count} of {all} members ({})", members.join(", ")));
@@ -68,13 +69,15 @@ fn describe(
 
 /// Describes the finding of receipts or of a note.
 pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Attested) -> Description {
-    let signed: Vec<_> = attested.signed.iter().map(|(by, it)| Signed::new(by, it)).collect();
+    let signed: Vec<_> =
+        attested.signed.iter().map(|(by, it)| ReceiptSigner::new(by, it)).collect();
     let mut json = json!({
         "channel": verifier.trust.channel.to_hex(), "epoch": attested.epoch(),
         "signed_by": signed, "signer_set": attested.signers.version,
     });
-    let replaced =
-        attested.replaced.then(|| Replaced::of(verifier, &attested.signers).unwrap_or_default());
+    let replaced = attested
+        .replaced
+        .then(|| SignerReplacement::of(verifier, &attested.signers).unwrap_or_default());
     if let Some(replaced) = replaced {
         json["signers_replaced"] = json!(replaced);
     }
@@ -154,9 +157,10 @@ pub(super) fn proven(
     let BlockLeaf { height, time_ms, .. } = bundle.head.block;
     let finding = Finding { height: Some(height), time_ms: Some(time_ms), ..finding };
     let members = signed_by(bundle, proven).map(|it| it.member.into()).collect();
-    let replaced = Replaced::of(verifier, then);
-    let mut it = describe(finding, members, (then, proven.checkpoint.epoch), replaced);
-    it.signed =
-        it.signed.map(|by| format!("{by}, as of height {height}, {} UTC", output::time(time_ms)));
-    Description { warnings, pin: Some(proven.pin()), ..it }
+    let replaced = SignerReplacement::of(verifier, then);
+    let mut description = describe(finding, members, (then, proven.checkpoint.epoch), replaced);
+    description.signed = description
+        .signed
+        .map(|by| format!("{by}, as of height {height}, {} UTC", output::time(time_ms)));
+    Description { warnings, pin: Some(proven.pin()), ..description }
 }

@@ -4,20 +4,20 @@ use std::path::PathBuf;
 
 use precinto_protocol::proof::question::Named;
 
-use super::shown::Shown;
+use super::shown::ShownClaim;
 use crate::exit::Failure;
 
-/// What is asked about.
+/// The operator or document that the user asks about.
 ///
-/// Each claim of a bundle is proven, but anybody may put claims about others beside it, and a
-/// member may declare that one identifier means another operator. So nothing but what is shown of
-/// the subject itself is the answer.
+/// Every claim of a bundle is proven, but anyone can add claims about other subjects, and a member
+/// can declare an identifier an alias of another operator. Therefore, only claims about the subject
+/// itself count as the answer.
 pub(super) enum Subject {
     /// An operator.
     Operator {
         /// Its lookup tag, hexadecimal.
         tag: String,
-        /// The same in the form of a stored question.
+        /// The tag and the identifier, as a stored question has them.
         named: Box<Named>,
         /// Its identifier, with the scheme.
         name: String,
@@ -30,13 +30,13 @@ pub(super) enum Subject {
     Document {
         /// SHA-256 of its file, hexadecimal.
         digest: String,
-        /// As it was named.
+        /// The value of `--document`.
         file: String,
     },
 }
 
 impl Subject {
-    /// Its key on the ledger, for machines.
+    /// Returns the subject's key on the ledger, for the JSON output.
     pub(super) fn key(&self) -> &str {
         match self {
             Subject::Operator { tag, .. } => tag,
@@ -44,19 +44,19 @@ impl Subject {
         }
     }
 
-    /// Whether this is shown of it.
-    pub(super) fn has(&self, shown: &Shown) -> bool {
+    /// Whether a claim is about this subject.
+    pub(super) fn has(&self, shown: &ShownClaim) -> bool {
         match (self, shown) {
-            (Subject::Operator { tag, .. }, Shown::Authorizations(it)) => it.operator == *tag,
-            (Subject::Document { digest, .. }, Shown::Document(it)) => it.document == *digest,
-            (Subject::Document { digest, .. }, Shown::File(it)) => it.sha256 == *digest,
+            (Subject::Operator { tag, .. }, ShownClaim::Authorizations(it)) => it.operator == *tag,
+            (Subject::Document { digest, .. }, ShownClaim::Document(it)) => it.document == *digest,
+            (Subject::Document { digest, .. }, ShownClaim::File(it)) => it.sha256 == *digest,
             _ => false,
         }
     }
 
-    /// Refuses a proof of other things. `has_files` says whether the proof reveals the digest of
-    /// any record's file.
-    pub(super) fn check(&self, shown: &[Shown], has_files: bool) -> Result<(), Failure> {
+    /// Refuses a proof that has no claim about this subject. `has_files` is true if the proof
+    /// reveals the digest of any record's file.
+    pub(super) fn check(&self, shown: &[ShownClaim], has_files: bool) -> Result<(), Failure> {
         if shown.iter().any(|it| self.has(it)) {
             return Ok(());
         }
@@ -80,7 +80,7 @@ impl Subject {
                 "request a proof about this operator from a node",
             ),
             Subject::Document { file, .. } => {
-                let has_document = shown.iter().any(|it| matches!(it, Shown::Document(_)));
+                let has_document = shown.iter().any(|it| matches!(it, ShownClaim::Document(_)));
                 let hint = if has_files || has_document {
                     "the file was changed, or the proof is about another document"
                 } else {

@@ -5,7 +5,7 @@ use precinto_protocol::proof::ProofError;
 use serde_json::json;
 
 use super::{
-    Verifying,
+    VerifyContext,
     description::{Description, Finding},
     refused,
 };
@@ -15,7 +15,7 @@ use crate::{commands::audit::ledger, exit::Failure, output::plain};
 pub(super) const UNSIGNED: &str = "unsigned-summary";
 
 /// Returns whether a file starts as a summary does.
-pub(super) fn is_one(file: &[u8]) -> bool {
+pub(super) fn is_summary(file: &[u8]) -> bool {
     let start = String::from_utf8_lossy(&file[..file.len().min(64)]);
     start.split_whitespace().collect::<String>().starts_with("{\"format\":\"precinto/audit/")
 }
@@ -30,7 +30,7 @@ fn outcome(summary: &Summary) -> String {
 }
 
 /// Checks the auditor's signature and the network.
-pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Description, Failure> {
+pub(super) fn verify(file: &[u8], ctx: &VerifyContext<'_>) -> Result<Description, Failure> {
     let unsigned = serde_json::from_slice::<Summary>(file).ok();
     let summary = unsigned
         .clone()
@@ -42,7 +42,7 @@ pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Description, F
                 "ask the auditor for the file summary.note",
             )
         })?;
-    if summary.channel != with.trusted.channel {
+    if summary.channel != ctx.trusted.channel {
         return Err(refused(
             &summary.channel.parse().map_or(ProofError::Damaged, ProofError::WrongChannel),
         ));

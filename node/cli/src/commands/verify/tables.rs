@@ -17,12 +17,12 @@ use crate::output;
 pub(super) struct ShownTable {
     pub(super) owner: String,
     pub(super) name: String,
-    /// The day that is asked about.
+    /// The requested day.
     day: String,
-    /// Number of the version that counted on that day; absent if there was none.
+    /// Number of the version that was in force on that day; absent if there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     in_force: Option<u64>,
-    /// All that were published by then.
+    /// All versions that were published by the cut-off time.
     versions: Vec<ShownVersion>,
 }
 
@@ -37,8 +37,8 @@ struct ShownVersion {
     withdrawn: Option<String>,
 }
 
-/// What stands under a listing's prefix; `None` if it is no table's history.
-pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<ShownTable> {
+/// Interprets a listing as the history of a table. Returns `None` if the listing holds other data.
+pub(super) fn interpret(listing: &Listing, as_of: AsOf) -> Option<ShownTable> {
     let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
     let [kind, owner, name] = parts.as_slice() else { return None };
     let entries = match listing.records().first().map(|it| &it.value) {
@@ -46,7 +46,8 @@ pub(super) fn shown(listing: &Listing, as_of: AsOf) -> Option<ShownTable> {
         Some(RecordValue::Plain(_)) => return None,
         None => &[],
     };
-    // A version is there again once it is withdrawn: the last entry tells how it stood.
+    // A withdrawal appends the version again, so the last entry with a number has that version's
+    // state.
     let mut versions: BTreeMap<u64, TableVersion> = BTreeMap::new();
     for entry in entries.iter().filter(|it| it.time_ms <= as_of.recorded_ms) {
         let version: TableVersion = cbor::decode(&entry.payload).ok()?;
@@ -78,7 +79,7 @@ fn shown_version(version: TableVersion) -> ShownVersion {
 }
 
 impl ShownTable {
-    /// Returns whether a version was in force, and which.
+    /// Returns whether a version was in force, and a description of that version.
     pub(super) fn answer(&self) -> (Option<bool>, String) {
         let counted = self.versions.iter().find(|it| Some(it.number) == self.in_force);
         (
@@ -88,7 +89,7 @@ impl ShownTable {
     }
 }
 
-/// Prints it for people.
+/// Prints a table's versions as text.
 pub(super) fn print(table: &ShownTable) {
     let ShownTable { owner, name, day, versions, .. } = table;
     let (_, counted) = table.answer();

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::{
     Verify, current, description::Finding, signers::refused_by_chain, trust, trust::TrustFile,
 };
-use crate::{exit::Negative, target::TargetArgs};
+use crate::{exit::ConditionNotMet, target::TargetArgs};
 
 const GOVERNANCE: &str = include_str!("../../../../../schemas/vectors/governance.json");
 const CHAIN: &str = include_str!("../../../../../schemas/vectors/chain.json");
@@ -33,8 +33,9 @@ struct Command {
 /// Runs `precinto verify` with options on the content of a file.
 fn verify(file: &[u8], trusted: &TrustFile, options: &[&str]) -> anyhow::Result<Finding> {
     let Command { verify, target } = Command::parse_from([&["verify", "-"], options].concat());
-    let mut it = verify.one(file, &verify.verifying(trusted, "".as_ref(), &target)?)?;
-    verify.conclude(&mut it, trusted).map(|()| it.finding)
+    let mut description =
+        verify.verify_file(file, &verify.build_context(trusted, "".as_ref(), &target)?)?;
+    verify.conclude(&mut description, trusted).map(|()| description.finding)
 }
 
 fn bytes(base64: &Value) -> Vec<u8> {
@@ -63,7 +64,7 @@ fn a_check_that_depends_on_an_unlisted_contract_is_an_error_not_a_no() {
     let bundle = ProofBundle::decode(&bytes(&revoked["bundle"])).unwrap();
     let mut trusted: TrustFile = serde_json::from_value(revoked["trust"].clone()).unwrap();
     let answer = |trusted: &TrustFile| verify(&bundle.encode(), trusted, &["--check"]).unwrap_err();
-    assert!(answer(&trusted).is::<Negative>());
+    assert!(answer(&trusted).is::<ConditionNotMet>());
     trusted.contracts.remove("aeo");
     assert!(answer(&trusted).to_string().contains("does not list the contract with id 2"));
 }
@@ -78,7 +79,7 @@ fn a_check_fails_for_an_issuer_that_left_or_is_unproven() {
         let now = &proof["questions"][0];
         let passes = |bundle: &ProofBundle, more: &[&str]| {
             let result = verify(&bundle.encode(), &trusted, &[&["--check"], more].concat());
-            result.inspect_err(|it| assert!(it.is::<Negative>(), "{it}")).is_ok()
+            result.inspect_err(|it| assert!(it.is::<ConditionNotMet>(), "{it}")).is_ok()
         };
         assert_eq!(passes(&bundle, &[]), now["reason"] == "due", "{now}");
         let document = ["--document", former["document"].as_str().unwrap()];
@@ -105,7 +106,7 @@ fn the_check_of_a_list_needs_every_row_and_the_right_key() {
     let with_key = ["--lookup-key", key.to_str().unwrap()];
     for vector in vectors["accepted"].as_array().unwrap() {
         let is_due = vector["rows"].as_array().unwrap().iter().all(|it| it["reason"] == "due");
-        let outcome = check(vector, &with_key).map_err(|it| it.is::<Negative>());
+        let outcome = check(vector, &with_key).map_err(|it| it.is::<ConditionNotMet>());
         assert_eq!(outcome, if is_due { Ok(()) } else { Err(true) }, "{}", vector["name"]);
     }
     for vector in vectors["refused"].as_array().unwrap() {
@@ -151,7 +152,7 @@ fn the_check_follows_the_stored_question_and_an_option_replaces_its_part() {
     let (vectors, trusted) = questions();
     let passes = |file: &[u8], more: &[&str]| {
         let result = verify(file, &trusted, &[&["--check"], more].concat());
-        result.inspect_err(|it| assert!(it.is::<Negative>(), "{it}")).is_ok()
+        result.inspect_err(|it| assert!(it.is::<ConditionNotMet>(), "{it}")).is_ok()
     };
     for it in vectors["accepted"].as_array().unwrap() {
         let file = bytes(&it["file"]);

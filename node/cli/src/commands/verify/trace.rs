@@ -21,7 +21,7 @@ use crate::{
 
 /// The statement that a trace proves.
 #[derive(Serialize)]
-pub(super) struct Traced {
+pub(super) struct TraceResult {
     kind: &'static str,
     /// Name of the model.
     model: String,
@@ -45,7 +45,7 @@ pub(super) fn verify(
     trace: &Trace,
     verifier: &Verifier,
     trusted: &TrustFile,
-) -> anyhow::Result<(Traced, Proven)> {
+) -> anyhow::Result<(TraceResult, Proven)> {
     verifier.bundle(&trace.record).map_err(refused_by_chain)?;
     let proven = verifier.bundle(&trace.model).map_err(refused_by_chain)?;
     trust::contract_id(&trusted.contracts, model::CONTRACT)?;
@@ -79,7 +79,7 @@ pub(super) fn verify(
         let model = name.escape_debug().to_string();
         let included = version.is_some();
         Ok((
-            Traced {
+            TraceResult {
                 kind: "training-set",
                 model,
                 model_versions,
@@ -112,7 +112,7 @@ fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
     })
 }
 
-/// Returns the versions, at least one, that a bundle proves of a record in a contract.
+/// Returns the versions of a record that a bundle proves in `contract`. Fails if there are none.
 fn versions(
     bundle: &ProofBundle,
     trusted: &TrustFile,
@@ -134,7 +134,7 @@ fn versions(
     }
 }
 
-impl Traced {
+impl TraceResult {
     pub(super) fn finding(&self, trace: &Trace) -> Finding {
         let record = &trace.membership;
         let trainer = &self.model_versions[0].member;

@@ -16,37 +16,44 @@ use precinto_server::genesis::{GENESIS_FILE, read_genesis};
 
 use crate::exit::Failure;
 
-/// How to verify records of a contract that the genesis does not list.
+/// The hint for records of a contract that the genesis does not list.
 pub(super) const CONTRACT_HINT: &str = "if members installed the contract after the genesis, use --trust with a current \
      trust file from a node that you trust (`precinto trust`, or GET /v1/trust)";
 
-/// Returns the id of a contract, without which its records cannot be told from those of another
-/// contract.
+/// Returns the id of a contract. The id distinguishes its records from those of other contracts.
 pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Result<u32, Failure> {
     contracts.get(name).copied().ok_or_else(|| unknown_contract(name))
 }
 
-/// Returns the id of the first contract that the bundle lists records of and `trusted` does not
-/// name.
+/// Returns the id of the first contract that has a listing in the bundle but is missing from
+/// `trusted`.
 pub(super) fn unnamed_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
     let mut listed = bundle.listings().map(|it| it.prefix.contract());
     listed.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
 }
 
-/// Returns the error for a question that depends on a contract which is not named.
+/// Returns the error for a question that depends on a contract which the trust file does not list.
 pub(super) fn unknown_contract(contract: &str) -> Failure {
     let message = format!("the genesis or trust file does not list the contract {contract}");
     Failure::failed("unknown-contract", message, CONTRACT_HINT)
 }
 
-/// Reads a trust file, and refuses it if it contradicts a genesis of its channel: the one beside
-/// it, or `genesis`. A genesis that the user has named must be of that channel.
-pub(super) fn read(file: &Path, genesis: &Path, is_named: bool) -> anyhow::Result<TrustFile> {
+/// Reads a trust file, and compares it with `genesis` and with the genesis file beside it. Fails if
+/// a genesis of the same channel contradicts the trust file. If the user specified `genesis`
+/// (`is_explicit`), it must also belong to that channel.
+pub(super) fn read(file: &Path, genesis: &Path, is_explicit: bool) -> anyhow::Result<TrustFile> {
     let trusted = read_file(file)?;
     let verifier = parse(&trusted)?;
-    for (place, is_named) in [(genesis, is_named), (&file.with_file_name(GENESIS_FILE), false)] {
-        let found = if is_named { Some(read_genesis(place)?) } else { read_genesis(place).ok() };
-        let Some(found) = found.filter(|it| is_named || it.hash() == verifier.trust.channel) else {
+    for (genesis_file, is_explicit) in
+        [(genesis, is_explicit), (&file.with_file_name(GENESIS_FILE), false)]
+    {
+        let found = if is_explicit {
+            Some(read_genesis(genesis_file)?)
+        } else {
+            read_genesis(genesis_file).ok()
+        };
+        let Some(found) = found.filter(|it| is_explicit || it.hash() == verifier.trust.channel)
+        else {
             continue;
         };
         if (found.hash(), found.signer_set())
@@ -55,7 +62,7 @@ pub(super) fn read(file: &Path, genesis: &Path, is_named: bool) -> anyhow::Resul
             let message = format!(
                 "the trust file {} contradicts the genesis {}",
                 file.display(),
-                place.display()
+                genesis_file.display()
             );
             let hint = "do not rely on this trust file: request it from another administration";
             return Err(Failure::failed("trust-conflict", message, hint).into());
@@ -72,7 +79,7 @@ pub(super) fn read_file(file: &Path) -> anyhow::Result<TrustFile> {
     serde_json::from_str(&text).with_context(|| format!("{name} is not a valid trust file"))
 }
 
-/// Writes a trust file, with what was proven now.
+/// Writes a trust file that pins the proof which was just verified.
 pub(super) fn remember(trusted: &TrustFile, pin: &Pin, file: &Path) -> anyhow::Result<()> {
     let Pin { version, signers, size, root } = *pin;
     let root = root.map(|root| root.to_hex());

@@ -1,4 +1,4 @@
-//! The node's comparisons of a table's records with the versions on record.
+//! The node's comparisons of imported records with their stored versions.
 
 use std::collections::BTreeMap;
 
@@ -8,18 +8,20 @@ use serde::Serialize;
 
 use crate::{commands::record::history::print_changes, output};
 
-/// Records of each verdict whose differences a report lists, unless `--show` asks for more.
+/// Maximum number of records per verdict whose differences a report lists. `--show` can raise the
+/// limit.
 const MAX_LISTED: usize = 50;
 
 #[derive(Default, Serialize)]
-pub(super) struct Compared {
+pub(super) struct Comparisons {
     /// Number of valid records by verdict.
     verdicts: BTreeMap<String, usize>,
     /// The first records that are neither new nor unchanged.
     differences: Vec<Difference>,
     /// Each warning, with the first line that it concerns.
     warnings: BTreeMap<String, u64>,
-    /// Verdicts by place, until the check ends: a later row can still invalidate a record.
+    /// The positions of the records, by verdict. They are counted only when the check ends, because
+    /// a later row can still invalidate a record.
     #[serde(skip)]
     places: BTreeMap<String, Vec<Place>>,
 }
@@ -32,7 +34,7 @@ struct Difference {
     comparison: Comparison,
 }
 
-impl Compared {
+impl Comparisons {
     pub(super) fn add(&mut self, place: Place, comparison: Comparison, shown: usize) {
         for warning in &comparison.warnings {
             self.warnings.entry(warning.hint.clone()).or_insert(place.line);
@@ -45,7 +47,7 @@ impl Compared {
         }
     }
 
-    /// Ends the check, and counts the records whose places are valid.
+    /// Ends the check, and counts the records that `is_valid` accepts.
     pub(super) fn finish(&mut self, is_valid: impl Fn(&Place) -> bool) {
         self.differences.retain(|it| is_valid(&it.place));
         for (verdict, places) in std::mem::take(&mut self.places) {

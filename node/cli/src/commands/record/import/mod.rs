@@ -52,7 +52,7 @@ correction, unless it repeats an earlier version: such a row is refused, and the
 file again therefore changes nothing, even after a correction.
 ";
 
-/// `record import`.
+/// Arguments of `record import`.
 #[derive(Debug, clap::Args)]
 pub struct Import {
     /// Type of the records
@@ -82,7 +82,7 @@ pub struct Import {
     drafting: Drafting,
 }
 
-/// The records of one request, and the rows between them that are no records.
+/// The records of one request, and the invalid rows that were read with them.
 #[derive(Default)]
 struct Batch {
     records: Vec<Record>,
@@ -91,7 +91,8 @@ struct Batch {
     refused: Vec<Refused>,
 }
 
-/// The versions that the check saw, each with the place of its record, in order.
+/// The position of each record in the file, with the version that the check found on the ledger.
+/// Sorted by position.
 type Versions = Vec<(Place, u32)>;
 
 impl Import {
@@ -149,8 +150,9 @@ impl Import {
         if report.invalid + refused == 0 { Ok(()) } else { Err(Found.into()) }
     }
 
-    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the
-    /// places of the records to skip, and the versions that the other records follow.
+    /// Streams the table to the node. Without `checked`, the node only validates the records; with
+    /// it, the node files them. `checked` has the positions of the records to skip, and the version
+    /// that each other record is expected to follow.
     async fn pass(
         &self,
         client: &Client,
@@ -168,8 +170,8 @@ impl Import {
         let mapping = mapping.clone();
         let record_type = self.record_type;
         input.rewind()?;
-        // The errors of a file need no node, so a failure of this request waits until the file is
-        // read.
+        // Errors in the file can be found without a node, so a failure of this request is reported
+        // only after the file is read.
         let status = client.status().await;
         let member = status.as_ref().map(|it| it.member.clone()).unwrap_or_default();
         let reader =

@@ -10,19 +10,19 @@ use precinto_import::{
 use serde::Serialize;
 use serde_json::Value;
 
-use super::compared::Compared;
+use super::compared::Comparisons;
 use crate::{
     output::{self, error_file::ErrorFile, table_writer::is_xlsx},
     reading,
 };
 
-/// Different errors that a report lists; `--errors` writes all.
+/// Maximum number of different errors that a report lists. `--errors` writes all of them.
 const MAX_KINDS: usize = 50;
 
 #[derive(Default, Serialize)]
 pub(super) struct Report {
     file: String,
-    /// The form in which the file was read.
+    /// The detected format of the file.
     format: String,
     rows: u64,
     /// Headings of the columns that the mapping does not use.
@@ -33,7 +33,7 @@ pub(super) struct Report {
     pub invalid: usize,
     /// New records and new versions.
     filed: usize,
-    /// Those of `filed` that are new versions.
+    /// The part of `filed` that consists of new versions.
     corrected: usize,
     unchanged: usize,
     /// Records that await four-eyes approval.
@@ -43,17 +43,17 @@ pub(super) struct Report {
     /// Valid records that the node or the ledger refused.
     pub refused: usize,
     /// The first error of each kind.
-    errors: Vec<Repeated>,
-    /// Errors of further kinds.
+    errors: Vec<ErrorGroup>,
+    /// Number of errors that did not fit into `errors`.
     other_errors: usize,
     /// The first valid records of a dry run.
-    understood: Vec<Understood>,
+    understood: Vec<ParsedRecord>,
     #[serde(flatten)]
-    pub compared: Compared,
+    pub compared: Comparisons,
     seconds: f64,
     #[serde(skip)]
     shown: usize,
-    /// Places of the invalid records.
+    /// Positions of the invalid records.
     #[serde(skip)]
     bad: BTreeSet<Place>,
     #[serde(skip)]
@@ -61,7 +61,7 @@ pub(super) struct Report {
 }
 
 #[derive(Serialize)]
-struct Repeated {
+struct ErrorGroup {
     #[serde(flatten)]
     first: RowError,
     /// Number of rows with the same column and reason.
@@ -69,7 +69,7 @@ struct Repeated {
 }
 
 #[derive(Serialize)]
-struct Understood {
+struct ParsedRecord {
     #[serde(flatten)]
     place: Place,
     lines: Vec<u64>,
@@ -105,13 +105,13 @@ impl Report {
             if let Some(log) = &mut self.log {
                 log.add(&error)?;
             }
-            let is_like = |it: &&mut Repeated| {
+            let is_like = |it: &&mut ErrorGroup| {
                 (&it.first.field, &it.first.reason) == (&error.field, &error.reason)
             };
-            let has_room = self.errors.len() < MAX_KINDS;
+            let has_capacity = self.errors.len() < MAX_KINDS;
             match self.errors.iter_mut().find(is_like) {
                 Some(known) => known.count += 1,
-                None if has_room => self.errors.push(Repeated { first: error, count: 1 }),
+                None if has_capacity => self.errors.push(ErrorGroup { first: error, count: 1 }),
                 None => self.other_errors += 1,
             }
         }
@@ -133,7 +133,7 @@ impl Report {
                     self.compared.add(record.place, comparison, self.shown);
                 }
                 if self.understood.len() < self.shown {
-                    self.understood.push(Understood {
+                    self.understood.push(ParsedRecord {
                         place: record.place,
                         lines: record.lines,
                         document: record.document,
@@ -159,7 +159,7 @@ impl Report {
         Ok(())
     }
 
-    /// Ends the check. Returns the places of the records that must not be filed.
+    /// Ends the check. Returns the positions of the records that must not be filed.
     pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<Place> {
         self.valid -= summary.spoiled.difference(&self.bad).count();
         self.understood.retain(|it| !summary.spoiled.contains(&it.place));
@@ -193,7 +193,7 @@ impl Report {
         if !self.unread.is_empty() {
             output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
         }
-        for Understood { place, document, verdict, .. } in &self.understood {
+        for ParsedRecord { place, document, verdict, .. } in &self.understood {
             let verdict = verdict.as_ref().map(|it| format!("{it}: ")).unwrap_or_default();
             output::line(format_args!("{file}:{place}: {verdict}{document}"));
         }
@@ -225,7 +225,7 @@ impl Report {
     }
 }
 
-impl Repeated {
+impl ErrorGroup {
     fn print(&self, file: &str) {
         let RowError { field, value, reason, hint, remedy, .. } = &self.first;
         let hint = crate::remedy::with_flags(hint, remedy.as_deref());
@@ -238,7 +238,7 @@ impl Repeated {
     }
 }
 
-/// Places the node's objections in the table.
+/// Maps the node's validation errors for a record to rows and columns of the table.
 fn errors(record: &Record, filing: Filing) -> Vec<RowError> {
     let faults = filing.faults.into_iter().map(|fault| {
         let (place, field) = record.locate(&fault.pointer);

@@ -18,7 +18,7 @@ use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
 use self::rows::{Outcome, Row};
-use super::{Verify, Verifying, newest::Newest};
+use super::{Verify, VerifyContext, newest::NewestData};
 use crate::{
     exit::{Failure, Found},
     input,
@@ -29,7 +29,7 @@ use crate::{
     },
 };
 
-/// Files and directories below the directory.
+/// Maximum number of files and subdirectories in the verified directory.
 const MAX_ENTRIES: usize = 100_000;
 
 const NOT_PROVEN: &str = "\"Verified\" means that a file is genuine, not that its answer is yes. No member signs a question \
@@ -64,18 +64,18 @@ impl Format {
 struct Report {
     format: &'static str,
     checked_by: Option<String>,
-    /// By the verifier's clock.
+    /// Time of the check, by the verifier's clock.
     checked_ms: u64,
     program: String,
     directory: String,
     network: Option<String>,
     channel: String,
-    /// The value of `precinto trust`, which covers the keys.
+    /// The fingerprint of the trusted keys, as `precinto trust` prints it.
     fingerprint: String,
     trust_file_sha256: Option<String>,
     /// The value of `--members`.
     required_members: Option<usize>,
-    /// Names by id.
+    /// The members' names, by id.
     members: BTreeMap<String, String>,
     counts: BTreeMap<Outcome, usize>,
     /// The files that need attention come first.
@@ -107,9 +107,9 @@ fn files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
 
 impl Verify {
     /// Verifies each file of a directory, or one file, and reports the results.
-    pub(super) fn many(
+    pub(super) fn verify_all(
         &self,
-        with: &Verifying<'_>,
+        ctx: &VerifyContext<'_>,
         fingerprint: Hash,
         json: bool,
     ) -> anyhow::Result<()> {
@@ -124,7 +124,7 @@ impl Verify {
             false => (Path::new(""), vec![self.file.clone()]),
         };
         self.file.metadata().with_context(|| format!("cannot read {}", self.file.display()))?;
-        let own = [Some(with.genesis), self.trust.as_deref(), self.report.as_deref()];
+        let own = [Some(ctx.genesis), self.trust.as_deref(), self.report.as_deref()];
         let [genesis, trust, earlier] = own.map(|it| it?.canonicalize().ok());
         if let Some(file) = earlier.as_deref().filter(|it| rows::is_evidence(it)) {
             let message = format!("the report would replace the proof {}", file.display());
@@ -135,20 +135,20 @@ impl Verify {
         let own = [genesis, trust, earlier];
         paths.retain(|it| it.canonicalize().map_or(true, |it| !own.contains(&Some(it))));
         let target = self.report.as_deref().map(open).transpose()?;
-        with.key()?;
+        ctx.key()?;
         paths.sort();
 
         let mut progress = Progress::new("Verifying files", Some(paths.len()), !json);
-        let mut newest = Newest::default();
+        let mut newest = NewestData::default();
         let row = |path: &PathBuf| {
             progress.add(1);
-            self.row(path, path.strip_prefix(root).unwrap_or(path), &mut newest, with)
+            self.row(path, path.strip_prefix(root).unwrap_or(path), &mut newest, ctx)
         };
         let mut rows: Vec<Row> = paths.iter().map(row).collect();
         drop(progress);
-        rows.iter_mut().for_each(|it| it.ask_again(&newest, with));
+        rows.iter_mut().for_each(|it| it.mark_overtaken(&newest, ctx));
         rows.sort_by_key(|it| (it.result, !it.is_overtaken));
-        let report = self.describe(rows, with, fingerprint)?;
+        let report = self.describe(rows, ctx, fingerprint)?;
         if let Some((format, (destination, out))) = target {
             report.write(format, out)?;
             destination.publish()?;
@@ -159,19 +159,20 @@ impl Verify {
             report.print(self.report.as_deref());
         }
         let is_clean =
-            report.files.iter().all(|it| it.result == Outcome::Verified || it.is_foreign);
+            report.files.iter().all(|it| it.result == Outcome::Verified || it.is_unrelated);
         if is_clean && report.counts[&Outcome::Verified] > 0 { Ok(()) } else { Err(Found.into()) }
     }
 
     fn describe(
         &self,
         files: Vec<Row>,
-        with: &Verifying<'_>,
+        ctx: &VerifyContext<'_>,
         fingerprint: Hash,
     ) -> anyhow::Result<Report> {
-        // A trust file has no names, but a genesis of the same channel may be at hand.
+        // A trust file has no names of members, so take them from the channel's genesis if it is
+        // available.
         let genesis =
-            read_genesis(with.genesis).ok().filter(|it| it.hash() == with.verifier.trust.channel);
+            read_genesis(ctx.genesis).ok().filter(|it| it.hash() == ctx.verifier.trust.channel);
         let digest = |file| anyhow::Ok(sha256(&[&input::read(file, usize::MAX)?]).to_hex());
         let count = |outcome| (outcome, files.iter().filter(|it| it.result == outcome).count());
         Ok(Report {
@@ -181,10 +182,10 @@ impl Verify {
             program: format!("precinto {}", env!("CARGO_PKG_VERSION")),
             directory: plain(&self.file.to_string_lossy()),
             network: genesis.as_ref().map(|it| plain(&it.name)),
-            channel: with.trusted.channel.clone(),
+            channel: ctx.trusted.channel.clone(),
             fingerprint: fingerprint.to_hex(),
             trust_file_sha256: self.trust.as_deref().map(digest).transpose()?,
-            required_members: with.trusted.members,
+            required_members: ctx.trusted.members,
             members: genesis
                 .iter()
                 .flat_map(|it| &it.members)
@@ -198,7 +199,7 @@ impl Verify {
 }
 
 impl Report {
-    fn lead(&self) -> String {
+    fn headline(&self) -> String {
         let mut parts = vec![format!(
             "{} of {} files verified",
             self.counts[&Outcome::Verified],
@@ -206,22 +207,22 @@ impl Report {
         )];
         let others =
             self.counts.iter().filter(|(it, count)| **it != Outcome::Verified && **count > 0);
-        parts.extend(others.map(|(it, count)| format!("{count} {}", it.words())));
+        parts.extend(others.map(|(it, count)| format!("{count} {}", it.label())));
         let overtaken = self.files.iter().filter(|it| it.is_overtaken).count();
         parts.extend((overtaken > 0).then(|| format!("{overtaken} overtaken by newer data")));
         parts.join("; ")
     }
 
     /// Returns each file that needs attention, with the reason.
-    fn attention(&self) -> impl Iterator<Item = (&Row, String)> {
+    fn needing_attention(&self) -> impl Iterator<Item = (&Row, String)> {
         let reason = |it: &Row| match &it.reason {
-            Some(reason) => Some(format!("{}: {reason}", it.result.words())),
+            Some(reason) => Some(format!("{}: {reason}", it.result.label())),
             None => it.is_overtaken.then(|| it.finding.notes[0].clone()),
         };
         self.files.iter().filter_map(move |it| Some((it, reason(it)?)))
     }
 
-    /// Returns the circumstances of the check.
+    /// Returns the labels and values of the report's header.
     fn head(&self) -> Vec<(&'static str, String)> {
         let required = self
             .required_members
@@ -265,25 +266,25 @@ impl Report {
                 ];
                 let mut table = TableWriter::new(out, true, own.map(|it| (it, it == "Height")))?;
                 for row in &self.files {
-                    let (it, text) =
-                        (&row.finding, |it: &Option<String>| it.clone().unwrap_or_default());
+                    let finding = &row.finding;
+                    let text = |cell: &Option<String>| cell.clone().unwrap_or_default();
                     table.row([
                         &*row.path,
                         "",
-                        row.result_words(),
+                        row.result_label(),
                         &text(&row.reason),
-                        it.kind,
-                        &it.subject,
-                        &it.question,
-                        &it.answer,
-                        &it.notes.join(" "),
+                        finding.kind,
+                        &finding.subject,
+                        &finding.question,
+                        &finding.answer,
+                        &finding.notes.join(" "),
                         &self.signers(row),
-                        &text(&it.height.map(|it| it.to_string())),
-                        &text(&it.time_ms.map(output::time)),
+                        &text(&finding.height.map(|height| height.to_string())),
+                        &text(&finding.time_ms.map(output::time)),
                         &text(&row.sha256),
                     ])?;
-                    for entry in &it.entries {
-                        let result = entry.result_words();
+                    for entry in &finding.entries {
+                        let result = entry.result_label();
                         let notes = entry.notes().join(" ");
                         let cells = [
                             &*entry.entry,
@@ -291,14 +292,14 @@ impl Report {
                             "",
                             "list entry",
                             &entry.subject,
-                            &it.question,
+                            &finding.question,
                             &entry.answer,
                             &notes,
                         ];
                         table.row([&*row.path].into_iter().chain(cells))?;
                     }
                 }
-                let about = [("Result", self.lead())]
+                let about = [("Result", self.headline())]
                     .into_iter()
                     .chain(self.head())
                     .chain([("Limits", NOT_PROVEN.into())]);
@@ -310,8 +311,8 @@ impl Report {
     }
 
     fn print(&self, written: Option<&Path>) {
-        output::line(format_args!("{}", self.lead()));
-        self.attention()
+        output::line(format_args!("{}", self.headline()));
+        self.needing_attention()
             .for_each(|(it, reason)| output::line(format_args!("  {}: {reason}", it.path)));
         if let Some(file) = written {
             return output::notice(format_args!("Wrote the report to {}", file.display()));

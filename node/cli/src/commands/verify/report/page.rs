@@ -10,11 +10,12 @@ use crate::output;
 
 const STYLE: &str = include_str!("page.css");
 
-/// Files that the head names. The table starts with all of them.
+/// Maximum number of files in the list of problems at the top of the page. The table below has all
+/// of them.
 const MAX_NAMED: usize = 20;
 
 pub(super) fn page(report: &Report) -> Markup {
-    let attention: Vec<_> = report.attention().collect();
+    let attention: Vec<_> = report.needing_attention().collect();
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -27,7 +28,7 @@ pub(super) fn page(report: &Report) -> Markup {
             }
             body {
                 h1 { "Verification report" }
-                p.lead { (report.lead()) }
+                p.lead { (report.headline()) }
                 @if !attention.is_empty() {
                     ul.attention {
                         @for (row, reason) in attention.iter().take(MAX_NAMED) { li { b { (row.path) } ": " (reason) } }
@@ -47,30 +48,30 @@ pub(super) fn page(report: &Report) -> Markup {
 }
 
 fn row(report: &Report, row: &Row) -> Markup {
-    let it = &row.finding;
+    let finding = &row.finding;
     html! {
-        tr.failed[row.result != Outcome::Verified && !row.is_foreign].overtaken[row.is_overtaken] {
+        tr.failed[row.result != Outcome::Verified && !row.is_unrelated].overtaken[row.is_overtaken] {
             td { (row.path) @if let Some(digest) = &row.sha256 { code { "SHA-256 " (digest) } } }
-            td { b { (row.result_words()) } small { (it.kind) } }
+            td { b { (row.result_label()) } small { (finding.kind) } }
             @if let Some(reason) = &row.reason {
                 td colspan="3" { (reason) }
             } @else {
-                td { (it.subject) }
+                td { (finding.subject) }
                 td {
-                    @if !it.question.is_empty() { div { (it.question) } }
-                    b { (it.answer) }
-                    @for note in &it.notes { div.note { (note) } }
+                    @if !finding.question.is_empty() { div { (finding.question) } }
+                    b { (finding.answer) }
+                    @for note in &finding.notes { div.note { (note) } }
                 }
                 td {
-                    @if let Some((height, time_ms)) = it.height.zip(it.time_ms) { (output::time(time_ms)) " UTC, height " (height) }
+                    @if let Some((height, time_ms)) = finding.height.zip(finding.time_ms) { (output::time(time_ms)) " UTC, height " (height) }
                     small { (report.signers(row)) }
                 }
             }
         }
-        @for (at, entry) in (1_usize..).zip(&it.entries) {
+        @for (at, entry) in (1_usize..).zip(&finding.entries) {
             tr.overtaken[entry.overtaken.is_some()] {
                 td { small { (row.path) ", entry " (at) } (entry.entry) }
-                td { (entry.result_words()) }
+                td { (entry.result_label()) }
                 td { (entry.subject) }
                 td colspan="2" { b { (entry.answer) } @for note in entry.notes() { div.note { (note) } } }
             }

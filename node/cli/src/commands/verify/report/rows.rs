@@ -12,9 +12,9 @@ use serde::Serialize;
 use sha2::{Digest, Sha256};
 
 use super::super::{
-    Verify, Verifying,
+    Verify, VerifyContext,
     description::{Entry, Finding},
-    newest::{Asked, Newest},
+    newest::{AnsweredQuery, NewestData},
     read,
 };
 use crate::{
@@ -23,10 +23,10 @@ use crate::{
     output::{plain, qr},
 };
 
-/// Bytes at the start of a file that show its kind.
+/// Number of bytes that are read to detect a file's format.
 const START: usize = 128;
 
-/// The results, in the order of a report.
+/// The result of verifying a file. A report sorts its files in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Outcome {
@@ -40,7 +40,7 @@ impl Outcome {
     pub(super) const ALL: [Outcome; 4] =
         [Outcome::Refused, Outcome::OtherNetwork, Outcome::NotChecked, Outcome::Verified];
 
-    pub(super) fn words(self) -> &'static str {
+    pub(super) fn label(self) -> &'static str {
         match self {
             Outcome::Refused => "refused",
             Outcome::OtherNetwork => "of another network",
@@ -56,26 +56,26 @@ pub(super) struct Row {
     /// Absent if the file cannot be read.
     pub(super) sha256: Option<String>,
     pub(super) result: Outcome,
-    /// Why the file is not verified.
+    /// The reason why the file is not verified.
     pub(super) reason: Option<String>,
     /// Whether the newest data in the set changes this file's result. The first note says how.
     #[serde(rename = "overtaken")]
     pub(super) is_overtaken: bool,
-    /// Whether the file does not claim to prove anything, so that it does not fail the run.
+    /// Whether the file is unrelated to proofs. Such a file does not make the run fail.
     #[serde(skip)]
-    pub(super) is_foreign: bool,
+    pub(super) is_unrelated: bool,
     #[serde(flatten)]
     pub(super) finding: Finding,
     /// The file's questions; in a list, one for each entry.
     #[serde(skip)]
-    asked: Vec<Asked>,
+    asked: Vec<AnsweredQuery>,
 }
 
 const OVERTAKEN: &str = "verified, but overtaken";
 
 impl Entry {
-    pub(super) fn result_words(&self) -> &'static str {
-        if self.overtaken.is_some() { OVERTAKEN } else { Outcome::Verified.words() }
+    pub(super) fn result_label(&self) -> &'static str {
+        if self.overtaken.is_some() { OVERTAKEN } else { Outcome::Verified.label() }
     }
 
     pub(super) fn notes(&self) -> Vec<String> {
@@ -85,13 +85,13 @@ impl Entry {
 }
 
 impl Row {
-    pub(super) fn result_words(&self) -> &'static str {
-        if self.is_overtaken { OVERTAKEN } else { self.result.words() }
+    pub(super) fn result_label(&self) -> &'static str {
+        if self.is_overtaken { OVERTAKEN } else { self.result.label() }
     }
 
     /// Marks each answer that the newest data changes, and puts the note about it first.
-    pub(super) fn ask_again(&mut self, newest: &Newest, with: &Verifying<'_>) {
-        let changes = Vec::from_iter(self.asked.iter().map(|it| newest.change(it, with)));
+    pub(super) fn mark_overtaken(&mut self, newest: &NewestData, ctx: &VerifyContext<'_>) {
+        let changes = Vec::from_iter(self.asked.iter().map(|it| newest.change(it, ctx)));
         let mut notes = Vec::from_iter(changes.iter().flatten().cloned());
         self.is_overtaken = !notes.is_empty();
         if self.is_overtaken && !self.finding.entries.is_empty() {
@@ -142,8 +142,8 @@ fn digest(path: &Path) -> anyhow::Result<String> {
     }
 }
 
-/// Sorts the error of a file that claims to be evidence.
-fn sorted(error: &anyhow::Error) -> (Outcome, String) {
+/// Maps a verification error to the outcome and the reason that the report shows.
+fn classify_error(error: &anyhow::Error) -> (Outcome, String) {
     let text = format!("{error:#}");
     let Some(failure) = error.downcast_ref::<Failure>() else { return (Outcome::NotChecked, text) };
     if let Some(ProofError::WrongChannel(other)) = failure.cause() {
@@ -163,8 +163,8 @@ impl Verify {
         &self,
         path: &Path,
         name: &Path,
-        newest: &mut Newest,
-        with: &Verifying<'_>,
+        newest: &mut NewestData,
+        ctx: &VerifyContext<'_>,
     ) -> Row {
         let mut row = Row {
             path: plain(&name.to_string_lossy()),
@@ -172,34 +172,37 @@ impl Verify {
             result: Outcome::Verified,
             reason: None,
             is_overtaken: false,
-            is_foreign: false,
+            is_unrelated: false,
             finding: Finding::default(),
             asked: Vec::new(),
         };
         let checked = digest(path).and_then(|digest| {
             row.sha256 = Some(digest);
-            let mut it = self.one(&read(path)?, with)?;
-            self.conclude(&mut it, with.trusted).map(|()| it)
+            let mut description = self.verify_file(&read(path)?, ctx)?;
+            self.conclude(&mut description, ctx.trusted).map(|()| description)
         });
         match checked {
-            Ok(it) => {
-                row.finding = it.finding;
-                row.finding.notes.extend(it.warnings);
-                row.asked =
-                    it.parts.into_iter().flat_map(|it| newest.add(&row.path, it, with)).collect();
+            Ok(description) => {
+                row.finding = description.finding;
+                row.finding.notes.extend(description.warnings);
+                row.asked = description
+                    .parts
+                    .into_iter()
+                    .flat_map(|it| newest.add(&row.path, it, ctx))
+                    .collect();
             }
             Err(error) => {
                 let code = error.downcast_ref::<Failure>().map(Failure::code);
                 let is_unknown =
                     row.sha256.is_some() && code != Some("record-altered") && !is_evidence(path);
-                let (result, reason) = match sorted(&error) {
+                let (result, reason) = match classify_error(&error) {
                     (Outcome::Refused, _) if is_unknown => (
                         Outcome::NotChecked,
                         "skipped, because it is not a file of Precinto".into(),
                     ),
-                    sorted => sorted,
+                    other => other,
                 };
-                row.is_foreign = is_unknown && result == Outcome::NotChecked
+                row.is_unrelated = is_unknown && result == Outcome::NotChecked
                     || code == Some(super::super::summary::UNSIGNED);
                 row.result = result;
                 row.reason = Some(plain(&reason));

@@ -12,14 +12,14 @@ use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
 use super::{
-    Verifying,
+    VerifyContext,
     description::{Description, Finding},
     refused,
     signers::refused_by_chain,
 };
 use crate::exit::Failure;
 
-/// What was found, for people and machines.
+/// The verified evidence, for the text and the JSON output.
 #[derive(Serialize)]
 struct Report {
     channel: String,
@@ -41,14 +41,14 @@ enum Owner {
 /// Verifies evidence and names the accused.
 pub(super) fn show(
     evidence: Result<Evidence, ProofError>,
-    Verifying { trusted, verifier, genesis, .. }: &Verifying<'_>,
+    VerifyContext { trusted, verifier, genesis, .. }: &VerifyContext<'_>,
 ) -> anyhow::Result<Description> {
     let mut evidence = evidence.map_err(|error| refused(&error))?;
     let (channel, owner) = if trusted.seals.is_some() {
-        (trusted.channel.clone(), by_chain(&evidence, verifier)?)
+        (trusted.channel.clone(), verify_with_chain(&evidence, verifier)?)
     } else {
         let genesis = read_genesis(genesis)?;
-        (genesis.hash().to_hex(), by_genesis(&mut evidence, &genesis)?)
+        (genesis.hash().to_hex(), verify_with_genesis(&mut evidence, &genesis)?)
     };
     let report = Report {
         channel,
@@ -56,7 +56,7 @@ pub(super) fn show(
         member: owner.as_ref().map(|(Owner::Node(id) | Owner::RootKey(id))| id.clone()),
         key: hex::encode(evidence.key),
         misconduct: evidence.misconduct.code(),
-        shows: shows(&evidence.misconduct),
+        shows: describe_misconduct(&evidence.misconduct),
         does_not_show: match evidence.misconduct {
             Misconduct::Outvoted { .. } => {
                 "that the node is at fault: it may be malicious or have a defect, but it may also have received different \
@@ -90,10 +90,11 @@ pub(super) fn show(
 
 /// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are
 /// in no set.
-fn by_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
+fn verify_with_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
     let sets = verifier.signer_sets().map_err(refused_by_chain)?;
     let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
-    // Only a node's contemporaries can outvote it: retired keys must not accuse a later node.
+    // Only signers from the node's own signer set can outvote it. Otherwise, retired keys could
+    // accuse a later node.
     let results = sets.iter().rev().filter_map(|set| {
         let member = set.signer(evidence.node).filter(|it| it.key == evidence.key)?.member.clone();
         let owner = if evidence.node < FIRST_ROOT_SIGNER { Owner::Node } else { Owner::RootKey };
@@ -105,7 +106,10 @@ fn by_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, F
         .map_err(|error| refused(&error))
 }
 
-fn by_genesis(evidence: &mut Evidence, genesis: &Genesis) -> Result<Option<Owner>, Failure> {
+fn verify_with_genesis(
+    evidence: &mut Evidence,
+    genesis: &Genesis,
+) -> Result<Option<Owner>, Failure> {
     let later = remove_later_cosigners(&mut evidence.misconduct, genesis);
     let accused = evidence.verify(&genesis.hash(), &genesis.nodes).map_err(|error| match error {
         ProofError::TooFewMembers { found, needed } if later > 0 => Failure::failed(
@@ -135,7 +139,7 @@ fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usi
     all - cosignatures.len()
 }
 
-fn shows(misconduct: &Misconduct) -> String {
+fn describe_misconduct(misconduct: &Misconduct) -> String {
     match misconduct {
         Misconduct::TwoHistories { first, second, .. } => {
             let first = first.checkpoint;

@@ -1,5 +1,5 @@
-//! A backup as a timer runs it: named by its time, read back, recorded for the node, and followed
-//! by the removal of old ones.
+//! A scheduled backup: names the file by its time, verifies the file, records the success for the
+//! node, and removes old backups.
 
 use std::{
     fs,
@@ -12,21 +12,22 @@ use precinto_protocol::hash::tagged;
 use precinto_server::{last_backup, node::ChannelFiles, temporary::Temporary};
 
 use super::{
-    Description, Recipient, VaultCheck, check, contents::list, create, create_private, now_ms,
-    retention::Name, room,
+    Description, Recipient, VaultCheck, check, contents::list, create, create_private, disk_space,
+    now_ms, retention::Name,
 };
 
-/// The place of a new backup.
+/// The destination of a new backup.
 pub enum Target<'a> {
     /// This file.
     File(&'a Path),
-    /// A file in this directory, which then keeps the newest backup of each of this many days.
+    /// A new file in this directory. If a number of days is specified, only the newest backup of
+    /// each of that many days is retained.
     Directory(&'a Path, Option<usize>),
 }
 
-/// The steps of one backup.
-pub struct Routine<'a> {
-    /// The place of the backup.
+/// The options of one backup run.
+pub struct BackupJob<'a> {
+    /// The destination of the backup.
     pub target: Target<'a>,
     /// The keys to encrypt to.
     pub recipients: Vec<Recipient>,
@@ -36,13 +37,13 @@ pub struct Routine<'a> {
     pub check_in: Option<&'a Path>,
 }
 
-impl Routine<'_> {
+impl BackupJob<'_> {
     /// Backs up the node in `dir`. Returns the file, its description and warnings.
     ///
     /// # Errors
-    /// If the backup cannot be written, or fails its check. Earlier backups then stay, and the node
-    /// counts none. A backup that lacks own records is no error here:
-    /// [`SavedChannel::shortfall`](super::SavedChannel::shortfall) tells.
+    /// If the backup cannot be written, or fails its check. Earlier backups are then retained, and
+    /// no success is recorded. Missing records are not an error here:
+    /// [`SavedChannel::shortfall`](super::SavedChannel::shortfall) reports them.
     pub fn run(mut self, dir: &Path) -> anyhow::Result<(PathBuf, Description, Vec<String>)> {
         let node = ChannelFiles::read(dir)?;
         let config = &node.config;
@@ -67,20 +68,22 @@ impl Routine<'_> {
         if let Some(scratch) = &scratch
             && let Err(error) = read_back(dir, &file, &saved, identity.as_deref(), scratch.path())
         {
-            // A backup with one damaged record is still worth having, but a series of them would
-            // fill the disk.
-            let kept = match self.target {
+            // A backup with one damaged record is still useful. Keep only the newest failed backup,
+            // so that repeated failures do not fill the disk.
+            let failed_file = match self.target {
                 Target::File(_) => file.clone(),
                 Target::Directory(parent, _) => {
                     parent.join(format!("node-{}-failed.backup", config.node))
                 }
             };
-            fs::rename(&file, &kept)?;
-            return Err(error.context(format!("the backup {} failed its check", kept.display())));
+            fs::rename(&file, &failed_file)?;
+            return Err(
+                error.context(format!("the backup {} failed its check", failed_file.display()))
+            );
         }
         let is_complete = saved.channels.iter().all(|it| it.missing_records == Some(0));
-        let counts = is_complete && self.with_ledger && scratch.is_some();
-        if counts
+        let clears_overdue = is_complete && self.with_ledger && scratch.is_some();
+        if clears_overdue
             && let Err(error) =
                 last_backup::record(&config.data, saved.created_ms.unwrap_or_default())
         {
@@ -92,7 +95,7 @@ impl Routine<'_> {
         let Target::Directory(parent, keep) = self.target else {
             return Ok((file, saved, warnings));
         };
-        name.lacking = lacking(&saved);
+        name.lacking = missing_data_digest(&saved);
         let named = parent.join(name.file());
         fs::rename(std::mem::replace(&mut file, named), &file)?;
         if let Some(days) =
@@ -103,16 +106,17 @@ impl Routine<'_> {
                 nodes.filter(|it| Some(&it.member) == saved.member.as_ref() && !it.is_active());
             let nodes = Vec::from_iter(predecessors.map(|it| it.id).chain([config.node]));
             let others = Vec::from_iter(list(parent)?.iter().filter_map(|it| Name::parse(&it.0)));
-            // The backup that ended `backup-overdue` stays until another one does.
-            let counted = last_backup::read(&config.data)
-                .filter(|_| !counts)
+            // Keep the last backup that cleared the problem `backup-overdue`, until a newer backup
+            // clears it.
+            let last_verified = last_backup::read(&config.data)
+                .filter(|_| !clears_overdue)
                 .map(|it| Name::new(config.node, it));
-            let counted =
-                counted.and_then(|it| others.iter().filter(|old| **old <= it).max().cloned());
+            let last_verified =
+                last_verified.and_then(|it| others.iter().filter(|old| **old <= it).max().cloned());
             let replaced = name.replaces(others, &nodes, days);
             for old in replaced
                 .iter()
-                .filter(|it| Some(*it) != counted.as_ref())
+                .filter(|it| Some(*it) != last_verified.as_ref())
                 .map(|it| parent.join(it.file()))
             {
                 fs::remove_file(&old)
@@ -123,9 +127,9 @@ impl Routine<'_> {
     }
 }
 
-/// Returns a digest of the own records and the earlier blocks that a backup lacks or may lack;
-/// `None` if it lacks neither.
-fn lacking(saved: &Description) -> Option<String> {
+/// Returns a digest of the member's records and the early blocks that are, or may be, missing from
+/// a backup. Returns `None` for a complete backup.
+fn missing_data_digest(saved: &Description) -> Option<String> {
     let mut lacks = Vec::new();
     for channel in &saved.channels {
         let history_from = channel.ledger.as_ref().map_or(0, |it| it.history_from);
@@ -139,7 +143,8 @@ fn lacking(saved: &Description) -> Option<String> {
     (!lacks.is_empty()).then(|| hex::encode(&tagged("precinto/backup-lacks", &[&lacks]).0[..4]))
 }
 
-/// Lets the check decrypt the backup, although the recipients' secret keys are on other machines.
+/// Adds a temporary recipient and writes its secret key to `file`. The check needs that key to
+/// decrypt the backup, because the other recipients' secret keys are on other machines.
 #[expect(deprecated, reason = "age does not mix X25519 keys with post-quantum ones")]
 fn add_one_time_key(recipients: &mut Vec<Recipient>, file: &Path) -> anyhow::Result<()> {
     let classic = age::x25519::Identity::generate();
@@ -166,7 +171,7 @@ fn read_back(
     scratch: &Path,
 ) -> anyhow::Result<()> {
     let config = ChannelFiles::read(dir)?.config;
-    room::check(&config, scratch, saved.channels.iter().map(|it| it.vault_bytes).sum())?;
+    disk_space::check(&config, scratch, saved.channels.iter().map(|it| it.vault_bytes).sum())?;
     let mut keys = Vec::from_iter(config.vault_key.external()?);
     keys.extend(config.secrets.source().fetch()?);
     for channel in &saved.channels[1..] {

@@ -7,8 +7,8 @@ use precinto_server::{files, node_config::NodeConfig};
 
 use super::contents::list;
 
-/// Refuses to write `bytes` into `dir` if that leaves a disk of the node less than twice its
-/// reserve, below which the node receives no records.
+/// Refuses to write `bytes` into `dir` if one of the node's disks would then have less free space
+/// than twice the node's reserve. Below that level, the node stops receiving records.
 pub(super) fn check(node: &NodeConfig, dir: &Path, bytes: u64) -> anyhow::Result<()> {
     let device = dir.metadata()?.dev();
     let channels = list(&node.channels)?.into_iter().map(|it| it.1);
@@ -16,15 +16,15 @@ pub(super) fn check(node: &NodeConfig, dir: &Path, bytes: u64) -> anyhow::Result
         [&node.data, &node.vault, &node.audit, &node.users].into_iter().cloned().chain(channels);
     if used.any(|it| it.metadata().is_ok_and(|it| it.dev() == device)) {
         let free = files::free_in(dir)?;
-        let kept = node.disk_reserve.saturating_mul(2);
+        let reserved = node.disk_reserve.saturating_mul(2);
         ensure!(
-            free >= bytes.saturating_add(kept),
+            free >= bytes.saturating_add(reserved),
             "{} is on the node's disk, which has {} MiB free: the backup needs {} MiB there, and the node {} MiB. Free \
              space, or use another disk",
             dir.parent().unwrap_or(dir).display(),
             free >> 20,
             bytes.div_ceil(1 << 20),
-            kept >> 20
+            reserved >> 20
         );
     }
     Ok(())

@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 
 use super::{Description, create_below, private_directory};
 
-/// Largest file; the file is read into memory.
+/// Maximum size of a backup, which is read into memory.
 const MAX_BYTES: u64 = 512 * 1024 * 1024;
 
 // Decoding checks the canonical form by encoding again, so these types implement both directions.
