@@ -1,4 +1,5 @@
-//! Signatures over the log: all of one log, and no node below or beside what it signed.
+//! Checks that all checkpoints cover the same log, and that no node signs a smaller or conflicting
+//! checkpoint.
 
 use std::collections::BTreeMap;
 
@@ -8,25 +9,25 @@ use crate::{Verdict, ensure};
 
 const CHECKER: &str = "checkpoint";
 
-/// Every checkpoint that left a node.
+/// Every checkpoint that a node has released to its peers.
 #[derive(Default)]
 pub struct CheckpointChecker {
-    /// The root of each size, and who released the first checkpoint of it.
+    /// For each log size, the first node that released a checkpoint, and the checkpoint's root.
     released: BTreeMap<u64, (NodeId, Hash)>,
     /// The largest size that each node ever released.
     largest: BTreeMap<NodeId, u64>,
 }
 
 impl CheckpointChecker {
-    /// Before the first start of any node.
+    /// Creates an empty checker.
     pub fn new() -> CheckpointChecker {
         CheckpointChecker::default()
     }
 
-    /// A checkpoint leaves a node.
+    /// Records that a node released a checkpoint.
     ///
     /// # Errors
-    /// The node released a larger one before, even if it crashed in between; or another root was
+    /// The node released a larger checkpoint before, even before a crash, or another root was
     /// released for this size.
     pub fn released(&mut self, node: NodeId, size: u64, root: Hash) -> Verdict {
         let largest = self.largest.entry(node).or_insert(size);
@@ -41,10 +42,10 @@ impl CheckpointChecker {
         })
     }
 
-    /// A node starts and remembers this as the largest size that it signed (0 for none).
+    /// Checks the largest signed size that a node finds on its disk at startup (0 for none).
     ///
     /// # Errors
-    /// It released a larger one: it could now sign beside it.
+    /// The node released a larger checkpoint, so it could now sign a conflicting one.
     pub fn restarted(&self, node: NodeId, remembered: u64) -> Verdict {
         let released = self.largest.get(&node).copied().unwrap_or_default();
         ensure(released <= remembered, CHECKER, || {
@@ -52,11 +53,11 @@ impl CheckpointChecker {
         })
     }
 
-    /// Every signature is of the log that these blocks end at, by size of the log and root: as
-    /// one node has them, or all nodes if they agree.
+    /// Checks every released checkpoint against `blocks`, which lists the log's size and root after
+    /// each block.
     ///
     /// # Errors
-    /// A size was signed at which no block ends, or with another root.
+    /// A checkpoint has a size at which no block ends, or has another root.
     pub fn of_one_log(&self, blocks: impl IntoIterator<Item = (u64, Hash)>) -> Verdict {
         let log: BTreeMap<u64, Hash> = blocks.into_iter().collect();
         self.released.iter().try_for_each(|(size, (node, root))| {

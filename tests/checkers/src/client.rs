@@ -1,4 +1,4 @@
-//! What clients were told, against what the ledger has in the end.
+//! Checks the responses to clients against each other and against the final ledger.
 
 use std::collections::BTreeMap;
 
@@ -8,16 +8,16 @@ use crate::{Verdict, Violation, ensure};
 
 const CHECKER: &str = "client";
 
-/// A status as a client was told it.
+/// A transaction's status, as a node reported it to a client.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Told {
-    /// The node has never seen it.
+    /// The node has never seen the transaction.
     Unknown,
     /// Accepted, not yet final.
     Pending,
-    /// Executed: with what outcome, and where.
+    /// Executed, with this outcome and position.
     Executed(Execution),
-    /// Its time passed without it being executed.
+    /// The transaction expired without being executed.
     Expired,
 }
 
@@ -27,12 +27,12 @@ impl Told {
     }
 }
 
-/// That a transaction was executed.
+/// The position and outcome of an executed transaction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Execution {
     /// Height of the block.
     pub height: u64,
-    /// Index of the item in the block, where the client was told it.
+    /// Index of the item in the block, if the response included it.
     pub index: Option<u32>,
     /// `None` if it was committed, else the code of its rejection.
     pub rejected: Option<String>,
@@ -46,28 +46,29 @@ impl Execution {
     }
 }
 
-/// Everything that clients were told, by any node.
+/// The responses that clients received from all nodes.
 #[derive(Default)]
 pub struct ClientChecker {
-    /// The first final status of a transaction, and which node told it.
+    /// The first final status of each transaction, with the node that reported it.
     finals: BTreeMap<TransactionId, (NodeId, Told)>,
-    /// Since its last start, a node has told a final status of these.
+    /// The final statuses that each node has reported since its last start.
     told_by: BTreeMap<NodeId, BTreeMap<TransactionId, Told>>,
-    /// The height of a node's last local answer since its last start.
+    /// The height of each node's latest local read since its last start.
     heights: BTreeMap<NodeId, u64>,
 }
 
 impl ClientChecker {
-    /// Before anything was asked.
+    /// Creates an empty checker.
     pub fn new() -> ClientChecker {
         ClientChecker::default()
     }
 
-    /// A client was told a status by a node.
+    /// Records a status that a node reported to a client.
     ///
     /// # Errors
-    /// It contradicts a final status that any node told before, or takes back one of this node
-    /// since it started. (Another node, or one that starts again, may be some blocks behind.)
+    /// The status contradicts an earlier final status from any node, or retracts a final status
+    /// that this node reported since it started. Another node, or a restarted one, may be some
+    /// blocks behind.
     pub fn status(&mut self, node: NodeId, id: TransactionId, told: &Told) -> Verdict {
         let told_by = self.told_by.entry(node).or_default();
         if !told.is_final() {
@@ -87,10 +88,10 @@ impl ClientChecker {
         })
     }
 
-    /// A node answered from its own state, which stood at this height.
+    /// Records the height at which a node served a local read.
     ///
     /// # Errors
-    /// It stood higher at an earlier answer since its start.
+    /// The node has served a read at a greater height since it started.
     pub fn local_read(&mut self, node: NodeId, height: u64) -> Verdict {
         let before = self.heights.insert(node, height).unwrap_or_default();
         ensure(before <= height, CHECKER, || {
@@ -98,24 +99,24 @@ impl ClientChecker {
         })
     }
 
-    /// A node starts again: what it executed, but had not synced, it must execute again, and until
-    /// then it may tell less than before. It may never tell otherwise.
+    /// Records a node's restart. The node must execute its unsynced blocks again, and until then
+    /// may not know their outcomes. It must never report a different outcome.
     pub fn restarted(&mut self, node: NodeId) {
         self.told_by.remove(&node);
         self.heights.remove(&node);
     }
 
-    /// A snapshot took the place of a node's ledger: it holds no outcomes of before any more, and
-    /// may say that it knows nothing of them. Its answers still never go back.
+    /// Records that a snapshot replaced a node's ledger. The node may now report earlier
+    /// transactions as unknown, but the height of its reads must still not decrease.
     pub fn installed(&mut self, node: NodeId) {
         self.told_by.remove(&node);
     }
 
-    /// The transactions that the ledger executed, in order. Nothing else was.
+    /// Compares the responses with `executed`, the complete list of executed transactions in order.
     ///
     /// # Errors
-    /// One was executed twice; one that a client was told to be executed is missing or came out
-    /// otherwise; one that a client was told to be expired was executed.
+    /// A transaction was executed twice, was reported as executed but is missing or has another
+    /// outcome, or was reported as expired but was executed.
     pub fn ledger(
         &self,
         executed: impl IntoIterator<Item = (TransactionId, Execution)>,
@@ -139,7 +140,7 @@ impl ClientChecker {
         })
     }
 
-    /// Number of transactions that a client was told a final status of.
+    /// Returns the number of transactions for which a client received a final status.
     pub fn acknowledged(&self) -> usize {
         self.finals.len()
     }

@@ -1,5 +1,5 @@
-//! Private records: given and taken where that was agreed, and nowhere else; and what everybody is
-//! owed.
+//! Checks that private records are delivered and accepted only under an agreement, and lists the
+//! records that each member must receive.
 
 use std::collections::BTreeMap;
 
@@ -16,57 +16,57 @@ use crate::{Verdict, Violation, ensure};
 
 const CHECKER: &str = "exchange";
 
-/// How old the agreements may be by which a record is given, in microseconds.
+/// Maximum staleness of the ledger state on which a node bases a delivery, in microseconds.
 const MAX_AGE: u64 = 1_000_000;
 
-/// How much of a record somebody has, or may have.
+/// The part of a record that a member holds, or may hold.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Extent {
-    /// Nothing of it.
+    /// No fields.
     Nothing,
-    /// Some of its fields.
+    /// Some fields.
     Part,
-    /// All of it.
+    /// All fields.
     Whole,
 }
 
-/// A version of a record in the hands of a member.
+/// A member's copy of one version of a record.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Held {
-    /// Whose record it is.
+    /// The member that owns the record.
     pub owner: MemberId,
-    /// Who has it, gets it or is owed it.
+    /// The member that holds, receives or must receive the copy.
     pub holder: MemberId,
     /// The record's id.
     pub id: RecordId,
     /// Commitment of the version.
     pub commitment: Hash,
-    /// How much of it.
+    /// The part of the record that the copy contains.
     pub extent: Extent,
 }
 
-/// What the ledger has after a block.
+/// The agreements and records on the ledger after a block.
 #[derive(Clone, Default)]
 struct Register {
     agreements: BTreeMap<String, Agreement>,
     records: BTreeMap<(MemberId, RecordId), Version<ControlFacts>>,
 }
 
-/// Knows control results, and agreements without days, scopes or successors. Times are
-/// microseconds.
+/// The checker. It supports only control results, and agreements without dates, scopes or
+/// successors. Times are in microseconds.
 #[derive(Default)]
 pub struct ExchangeChecker {
-    /// After each height that changed it.
+    /// The ledger's agreements and records after each block that changed them, by height.
     registers: BTreeMap<u64, Register>,
-    /// When each height was executed first.
+    /// The time at which each height was first executed.
     executed: BTreeMap<u64, u64>,
     /// Commitments of which no node has the document.
     never_valid: Vec<Hash>,
 }
 
 impl Register {
-    /// What one member may have of another's records: as much as the best agreement allows that
-    /// both have signed, and that neither suspends or has left.
+    /// Returns the part of `owner`'s records that `holder` may have. The most generous agreement
+    /// counts, among those that both have signed and neither has suspended or left.
     fn extent(&self, owner: &str, holder: &str) -> Extent {
         if owner == holder {
             return Extent::Whole;
@@ -88,10 +88,10 @@ impl Register {
 }
 
 impl ExchangeChecker {
-    /// Some node executed a block, which emitted these events. Only the first time counts.
+    /// Records the events of an executed block. Only the first execution of a height counts.
     ///
     /// # Errors
-    /// An event that is none of its contract.
+    /// An event's payload cannot be decoded.
     pub fn block<'e>(
         &mut self,
         height: u64,
@@ -132,16 +132,16 @@ impl ExchangeChecker {
         self.executed.split_off(&(height + 1));
     }
 
-    /// An owner notarizes something else than it keeps.
+    /// Records that an owner notarized a commitment that does not match its stored document.
     pub fn never_valid(&mut self, commitment: Hash) {
         self.never_valid.push(commitment);
     }
 
-    /// A node of the owner, which is at a height, gives a record.
+    /// Checks a delivery by one of the owner's nodes, whose ledger is at `height`.
     ///
     /// # Errors
-    /// It was not agreed there, or a block was known elsewhere for longer than a second that is not
-    /// known there.
+    /// No agreement allows the delivery at that height, or the node lacks a block that another node
+    /// executed more than a second ago.
     pub fn given(&self, held: &Held, height: u64, now: u64) -> Verdict {
         let next = self.executed.range(height + 1..).next();
         ensure(next.is_none_or(|(_, first)| first + MAX_AGE >= now), CHECKER, || {
@@ -150,11 +150,11 @@ impl ExchangeChecker {
         self.agreed(held, height, held.extent)
     }
 
-    /// A node of the holder, which is at a height, takes a record. How much of it, its owner
-    /// decides.
+    /// Checks that one of the holder's nodes, whose ledger is at `height`, may accept a record. The
+    /// owner decides which fields the copy has.
     ///
     /// # Errors
-    /// It was not agreed there, or is not the notarized record.
+    /// No agreement allows the copy at that height, or the document is not the notarized one.
     pub fn taken(&self, held: &Held, height: u64) -> Verdict {
         ensure(!self.never_valid.contains(&held.commitment), CHECKER, || {
             format!("{held:?} is taken, and is another document than was notarized")
@@ -175,7 +175,7 @@ impl ExchangeChecker {
         })
     }
 
-    /// What a member is to have in the end, its own records among it.
+    /// Returns the copies that a member must eventually hold, including its own records.
     pub fn owed<'a>(&'a self, holder: &'a str) -> impl Iterator<Item = Held> + 'a {
         let newest = self.registers.last_key_value().map(|(_, register)| register);
         newest.into_iter().flat_map(move |register| {
@@ -208,7 +208,7 @@ mod tests {
         Event { contract: contract.into(), topic: format!("{contract}.changed"), payload }
     }
 
-    /// An agreement between `br` and `uy`, which `change` has changed since.
+    /// Returns an agreement between `br` and `uy`, with `change` applied to the party `br`.
     fn agreement(withheld: &[&str], change: impl FnOnce(&mut Party)) -> Event {
         let share = Share {
             record_type: RecordType::ControlResult,
@@ -265,7 +265,7 @@ mod tests {
         Held { owner: "uy".into(), holder: holder.into(), id, commitment, extent }
     }
 
-    /// A block a second, with an event each.
+    /// Returns a checker that has seen one block per second, each with one of the events.
     fn checker(events: &[Event]) -> ExchangeChecker {
         let mut checker = ExchangeChecker::default();
         for (height, event) in (1..).zip(events) {

@@ -22,7 +22,7 @@ pub struct HistoryChecker {
 }
 
 impl HistoryChecker {
-    /// Records that a snapshot replaced a node's ledger with these blocks.
+    /// Records that a snapshot replaced a node's ledger, which held the blocks at `heights`.
     pub fn replaced(&mut self, node: NodeId, heights: Heights) {
         self.replaced.push((node, heights));
     }

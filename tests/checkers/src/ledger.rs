@@ -1,5 +1,4 @@
-//! One ledger: the same block, the same roots and the same state at the same height, on every node
-//! and at every time.
+//! Checks that all nodes always have the same block, roots and state at the same height.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +8,7 @@ use crate::{Verdict, ensure};
 
 const CHECKER: &str = "ledger";
 
-/// What a node has of one block.
+/// A summary of one block, as a node stores it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BlockSeen {
     /// Blocks before this one; 0 is the genesis.
@@ -18,7 +17,7 @@ pub struct BlockSeen {
     pub raft_index: u64,
     /// Hash of its content.
     pub content: Hash,
-    /// Ledger time in milliseconds since 1970.
+    /// Ledger time, as Unix time in milliseconds.
     pub time_ms: u64,
     /// State root after it.
     pub state_root: Hash,
@@ -31,16 +30,16 @@ pub struct BlockSeen {
 /// The ledgers of all nodes.
 #[derive(Default)]
 pub struct LedgerChecker {
-    /// By height from 0, as the first node that got there has it.
+    /// The blocks by height from 0, each with the first node that executed it.
     blocks: Vec<(NodeId, BlockSeen)>,
-    /// Digest of the state at a height, as the first node that was asked has it.
+    /// The state's digest by height, with the first node that reported it.
     snapshots: BTreeMap<u64, (NodeId, Hash)>,
     /// The height of each node.
     heights: BTreeMap<NodeId, u64>,
 }
 
 impl LedgerChecker {
-    /// Before the first start of any node.
+    /// Creates an empty checker.
     pub fn new() -> LedgerChecker {
         LedgerChecker::default()
     }
@@ -55,10 +54,10 @@ impl LedgerChecker {
         self.blocks.iter().map(|(_, block)| *block)
     }
 
-    /// A node starts, or has installed a snapshot, with this block as its newest.
+    /// Records a node's newest block after a start or a snapshot installation.
     ///
     /// # Errors
-    /// Another node has another block at that height, or nobody was there.
+    /// Another node has a different block at that height, or no node has executed that height.
     pub fn opened(&mut self, node: NodeId, block: &BlockSeen) -> Verdict {
         self.heights.insert(node, block.height);
         let new = block.height > 0 && block.height >= self.blocks.len() as u64;
@@ -66,12 +65,12 @@ impl LedgerChecker {
         self.compare(node, block)
     }
 
-    /// A node executed a block. `latest_ms` is the latest time that voters may have let it have:
-    /// [`latest_time`].
+    /// Records that a node executed a block. `latest_ms` is the latest block time that the voters
+    /// could have accepted; see [`latest_time`].
     ///
     /// # Errors
-    /// A height left out or repeated; a time that does not rise or lies too far ahead; another
-    /// block or root than another node has.
+    /// A height is skipped or repeated, the block's time does not increase or exceeds `latest_ms`,
+    /// or another node has a different block or root.
     pub fn executed(&mut self, node: NodeId, block: &BlockSeen, latest_ms: u64) -> Verdict {
         let height = self.heights.get(&node).map_or(0, |height| height + 1);
         ensure(block.height == height, CHECKER, || {
@@ -111,10 +110,10 @@ impl LedgerChecker {
         Ok(())
     }
 
-    /// A digest over all that a node's state holds at a height.
+    /// Records the digest of a node's complete state at a height.
     ///
     /// # Errors
-    /// Another node holds something else there.
+    /// Another node has a different state at that height.
     pub fn snapshot(&mut self, node: NodeId, height: u64, digest: Hash) -> Verdict {
         let (other, known) = *self.snapshots.entry(height).or_insert((node, digest));
         ensure(known == digest, CHECKER, || {
@@ -122,10 +121,10 @@ impl LedgerChecker {
         })
     }
 
-    /// The blocks that executing the whole history once more, from the genesis, came to.
+    /// Checks the blocks that result from replaying the history from the genesis.
     ///
     /// # Errors
-    /// They are not those of the nodes.
+    /// The replayed blocks differ from the nodes' blocks.
     pub fn replayed(&self, blocks: impl IntoIterator<Item = BlockSeen>) -> Verdict {
         let mut heights = 0;
         for (block, (node, known)) in blocks.into_iter().zip(&self.blocks) {
@@ -139,10 +138,10 @@ impl LedgerChecker {
         })
     }
 
-    /// All these nodes stand at the highest block.
+    /// Checks that all `nodes` have executed the highest block.
     ///
     /// # Errors
-    /// One is behind.
+    /// A node is behind.
     pub fn converged(&self, nodes: impl IntoIterator<Item = NodeId>) -> Verdict {
         let last = self.blocks.len().saturating_sub(1) as u64;
         nodes.into_iter().try_for_each(|node| {
@@ -154,9 +153,11 @@ impl LedgerChecker {
     }
 }
 
-/// The latest time a block may have that these voters let pass, when these are the most advanced
-/// times that their clocks ever showed, in milliseconds since 1970: a majority saw it at most
-/// [`MAX_CLOCK_AHEAD_MS`] ahead. 0 if there are none.
+/// Returns the latest block time that a majority of voters could have accepted, or 0 without
+/// voters.
+///
+/// `clocks_ms` has the highest time that each voter's clock ever showed, as Unix time in
+/// milliseconds. A voter accepts a block up to [`MAX_CLOCK_AHEAD_MS`] ahead of its clock.
 pub fn latest_time(clocks_ms: impl IntoIterator<Item = u64>) -> u64 {
     let mut clocks: Vec<u64> = clocks_ms.into_iter().collect();
     clocks.sort_unstable_by(|a, b| b.cmp(a));

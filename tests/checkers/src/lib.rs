@@ -7,20 +7,21 @@
 //! never access a node directly, and share no code with the node except the formats and their
 //! verifiers.
 //!
-//! | checker | property |
-//! |---|---|
-//! | [`raft`] | one leader per term; one history, stored on a quorum's disks; acknowledged writes survive a crash |
-//! | [`ledger`] | every node has the same block, roots and state at the same height |
-//! | [`model`] | a naive model of the contract and of replay protection reaches the same state |
-//! | [`root`] | a naive state tree has the root that the block names |
-//! | [`client`] | nothing that was acknowledged is lost, applied twice, contradicted or rolled back |
-//! | [`linear`] | each key's history of calls is linearizable as one register |
-//! | [`exchange`] | private records are delivered and accepted where that was agreed, and nowhere else |
-//! | [`ballots`] | the configuration changes only through proposals with enough yes ballots |
-//! | [`checkpoint`] | all signatures cover the same log, and no node signs a smaller checkpoint than before |
-//! | [`proofs`] | a new proof verifies from the genesis, and shows the node's current state |
-//! | [`receipts`] | all nodes' receipts for a transaction of any age verify from the genesis |
-//! | [`history`] | every active node serves every block |
+//! * [`raft`]: one leader per term; one history, stored on a quorum's disks; acknowledged writes
+//!   survive a crash.
+//! * [`ledger`]: every node has the same block, roots and state at the same height.
+//! * [`model`]: a naive model of the contract and of replay protection reaches the same state.
+//! * [`root`]: a naive state tree has the root that the block names.
+//! * [`client`]: nothing that was acknowledged is lost, applied twice, contradicted or rolled back.
+//! * [`linear`]: each key's history of calls is linearizable as one register.
+//! * [`exchange`]: private records are delivered and accepted where that was agreed, and nowhere
+//!   else.
+//! * [`ballots`]: the configuration changes only through proposals with enough yes ballots.
+//! * [`checkpoint`]: all signatures cover the same log, and no node signs a smaller checkpoint than
+//!   before.
+//! * [`proofs`]: a new proof verifies from the genesis, and shows the node's current state.
+//! * [`receipts`]: all nodes' receipts for a transaction of any age verify from the genesis.
+//! * [`history`]: every active node serves every block.
 //!
 //! # Invariants
 //! The same reports give the same results: no clock, randomness or I/O. The driver supplies times,
@@ -40,13 +41,13 @@ pub mod raft;
 pub mod receipts;
 pub mod root;
 
-/// Something that may not have happened.
+/// An observation that breaks a checked property.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{checker}: {what}")]
 pub struct Violation {
-    /// Which checker found it: the name of its module.
+    /// The module name of the checker that found the violation.
     pub checker: &'static str,
-    /// What happened, in words, with the nodes, indices and hashes that tell where to look.
+    /// A description, with the nodes, indices and hashes involved.
     pub what: String,
 }
 
@@ -57,10 +58,10 @@ impl Violation {
     }
 }
 
-/// What a report is answered with.
+/// The result of a check.
 pub type Verdict = Result<(), Violation>;
 
-/// [`Verdict`] of a condition that must hold.
+/// Returns a violation unless `holds` is true.
 fn ensure(holds: bool, checker: &'static str, what: impl FnOnce() -> String) -> Verdict {
     if holds { Ok(()) } else { Err(Violation::new(checker, what())) }
 }

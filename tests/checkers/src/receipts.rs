@@ -18,8 +18,7 @@ pub const CHECKER: &str = "receipts";
 /// Checks the file with the receipts of the `active` nodes for the transaction `id`.
 ///
 /// # Errors
-/// The file does not verify, has another statement, or lacks a receipt that counts from one of the
-/// nodes.
+/// The file does not verify, has another statement, or lacks a valid receipt from one of the nodes.
 pub fn expect_valid(
     id: TransactionId,
     genesis: &Trust,

@@ -19,10 +19,10 @@ pub fn state_root(entries: &BTreeMap<StateKey, Entry>) -> Hash {
     if leaves.is_empty() { tagged("precinto/state-empty", &[]) } else { subtree(&leaves) }
 }
 
-/// The entries have this root.
+/// Checks that the state tree over `entries` has the root `root`.
 ///
 /// # Errors
-/// They have another one.
+/// The computed root differs.
 pub fn expect_root(at: &str, entries: &BTreeMap<StateKey, Entry>, root: Hash) -> Verdict {
     let computed = state_root(entries);
     ensure(computed == root, CHECKER, || {
@@ -36,15 +36,15 @@ fn leaf(key: &[u8], entry: &Entry) -> Hash {
     tagged("precinto/state-leaf", &[&kind, &length, key, entry.digest.as_bytes()])
 }
 
-/// Of at least one leaf, in order of keys. Recursion ends: each step fixes one more of at most
-/// 1,024 bits.
+/// Returns the hash of the subtree over `leaves`, which must be sorted by key and not empty. The
+/// recursion ends, because each level consumes at least one of at most 1,024 key bits.
 fn subtree(leaves: &[(&[u8], Hash)]) -> Hash {
     let first = leaves[0];
     let last = leaves[leaves.len() - 1];
     if leaves.len() == 1 {
         return first.1;
     }
-    // In order, so what the outermost two share is shared by all.
+    // The keys are sorted, so all keys share the common prefix of the first and the last.
     let differs = (0..u16::MAX).find(|at| bit(first.0, *at) != bit(last.0, *at));
     let at = differs.expect("keys differ");
     let right = leaves.partition_point(|(key, _)| !bit(key, at));

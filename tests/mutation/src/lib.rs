@@ -19,7 +19,7 @@ thread_local! {
     static ACTIVE: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
-/// Whether the bug of this name is to show itself on this thread.
+/// Whether the mutation with this name is enabled on this thread.
 pub fn active(name: &str) -> bool {
     debug_assert!(MUTATIONS.iter().any(|mutation| mutation.name == name), "{name} is not listed");
     ACTIVE.get() == Some(name)
@@ -29,10 +29,10 @@ pub fn active(name: &str) -> bool {
 pub struct Active(());
 
 impl Active {
-    /// Makes `mutation` active.
+    /// Enables `mutation` on this thread.
     ///
     /// # Panics
-    /// If another one is: what would be found then says nothing of either.
+    /// If another mutation is active, because a failure could then come from either.
     pub fn new(mutation: &'static Mutation) -> Active {
         let before = ACTIVE.replace(Some(mutation.name));
         assert!(before.is_none(), "{before:?} is active on this thread");

@@ -1,15 +1,15 @@
-//! The bugs.
+//! The list of deliberate bugs.
 
 /// A deliberate bug.
 #[derive(Debug)]
 pub struct Mutation {
-    /// What the place of the bug asks for.
+    /// The name that the product code passes to `mutated`.
     pub name: &'static str,
-    /// What is wrong, in one sentence.
+    /// A one-sentence description of the bug.
     pub bug: &'static str,
-    /// Seeds, from the first on, within which the simulator must find it.
+    /// Number of seeds within which the simulator must find the bug.
     pub seeds: u64,
-    /// The checker that must find it; `None` if any may.
+    /// The checker that must find the bug; `None` if any checker may.
     pub checker: Option<&'static str>,
 }
 
@@ -23,7 +23,7 @@ impl Mutation {
     }
 }
 
-/// All of them, in the order of a transaction's way.
+/// All mutations, in the order of the transaction lifecycle.
 pub const MUTATIONS: &[Mutation] = &[
     bug("apply-void", 100, "An item with a forged signature is admitted and executed."),
     bug("execute-expired", 100, "A transaction is executed after its time."),

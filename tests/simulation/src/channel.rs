@@ -1,4 +1,4 @@
-//! The channel that all worlds simulate: members, keys, contracts, and the engine that runs them.
+//! The simulated channel: members, keys, contracts, and the contract engine.
 
 use std::{
     collections::BTreeMap,
@@ -29,38 +29,38 @@ use precinto_vm::{Engine, ModuleCache};
 
 use crate::parameters::Parameters;
 
-/// When the channel was made, milliseconds since 1970; virtual time begins here.
+/// Creation time of the channel, as Unix time in milliseconds. Virtual time begins here.
 pub(crate) const START_MS: u64 = 1_800_000_000_000;
 
-/// End of every identity: within what governance allows.
+/// Expiry time of every identity, within the limit that governance allows.
 pub(crate) const END_MS: u64 = START_MS + 365 * 24 * 3_600_000;
 
 /// The contract that clients call.
 pub(crate) const PROBE: &str = "probe";
 pub(crate) const PROBE_ID: u32 = 7;
 
-/// Ids of the contracts of agreements and of control results, as every network has them.
+/// Contract ids of agreements and of control results, which are the same in every network.
 pub(crate) const AGREEMENTS_ID: u32 = 8;
 pub(crate) const RESULTS_ID: u32 = 3;
 
-/// What a key is for. Keys are derived, so that a world can be repeated.
+/// The purpose of a key. Keys are derived deterministically, so that a run can be repeated.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum KeyUse {
     /// Signs blocks.
     Identity,
-    /// Of the peer-to-peer identity, which simulated nodes do not use.
+    /// The peer-to-peer key, which simulated nodes do not use.
     Network,
     /// Signs checkpoints.
     Attestation,
-    /// Of a member's admin.
+    /// A member's admin key.
     Admin,
-    /// Of officers, counted over all members.
+    /// An officer's key. Officers are numbered across all members.
     Officer,
     /// A member's root key.
     Root,
 }
 
-/// The key for `usage` of `number`.
+/// Derives the key for `usage` of the node, member or officer with this number.
 pub(crate) fn key(usage: KeyUse, number: u64) -> SigningKey {
     let seed = tagged("precinto/simulation-key", &[&[usage as u8], &number.to_be_bytes()]);
     SigningKey::from_seed(&seed.0)
@@ -77,40 +77,39 @@ pub(crate) fn member_id(number: u64) -> MemberId {
     format!("m{number}")
 }
 
-/// The member of a node. One that joins is not registered yet; it is of the member that every node
-/// of its place is of.
+/// Returns a node's member. Falls back to the first member for a joining node that is not
+/// registered yet.
 pub(crate) fn member_of(node: NodeId, genesis: &Genesis, nodes: &[Node]) -> MemberId {
     let listed = nodes.iter().find(|it| it.id == node).map(|it| it.member.clone());
     listed.unwrap_or_else(|| genesis.members[0].id.clone())
 }
 
-/// What only a recovery changes while a world runs.
+/// The channel's identity. During a run, only a recovery changes it.
 pub(crate) struct Channel {
-    /// Its genesis.
     pub genesis: Genesis,
-    /// What a verifier takes from the genesis.
+    /// The trust anchor that a verifier derives from the genesis.
     pub trust: Trust,
-    /// Ledger and epoch.
+    /// The channel's hash and the current epoch.
     pub origin: Origin,
     /// The signed statement with which the epoch began.
     pub recovery: Option<SignedStatement>,
 }
 
 impl Channel {
-    /// With as many members and nodes as `parameters` say: the member of node n is the n-th,
-    /// counted around.
+    /// Creates a channel with the members and nodes of `parameters`. Nodes are assigned to members
+    /// round-robin.
     pub(crate) fn new(parameters: &Parameters) -> Channel {
         let genesis = genesis(parameters);
         let origin = Origin { channel: genesis.hash(), epoch: 0 };
         Channel { trust: Trust::in_genesis(&genesis), genesis, origin, recovery: None }
     }
 
-    /// What execution needs, with every module.
+    /// Returns the execution tools, with all contract modules available.
     pub(crate) fn tools(&self) -> Tools {
         Code::shared().tools()
     }
 
-    /// Whose storage a node has.
+    /// Returns the identity that is recorded in a node's storage.
     pub(crate) fn identity(&self, node: NodeId) -> StorageIdentity {
         StorageIdentity { storage_id: storage_id(node), node, genesis: self.origin.channel }
     }
@@ -179,7 +178,7 @@ fn node(id: NodeId, member: MemberId, role: NodeRole) -> Node {
     }
 }
 
-/// Where a node would be reached.
+/// Returns a node's registered address, to which nothing connects.
 pub(crate) fn address(node: NodeId) -> String {
     format!("n{node}:7000")
 }
@@ -247,7 +246,7 @@ fn module(name: &str) -> Vec<u8> {
     })
 }
 
-/// Where builds go: given by the environment, or above the running program.
+/// Returns Cargo's target directory, from the environment or from the running binary's path.
 fn target() -> PathBuf {
     if let Some(dir) = env::var_os("CARGO_TARGET_DIR") {
         return dir.into();
@@ -299,7 +298,7 @@ impl Code {
         Code { runtime: Arc::new(Runtime::new(modules, source)), has_upgrade }
     }
 
-    /// Returns all modules, loaded once for all worlds of the process.
+    /// Returns all modules, loaded once for all runs of the process.
     pub(crate) fn shared() -> Code {
         static SHARED: OnceLock<Code> = OnceLock::new();
         let complete = || {
@@ -320,7 +319,7 @@ impl Code {
         self.has_upgrade.load(Ordering::Relaxed)
     }
 
-    /// Returns what execution needs, for one process.
+    /// Returns the execution tools for one simulated process.
     pub(crate) fn tools(&self) -> Tools {
         Tools {
             runtime: self.runtime.clone(),

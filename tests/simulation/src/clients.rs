@@ -1,5 +1,5 @@
-//! Clients: each has one call under way, repeats it elsewhere with the same id when no answer
-//! comes, and keeps what it was told for the checkers.
+//! Simulated clients. Each client has one call in flight, retries it with the same id at another
+//! node after a timeout, and records the responses for the checkers.
 
 use minicbor::bytes::ByteVec;
 use precinto_checkers::linear::{GrowingCall, Interval, RegisterCall};
@@ -20,21 +20,21 @@ use crate::{
     stage::Stage,
 };
 
-/// How often a client asks for a status before it gives up, in trouble.
+/// Number of requests after which a client abandons a transaction during the fault phase.
 const PATIENCE: u64 = 40;
 
-/// Calls that each client makes once everything works: a write, then a read.
+/// Number of calls that each client makes after the fault phase: a write, then a read.
 const LAST_CALLS: u64 = 2;
 
-/// Bytes that each transaction of a flood writes: some ten of them fill a block.
+/// Bytes that each transaction of a flood writes. About ten such transactions fill a block.
 const FLOOD_BYTES: usize = 30_000;
 
-/// The step of somebody who waits for no answer.
+/// Returns a step that matches no client, for requests whose response is ignored.
 pub(crate) fn nobody() -> ClientStep {
     ClientStep { client: usize::MAX, call: 0, attempt: 0 }
 }
 
-/// A signed call of a contract's method; `hasty` ones expire soon.
+/// Signs a call of a contract's method. If `hasty`, the call expires within three seconds.
 pub(crate) fn call(
     stage: &mut Stage,
     (contract, method, args): (&str, &str, Vec<u8>),
@@ -65,7 +65,8 @@ fn key_number(stage: &mut Stage) -> u64 {
     keys * u64::from(stage.channel.origin.epoch) + stage.random.below(keys)
 }
 
-/// The same statement with another signature: the encoding ends in it and an empty list.
+/// Corrupts a transaction's signature, which is encoded just before the final, empty list of
+/// endorsements.
 fn forged(transaction: &[u8]) -> Vec<u8> {
     let mut forged = transaction.to_vec();
     let last = forged.len() - 2;
@@ -73,19 +74,19 @@ fn forged(transaction: &[u8]) -> Vec<u8> {
     forged
 }
 
-/// What a transaction is for.
+/// The intended effect of a transaction.
 enum Purpose {
-    /// Sets a key to a value that is written once.
+    /// Sets a key to this unique value.
     Set(Vec<u8>),
     /// Appends to a log.
     Append,
-    /// Anything whose effect is not read.
+    /// An effect that no client reads.
     Other,
-    /// Enrols this officer of this member.
+    /// Enrols this officer.
     Enrol(u64, u64),
 }
 
-/// What a client is doing.
+/// A client's current operation.
 enum Doing {
     Transaction { id: TransactionId, bytes: Vec<u8>, purpose: Purpose, key: Vec<u8> },
     Read { method: &'static str, key: Vec<u8>, linearizable: bool },
@@ -93,11 +94,11 @@ enum Doing {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// Waits for the answer to a submission or a read.
+    /// The client awaits the response to a submission or a read.
     Submitted,
-    /// Waits before it asks for the status.
+    /// The client pauses before it requests the status.
     Waiting,
-    /// Waits for the status.
+    /// The client awaits the status.
     Asked,
 }
 
@@ -106,9 +107,10 @@ struct UnderWay {
     invoked: u64,
     node: NodeId,
     phase: Phase,
-    /// Whether some node may have taken the transaction.
+    /// Whether some node may have accepted the transaction.
     uncertain: bool,
-    /// Whether some node refused it since: its time may be over, without anybody knowing its end.
+    /// Whether a node refused a retry. The transaction may then have expired without any node
+    /// knowing its final status.
     refused: bool,
     asked: u64,
 }
@@ -123,14 +125,14 @@ struct Client {
 /// All clients.
 pub(crate) struct Clients {
     clients: Vec<Client>,
-    /// Who may sign: member and number of the officer.
+    /// The officers that may sign.
     officers: Vec<(u64, u64)>,
     next_officer: u64,
     values: u64,
 }
 
 impl Clients {
-    /// As many as the parameters say; they begin at different moments.
+    /// Creates the clients, and schedules their first calls at random times.
     pub(crate) fn new(stage: &mut Stage) -> Clients {
         let members = stage.parameters.members;
         let count = stage.parameters.clients as usize;
@@ -146,7 +148,7 @@ impl Clients {
         clients
     }
 
-    /// What the first of those that are not done waits for.
+    /// Describes the first unfinished client, or returns `None` if all have finished.
     pub(crate) fn waiting(&self) -> Option<String> {
         let waits = |client: &&Client| client.under_way.is_some() || client.last_calls < LAST_CALLS;
         let client = self.clients.iter().find(waits)?;
@@ -159,14 +161,14 @@ impl Clients {
         })
     }
 
-    /// What clients still wait for ends without an answer.
+    /// Ends all calls in flight as unanswered.
     pub(crate) fn give_up(&mut self, stage: &mut Stage) {
         for client in 0..self.clients.len() {
             self.finish(client, None, stage);
         }
     }
 
-    /// Somebody submits transactions for several blocks, and waits for none.
+    /// Submits enough transactions to fill several blocks, and ignores the responses.
     pub(crate) fn flood(&self, node: NodeId, stage: &mut Stage) {
         let (_, officer) = *stage.random.pick(&self.officers).expect("one is left");
         let author = key(KeyUse::Officer, officer);
@@ -187,7 +189,8 @@ impl Clients {
         stage.after(think.min(5 * SECOND), Event::Client(step));
     }
 
-    /// Moves to the next attempt, after which it acts in `delay` unless an answer comes.
+    /// Starts the next attempt. The client acts again after `delay`, unless a response arrives
+    /// first.
     fn next_step(&mut self, client: usize, delay: u64, stage: &mut Stage) -> ClientStep {
         let step = self.clients[client].step.as_mut().expect("it began");
         step.attempt += 1;
@@ -195,7 +198,7 @@ impl Clients {
         *step
     }
 
-    /// A client does the next thing, if `step` is where it is.
+    /// Handles a client's timer, unless the client has moved past `step`.
     pub(crate) fn act(&mut self, step: ClientStep, nodes: &[NodeId], stage: &mut Stage) {
         let client = step.client;
         if self.clients[client].step != Some(step) {
@@ -265,7 +268,7 @@ impl Clients {
         }
     }
 
-    /// A transaction of a kind from 0 to 999.
+    /// Generates a transaction. `kind`, from 0 to 999, selects the method.
     fn transaction(&mut self, kind: u64, stage: &mut Stage) -> Doing {
         let governance = stage.parameters.governance;
         if kind >= 1_000 - governance {
@@ -297,7 +300,7 @@ impl Clients {
         Doing::Transaction { id: transaction.id(), bytes: transaction.encode(), purpose, key }
     }
 
-    /// Enrols an officer, or revokes one, who may go on trying.
+    /// Enrols or revokes an officer. A revoked officer sometimes continues to sign.
     fn change_identities(&mut self, stage: &mut Stage) -> Doing {
         let at = stage.random.below(self.officers.len() as u64) as usize;
         let (member, officer) = self.officers[at];
@@ -341,8 +344,8 @@ impl Clients {
         Doing::Read { method, key: key.into_bytes(), linearizable }
     }
 
-    /// Submits what is under way; now and then to two nodes at once, or with a signature that is
-    /// not its author's, which must not use up its id.
+    /// Submits the client's current transaction. Sometimes also sends a duplicate, or a copy with a
+    /// forged signature, which must not use up the transaction's id.
     fn submit(&mut self, client: usize, node: NodeId, stage: &mut Stage) {
         let Some(under_way) = &mut self.clients[client].under_way else { return };
         let Doing::Transaction { bytes, .. } = &under_way.doing else { return };
@@ -372,7 +375,7 @@ impl Clients {
         stage.after(delay, Event::Request(node, Request { step, ask }));
     }
 
-    /// A node answers.
+    /// Handles a node's response.
     pub(crate) fn hear(&mut self, answer: Answer, stage: &mut Stage) {
         let Answer { step, say } = answer;
         let Some(client) = self.clients.get_mut(step.client) else { return };
@@ -406,7 +409,8 @@ impl Clients {
         }
     }
 
-    /// A last call that came to nothing is made once more.
+    /// Schedules the next call after a failed one. After the fault phase, the failed call does not
+    /// count towards [`LAST_CALLS`].
     fn again_or_rest(&mut self, client: usize, stage: &mut Stage) {
         if stage.calm {
             let last_calls = &mut self.clients[client].last_calls;
@@ -434,7 +438,8 @@ impl Clients {
         self.rest(client, stage);
     }
 
-    /// What is under way ends with a final status, or without one.
+    /// Ends the client's current call. `told` has the final status and result, if the client
+    /// received them.
     fn finish(&mut self, client: usize, told: Option<(Told, Vec<u8>)>, stage: &mut Stage) {
         let Some(under_way) = self.clients[client].under_way.take() else { return };
         let UnderWay { doing, invoked, .. } = under_way;

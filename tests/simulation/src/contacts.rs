@@ -1,4 +1,4 @@
-//! The nodes that a node has heard of. The rules are those of the server's allow-list.
+//! The peers that a node has learned about. The rules match the server's allow-list.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,12 +7,12 @@ use precinto_protocol::{
     registry::{Node, NodeRole},
 };
 
-/// Nodes that are said to be registered, with the roles that they are said to have.
+/// The registered nodes and their roles, according to peers.
 #[derive(Clone, Debug)]
 pub(crate) struct Contacts(BTreeMap<NodeId, NodeRole>);
 
 impl Contacts {
-    /// Returns the active ones of `nodes`.
+    /// Returns the active nodes among `nodes` as contacts.
     pub(crate) fn of(nodes: &[Node]) -> Contacts {
         Contacts(nodes.iter().filter(|it| it.is_active()).map(|it| (it.id, it.role)).collect())
     }
@@ -23,7 +23,7 @@ impl Contacts {
         self
     }
 
-    /// Adds a peer's list. Only a voter's word counts for the role of a registered node.
+    /// Merges a peer's list. Only a voter is trusted to report the role of a registered node.
     pub(crate) fn hear(&mut self, heard: Contacts, from: NodeId, registered: &[Node]) {
         let votes = registered.iter().any(|it| it.id == from && it.role == NodeRole::Voter);
         let counts = |id: &NodeId| votes || registered.iter().all(|it| it.id != *id);
@@ -35,8 +35,8 @@ impl Contacts {
         self.0.contains_key(&node)
     }
 
-    /// Returns the contacts that the registry lacks, and its learners that are said to be voters by
-    /// now.
+    /// Returns the contacts that the local registry lacks, or lists as learners although peers
+    /// report them as voters.
     pub(crate) fn ids(&self, registered: &[Node]) -> BTreeSet<NodeId> {
         let is_news = |id: NodeId, role| match registered.iter().find(|it| it.id == id) {
             Some(known) => known.role == NodeRole::Learner && role == NodeRole::Voter,

@@ -23,19 +23,19 @@ use crate::{
     world::World,
 };
 
-/// Pause between two looks at the proposals.
+/// Interval at which the admins check the proposals.
 pub(crate) const LOOK_EVERY: u64 = 150 * MS;
 
 /// Maximum number of undecided proposals.
 const MAX_UNDECIDED: usize = 3;
 
-/// Number of active nodes from which no more are proposed.
+/// The admins propose no new node once this many are active.
 const MAX_NODES: usize = 7;
 
 /// Lifetime of an ordinary proposal: longer than any run.
 const LIFETIME_MS: u64 = 100_000;
 
-/// The proposals that are on their way to the ledger.
+/// The proposals that are submitted but not executed yet.
 #[derive(Default)]
 pub(crate) struct Council {
     unexecuted: Vec<Transaction>,
@@ -162,7 +162,7 @@ impl World {
         if protocol < GOVERNED_VERSION || (protocol < NEWEST_VERSION && random.chance(200)) {
             return Some(Action::ActivateProtocol(protocol + 1));
         }
-        // A cancellation usually comes too late, unless its target waits for its time.
+        // A cancellation usually comes too late, unless its target has a future start time.
         if let Some(target) = random.pick(&self.stage.watch.registry.pending)
             && random.chance(if target.terms.not_before_ms > now_ms { 400 } else { 30 })
         {

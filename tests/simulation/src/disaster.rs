@@ -34,7 +34,7 @@ type Storage = (RaftLog, Ledger);
 
 /// The reason why [`Survivor::apply`] did not finish.
 enum Halt {
-    /// All checks passed, and a trial stopped before the first write.
+    /// All checks passed, and the dry run stopped before the first write.
     WouldApply(Vec<TransactionId>),
     Failed(RecoveryError),
 }
@@ -63,8 +63,8 @@ impl World {
         }
         let alive = |it: &NodeId| matches!(self.machines[it].state, State::Up | State::Down);
         let alive: Vec<NodeId> = self.machines.keys().copied().filter(alive).collect();
-        // A founder's ledger lists the node from the start, so it can draft however far behind it
-        // is.
+        // Every ledger lists the founding nodes, so a founding node can draft a recovery even if it
+        // is far behind.
         let founders = self.stage.channel.genesis.nodes.len() as u64;
         let drafts =
             |it: &NodeId| *it <= founders && !voters.contains(it) && !self.is_replaced(*it);

@@ -1,4 +1,4 @@
-//! What can be going to happen.
+//! The events and messages of the simulation.
 
 use precinto_core::intake::ForwardAnswer;
 use precinto_exchange::Given;
@@ -9,30 +9,30 @@ use precinto_protocol::{
 
 use crate::{contacts::Contacts, faults::Ending, history::Told};
 
-/// Something that happens at one moment of virtual time.
+/// An event that is scheduled at a virtual time.
 #[derive(Debug)]
 pub(crate) enum Event {
     /// A message arrives at a node.
     Arrive(Packet),
-    /// Something within a process is due, unless the process has ended.
+    /// A process's timer fires. It is ignored if the process has ended.
     Wake(NodeId, Life, Wake),
     /// A request of a client arrives at a node.
     Request(NodeId, Request),
-    /// An answer arrives at a client.
+    /// A response arrives at a client.
     Answer(Answer),
-    /// A client has something to do, unless it did something else since.
+    /// A client's timer fires. It is ignored if the client has moved to a later step.
     Client(ClientStep),
     /// A machine starts its process.
     Start(NodeId),
     /// Another fault is due.
     Fault,
-    /// A process ends at a moment that is worth it.
+    /// A process crashes soon after it began to replace entries of its Raft log.
     Crash(NodeId),
     /// A machine loses power between two steps of its backfill.
     InterruptBackfill(NodeId),
     /// A fault ends.
     Ends(Ending),
-    /// The operator looks after lost nodes.
+    /// The operator checks for lost nodes.
     Operator,
     /// The members' admins look at the proposals.
     Council,
@@ -40,15 +40,15 @@ pub(crate) enum Event {
     Disaster,
 }
 
-/// Which process of a machine: they are counted, so that what was due in an ended one is dropped.
+/// The sequence number of a process on its machine. It identifies stale timers of ended processes.
 pub(crate) type Life = u64;
 
-/// What is due within a process.
+/// A timer within a process.
 #[derive(Debug)]
 pub(crate) enum Wake {
-    /// Time passes for the replica.
+    /// The replica's clock ticks.
     Tick,
-    /// The replica's outputs are handed on.
+    /// The replica's outputs are dispatched.
     HandOn,
     /// The log writer's fsync is over.
     Written,
@@ -56,23 +56,23 @@ pub(crate) enum Wake {
     Executed,
     /// The ledger is synced.
     Sync,
-    /// Unfinished transactions are looked at.
+    /// Pending transactions are resent if due.
     Resend,
     /// The newest block is attested.
     Attest,
-    /// Peers are told of checkpoints and nodes once more.
+    /// The node sends its newest checkpoint and its list of nodes to its peers.
     Tell,
     /// A snapshot is built.
     Build,
     /// The backfill takes a step.
     Backfill,
-    /// It is looked which records of others are lacking.
+    /// The node checks which private records are missing.
     Look,
-    /// Somebody files a record, or decides about an agreement.
+    /// A user files a record or changes an agreement.
     Office,
     /// The node makes its own governance calls.
     Duties,
-    /// An answer of this number did not come.
+    /// The request with this number times out.
     GiveUp(u64),
 }
 
@@ -83,22 +83,21 @@ pub(crate) struct Packet {
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// What it says.
     pub body: Body,
 }
 
-/// What nodes say to each other.
+/// The content of a message between nodes.
 #[derive(Clone, Debug)]
 pub(crate) enum Body {
     /// An encoded message of the replica.
     Raft(Vec<u8>),
-    /// Transactions for the leader; the number is the sender's.
+    /// A request number, and transactions for the leader.
     Forward(u64, Vec<Vec<u8>>),
-    /// What became of them.
+    /// The leader's reply to the `Forward` with this request number.
     Forwarded(u64, ForwardAnswer),
     /// Asks for a chunk of the snapshot at a Raft index.
     AskChunk {
-        /// The sender's number.
+        /// The request number, which the reply repeats.
         request: u64,
         /// Raft index of the snapshot.
         index: u64,
@@ -111,16 +110,16 @@ pub(crate) enum Body {
     HistoryFrom(u64),
     /// Requests earlier blocks.
     AskBlocks {
-        /// The sender's number.
+        /// The request number, which the reply repeats.
         request: u64,
         /// Height of the first block.
         from: u64,
     },
     /// The requested blocks; none if the sender lacks the first.
     Blocks(u64, Vec<ExecutedBlock>),
-    /// Asks for private records; the number is the sender's.
+    /// A request number, and a request for private records.
     AskRecords(u64, precinto_exchange::Ask),
-    /// What is given of them.
+    /// The reply to the `AskRecords` with this request number.
     Records(u64, Vec<Given>),
     /// The sender's newest checkpoint.
     Checkpoint(SignedCheckpoint),
@@ -128,34 +127,33 @@ pub(crate) enum Body {
     Nodes(Contacts),
 }
 
-/// What a client asks a node.
+/// A client's request to a node.
 #[derive(Clone, Debug)]
 pub(crate) struct Request {
-    /// Who asks.
+    /// The client and attempt that sent the request.
     pub step: ClientStep,
-    /// What.
     pub ask: Ask,
 }
 
-/// See [`Request`].
+/// The content of a [`Request`].
 #[derive(Clone, Debug)]
 pub(crate) enum Ask {
-    /// Take this transaction.
+    /// Submits an encoded transaction.
     Submit(Vec<u8>),
-    /// What became of it?
+    /// Requests a transaction's status.
     Status(TransactionId),
-    /// The value of a key, as the node has it or as of now.
+    /// Reads a key, locally or linearizably.
     Read {
         /// The method of `probe`.
         method: &'static str,
-        /// The key.
         key: Vec<u8>,
-        /// Whether it must reflect everything that was acknowledged before.
+        /// Whether the read must reflect every write that was acknowledged before.
         linearizable: bool,
     },
 }
 
-/// A step of a client, by which it tells what is about its present call from what is not.
+/// Identifies one attempt of a client's call, so that the client can ignore stale responses and
+/// timers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ClientStep {
     /// Number of the client.
@@ -166,26 +164,25 @@ pub(crate) struct ClientStep {
     pub attempt: u64,
 }
 
-/// What a node answers a client.
+/// A node's response to a client.
 #[derive(Clone, Debug)]
 pub(crate) struct Answer {
-    /// Whom.
+    /// The client and attempt that sent the request.
     pub step: ClientStep,
-    /// What.
     pub say: Say,
 }
 
-/// See [`Answer`].
+/// The content of a [`Answer`].
 #[derive(Clone, Debug)]
 pub(crate) enum Say {
-    /// The transaction is taken.
+    /// The node admitted the transaction.
     Accepted,
-    /// It is not.
+    /// The node refused the transaction.
     Refused,
-    /// Its status, and the result if it was committed.
+    /// The transaction's status, and its result if it was committed.
     Status(Told, Vec<u8>),
     /// The encoded value that was read.
     Value(Vec<u8>),
-    /// The node cannot say.
+    /// The node cannot serve the request.
     Unavailable,
 }

@@ -1,4 +1,4 @@
-//! What goes wrong, and for how long.
+//! Injects faults, and schedules their ends.
 
 use precinto_consensus::{Fitness, Input, RaftRole};
 use precinto_protocol::{identity::NodeId, limits::MAX_CLOCK_AHEAD_MS};
@@ -13,19 +13,19 @@ use crate::{
     world::World,
 };
 
-/// How a fault ends, unless everything is healed before.
+/// The action that ends a fault, unless the fault phase ends first.
 #[derive(Clone, Debug)]
 pub(crate) enum Ending {
     /// Cut links work again.
     Mend(Vec<Link>),
-    /// A clock is put right.
+    /// A node's clock is corrected.
     Clock(NodeId),
-    /// A node is fit for everything again.
+    /// A node may lead and accept entries again.
     Fit(NodeId),
 }
 
 impl World {
-    /// Draws a fault and makes it happen.
+    /// Injects a random fault, and schedules the next one.
     pub(crate) fn next_fault(&mut self) {
         let stage = &mut self.stage;
         if stage.calm {
@@ -44,7 +44,7 @@ impl World {
         }
     }
 
-    /// Returns whether it happened.
+    /// Injects a fault if it is possible now, and returns whether it was injected.
     fn inject(&mut self, kind: FaultKind, node: NodeId) -> bool {
         let outage = self.stage.random.around(500 * MS);
         match kind {
@@ -86,7 +86,7 @@ impl World {
         true
     }
 
-    /// A process ends, if it still runs and this is a time of trouble.
+    /// Kills a running process, unless the fault phase is over.
     pub(crate) fn crash(&mut self, node: NodeId, power: bool, name: &'static str) {
         if !self.stage.calm && self.machines[&node].state == State::Up {
             let outage = self.stage.random.around(100 * MS);
@@ -130,10 +130,12 @@ impl World {
         }
     }
 
-    /// A minority of clocks may be wrong at a time: more cannot be told from the right ones. Where
-    /// nodes are lost or voted out, none is off by so much that voters refuse its blocks: what such
-    /// a leader left in its own log keeps a last pair of voters from committing until time has got
-    /// there.
+    /// Shifts a node's clock, and returns whether it did. Only a minority of clocks may be wrong at
+    /// a time, because nodes could not identify the correct clocks otherwise.
+    ///
+    /// In runs that lose or remove nodes, the shift stays small enough for voters to accept the
+    /// node's blocks. A block from the future in that node's log would otherwise stop the last two
+    /// voters from committing until the block's time.
     fn jump_clock(&mut self, node: NodeId) -> bool {
         let wrong = self.machines.values().filter(|machine| machine.skew_ms != 0).count() as u64;
         if wrong >= (self.stage.parameters.voters - 1) / 2 {
@@ -185,7 +187,7 @@ impl World {
         true
     }
 
-    /// The first node that believes to lead.
+    /// Returns the first node that considers itself the leader.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let leads = |machine: &&Machine| {
             let process = machine.process.as_ref();
@@ -194,7 +196,7 @@ impl World {
         self.machines.values().find(leads).map(|machine| machine.node)
     }
 
-    /// The disk changes bits on its own. The budget: one node at a time that the group can spare.
+    /// Flips random bits on a node's disk, but only if the network can afford to lose the node.
     fn flip_bits(&mut self, node: NodeId) -> bool {
         if !self.may_lose(node) {
             return false;
@@ -221,7 +223,7 @@ impl World {
         true
     }
 
-    /// A fault ends by itself.
+    /// Ends a fault at its scheduled time.
     pub(crate) fn end_fault(&mut self, ending: Ending) {
         match ending {
             Ending::Mend(links) => {
@@ -232,11 +234,11 @@ impl World {
         }
     }
 
-    /// Everything works from now on; what is lost stays lost.
+    /// Ends the fault phase and all faults. Lost nodes stay lost.
     pub(crate) fn heal(&mut self) {
         self.stage.calm = true;
         self.stage.network.heal();
-        // What a disk holds shows when it is read again.
+        // Some runs restart every node, because only a restart reveals the disk's contents.
         let restart = self.stage.random.chance(300);
         let ids: Vec<NodeId> = self.machines.keys().copied().collect();
         for node in ids {

@@ -1,5 +1,5 @@
-//! A panic within a process, caught: on a damaged disk it is how a node ends, elsewhere a
-//! violation.
+//! Catches panics of a simulated process. A node with a damaged disk may panic; any other panic is
+//! a violation.
 
 use std::{
     cell::RefCell,
@@ -8,15 +8,15 @@ use std::{
 };
 
 thread_local! {
-    /// While a process is stepped: what it panicked with.
+    /// The message of the panic that occurred in the current step.
     static PANIC: RefCell<Option<String>> = const { RefCell::new(None) };
     static GUARDED: RefCell<bool> = const { RefCell::new(false) };
 }
 
-/// Runs `step`; a panic comes back as what it said, and is not printed.
+/// Runs `step`, and catches a panic without printing it.
 ///
 /// # Errors
-/// The panic's message and place.
+/// The panic's message and location.
 pub(crate) fn guarded<T>(step: impl FnOnce() -> T) -> Result<T, String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {

@@ -1,4 +1,4 @@
-//! What clients did and were told, for the checkers.
+//! The clients' calls and results, for the linearizability check.
 
 use std::collections::BTreeMap;
 
@@ -14,27 +14,28 @@ type Calls<C> = BTreeMap<Vec<u8>, Vec<Interval<C>>>;
 /// The calls of all clients.
 #[derive(Default)]
 pub(crate) struct History {
-    /// Of keys that are set and read.
+    /// Calls on keys that clients set and read.
     registers: Calls<RegisterCall<Vec<u8>>>,
-    /// Of keys that are appended to and counted.
+    /// Calls on keys to which clients append, and whose length they read.
     logs: Calls<GrowingCall>,
 }
 
 impl History {
-    /// A call of a register.
+    /// Records a call on a register.
     pub(crate) fn register(&mut self, key: &[u8], interval: Interval<RegisterCall<Vec<u8>>>) {
         self.registers.entry(key.to_vec()).or_default().push(interval);
     }
 
-    /// A call of a log.
+    /// Records a call on a log.
     pub(crate) fn log(&mut self, key: &[u8], interval: Interval<GrowingCall>) {
         self.logs.entry(key.to_vec()).or_default().push(interval);
     }
 
-    /// Calls, and keys of which nothing is known because the search was given up.
+    /// Checks linearizability. Returns the number of calls, and the number of keys for which the
+    /// search reached its limit.
     ///
     /// # Errors
-    /// A key whose calls are those of no register or log.
+    /// A key's history is not linearizable.
     pub(crate) fn check(&self) -> Result<(usize, usize), Violation> {
         let registers = linear::check(&Register(None), &self.registers)?;
         let logs = linear::check(&Growing::default(), &self.logs)?;

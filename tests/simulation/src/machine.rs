@@ -11,40 +11,39 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// Whether a process runs, or will again.
+/// The lifecycle state of a machine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum State {
-    /// It runs.
+    /// The process is running.
     Up,
-    /// It starts again.
+    /// The process is stopped, and will restart.
     Down,
-    /// Its disk is gone or damaged: it waits to be replaced.
+    /// The disk is wiped or damaged, so the node must be replaced.
     Lost,
-    /// Its member has put another node in its place.
+    /// The node was retired or replaced.
     Retired,
 }
 
-/// See the module.
+/// The simulated machine of one node.
 pub(crate) struct Machine {
-    /// Its node.
     pub node: NodeId,
-    /// Its disk.
+    /// The simulated disk.
     pub volume: MemoryVolume,
-    /// Its private records, on the same disk.
+    /// The private records, which count as stored on the same disk.
     pub store: MemoryStore,
-    /// How far its clock is ahead, milliseconds.
+    /// Offset of the clock in milliseconds; positive if the clock is ahead.
     pub skew_ms: i64,
-    /// Until when its process stands still.
+    /// The virtual time until which the process is suspended.
     pub paused_until: u64,
-    /// Whether its process runs.
     pub state: State,
-    /// Whether bits on its disk were flipped: it may end, but never answer wrong.
+    /// Whether bits on the disk were flipped. The process may then exit, but must never return a
+    /// wrong result.
     pub damaged: bool,
-    /// Whether its disk was told to fail: it may end.
+    /// Whether write errors are injected. The process may then exit.
     pub failing: bool,
     /// The process, while it runs.
     pub process: Option<Box<Process>>,
-    /// Nodes it has heard of.
+    /// The peers that a process knows when it starts.
     pub contacts: Contacts,
     code: Code,
     life: u64,
@@ -52,10 +51,10 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// With an empty disk, prepared for `node`.
+    /// Creates a machine with new storage for `node`.
     ///
     /// # Errors
-    /// None, on a disk that works.
+    /// If the storage cannot be created, which does not happen without a disk fault.
     pub(crate) fn new(node: NodeId, stage: &Stage) -> Step<Machine> {
         let volume = MemoryVolume::new();
         ChannelDirectory::in_memory(volume.clone()).create(stage.channel.identity(node))?;
@@ -99,7 +98,7 @@ impl Machine {
         Ok(())
     }
 
-    /// Ends the process, wherever it is.
+    /// Kills the process, possibly during a write.
     pub(crate) fn kill(&mut self, stage: &mut Stage) {
         let Some(mut process) = self.process.take() else { return };
         if stage.random.chance(500) {
@@ -112,7 +111,7 @@ impl Machine {
         self.state = State::Down;
     }
 
-    /// Loses what is not synced, but for some of the first of it.
+    /// Simulates a power failure: only a random prefix of the unsynced writes survives.
     pub(crate) fn lose_power(&mut self, stage: &mut Stage) {
         let random = &mut stage.random;
         self.volume.crash(|pending| random.below(pending as u64 + 1) as usize);
@@ -122,7 +121,7 @@ impl Machine {
         }
     }
 
-    /// Moves its clock.
+    /// Sets the clock's offset.
     pub(crate) fn set_clock(&mut self, skew_ms: i64) {
         self.skew_ms = skew_ms;
         if let Some(process) = &mut self.process {
@@ -130,12 +129,12 @@ impl Machine {
         }
     }
 
-    /// Whether it is to be replaced.
+    /// Whether the node must be replaced.
     pub(crate) fn is_broken(&self) -> bool {
         self.state == State::Lost || self.damaged || self.volume.is_empty()
     }
 
-    /// Whether its process may end by itself.
+    /// Whether a disk fault justifies an exit of the process.
     pub(crate) fn may_end(&self) -> bool {
         self.damaged || self.failing
     }

@@ -7,22 +7,22 @@ use clap::Parser;
 use precinto_simulation::{Report, add_counts, run, run_seeds};
 use precinto_vm::limits::THREAD_STACK_BYTES;
 
-/// Worlds between two lines of progress: thousands of them take an hour.
+/// Number of runs between two progress lines. Thousands of runs take an hour.
 const PROGRESS_EVERY: u64 = 100;
 
-/// Whole nodes on one virtual clock: faults drawn from a seed, every run repeatable.
+/// Simulate whole nodes on one virtual clock, with reproducible faults generated from a seed.
 #[derive(Parser)]
 struct Options {
-    /// One world.
+    /// Run this seed only.
     #[arg(long, conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// Many worlds: from the first seed to before the second, as `0..1000`.
+    /// Run a range of seeds, such as `0..1000`. The end is excluded.
     #[arg(long, value_parser = range, default_value = "0..100")]
     seeds: Range<u64>,
-    /// A line for everything that happens in the world of `--seed`.
+    /// Print every event of the run that `--seed` selects.
     #[arg(long, requires = "seed")]
     verbose: bool,
-    /// Threads; as many as there are cores if it is not given.
+    /// Use this many threads. The default is one per core.
     #[arg(long)]
     threads: Option<usize>,
 }
@@ -44,7 +44,7 @@ fn main() -> ExitCode {
 }
 
 fn one(seed: u64, verbose: bool) -> ExitCode {
-    // Contracts need a larger stack than a program begins with.
+    // Contracts need a larger stack than the main thread has.
     let world = thread::Builder::new().stack_size(THREAD_STACK_BYTES).spawn(move || {
         let lines = verbose.then(|| Box::new(io::stdout().lock()) as Box<dyn io::Write>);
         run(seed, lines)

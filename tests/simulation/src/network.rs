@@ -1,4 +1,4 @@
-//! The network between nodes: when, and how often, a message arrives.
+//! The simulated network, which delays, drops and duplicates messages between nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,17 +6,17 @@ use precinto_protocol::identity::NodeId;
 
 use crate::{parameters::Parameters, random::Random};
 
-/// From one node to another; the way back is another link.
+/// A one-way link from the first node to the second.
 pub(crate) type Link = (NodeId, NodeId);
 
-/// See the module. Delays are drawn anew for every message, so that messages overtake each other.
+/// The state of all links. Each message gets its own random delay, so messages are reordered.
 #[derive(Default)]
 pub(crate) struct Network {
-    /// Nothing gets through.
+    /// Links that drop all messages.
     cut: BTreeSet<Link>,
-    /// Nothing gets through before this time; then all of it does.
+    /// Links that hold all messages until the specified time, and then deliver them.
     clogged: BTreeMap<Link, u64>,
-    /// Neither loss nor duplicates nor long delays.
+    /// Whether the fault phase is over, so that messages arrive quickly and exactly once.
     pub calm: bool,
 }
 
@@ -31,19 +31,20 @@ impl Network {
         self.cut.remove(&link);
     }
 
-    /// Holds what is sent over a link until `until`.
+    /// Delays all messages on a link until the time `until`.
     pub(crate) fn clog(&mut self, link: Link, until: u64) {
         self.clogged.insert(link, until);
     }
 
-    /// Everything works from now on.
+    /// Ends all network faults permanently.
     pub(crate) fn heal(&mut self) {
         self.cut.clear();
         self.clogged.clear();
         self.calm = true;
     }
 
-    /// When a message that is sent now arrives; never if it is lost, twice if it is doubled.
+    /// Returns the arrival times of a message that is sent now: none if it is lost, two if it is
+    /// duplicated.
     pub(crate) fn arrivals(
         &self,
         now: u64,

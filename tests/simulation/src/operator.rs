@@ -24,13 +24,13 @@ use crate::{
     world::World,
 };
 
-/// How often operators look.
+/// Interval at which the operators check the nodes.
 const LOOK_EVERY: u64 = 300 * MS;
 
-/// Looks between two attempts of one step.
+/// Number of checks between two attempts of one step.
 const PATIENCE: u64 = 4;
 
-/// What operators are at.
+/// The operators' progress in replacing a node.
 #[derive(Default)]
 pub(crate) struct Operator {
     task: Option<Task>,
@@ -44,15 +44,15 @@ struct Task {
 }
 
 impl Operator {
-    /// Whether nothing is under way.
+    /// Whether no replacement is in progress.
     pub(crate) fn is_idle(&self) -> bool {
         self.task.is_none()
     }
 }
 
 impl World {
-    /// Whether `node` may be lost now: nothing else is, and a majority of voters is left that is on
-    /// its feet or gets up again, as is a holder of the history.
+    /// Whether the network can afford to lose `node` now. No other node may be lost or changing its
+    /// role, and a majority of the voters and a holder of the history must remain.
     pub(crate) fn may_lose(&self, node: NodeId) -> bool {
         let nodes = self.stage.watch.nodes();
         let listed = nodes.iter().find(|it| it.id == node && it.is_active());
@@ -80,7 +80,7 @@ impl World {
             && self.machines.values().all(|it| !it.is_broken() || self.is_replaced(it.node))
     }
 
-    /// The operators look after the nodes.
+    /// Starts or continues the replacement of a lost node.
     pub(crate) fn look_after(&mut self) {
         self.stage.after(LOOK_EVERY, Event::Operator);
         self.operator.looks += 1;
@@ -110,7 +110,7 @@ impl World {
         }
     }
 
-    /// An operator looks at the status of any node, and has the members complete a stuck seal.
+    /// Checks a random node for a stuck seal, and completes the seal with the members' root keys.
     pub(crate) fn look_after_seal(&mut self) -> Verdict {
         if !self.operator.looks.is_multiple_of(PATIENCE) {
             return Ok(());
@@ -122,7 +122,8 @@ impl World {
         self.settle(node, result)
     }
 
-    /// A lost node is seen at once, a damaged one that still runs after a while.
+    /// Starts replacing a lost node immediately, or a damaged but running node after a random
+    /// delay.
     fn look_for_loss(&mut self) {
         let lost = self.in_state(State::Lost).find(|node| !self.is_replaced(*node));
         let damaged = self.machines.values().filter(|it| it.damaged && it.state != State::Retired);
@@ -133,7 +134,7 @@ impl World {
         }
     }
 
-    /// Begins to put a new node in the place of `node`.
+    /// Starts replacing `node` with a new node.
     pub(crate) fn replace(&mut self, node: NodeId) {
         if self.machines[&node].damaged {
             self.kill_for_good(node);
@@ -156,7 +157,7 @@ impl World {
         self.stage.after(0, Event::Start(node));
     }
 
-    /// An admin of a member calls a method of governance at any node that is up.
+    /// Submits a governance call, signed by the member's admin, at a random running node.
     pub(crate) fn submit(&mut self, member: u64, (method, args): (&str, Vec<u8>)) {
         let Some(node) = self.any_running() else { return };
         let admin = key(KeyUse::Admin, member);

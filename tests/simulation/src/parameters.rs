@@ -1,4 +1,4 @@
-//! What a seed decides about a world.
+//! The parameters of a simulation run, generated from its seed.
 
 use precinto_consensus::{Margin, Timing};
 use precinto_protocol::limits::{GOVERNED_VERSION, NEWEST_VERSION, PROTOCOL_VERSION};
@@ -13,7 +13,8 @@ pub(crate) const MS: u64 = 1_000;
 /// Microseconds in a second.
 pub(crate) const SECOND: u64 = 1_000 * MS;
 
-/// The highest seed that the mutation tests try. Their bugs must not be diluted by other scenarios.
+/// The highest seed that the mutation tests try. Seeds up to here use only the plain scenario, so
+/// that other scenarios do not lower the chance of finding the bugs.
 const LAST_PLAIN_SEED: u64 = 1_000;
 
 /// The changes of the configuration that a run includes.
@@ -38,35 +39,35 @@ impl Scenario {
     }
 }
 
-/// The faults that a world may have in its first phase.
+/// The faults that a run may inject during its fault phase.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum FaultKind {
-    /// A process is killed; what it wrote stays.
+    /// A process is killed. Its unsynced writes survive.
     Kill,
-    /// A machine loses power: what was not synced may be lost.
+    /// A machine loses power. Its unsynced writes may be lost.
     PowerFailure,
     /// All machines lose power at once.
     Blackout,
-    /// Writes fail from a chosen one on: the process ends, wherever it is.
+    /// The disk fails after a random number of writes, which ends the process.
     WriteError,
-    /// A process is away for so long that the others' logs are compacted.
+    /// A node is down for so long that the other nodes compact their logs.
     LongOutage,
-    /// A process stands still and goes on.
+    /// A process is suspended, and later resumes.
     Pause,
     /// Links are cut between two groups, in both directions or one.
     Partition,
-    /// A link holds everything for a while, then delivers it.
+    /// A link holds all messages for a while, then delivers them.
     Clog,
     /// A clock jumps.
     ClockJump,
-    /// A node is told not to lead, or to take no entries.
+    /// A node may not lead, or may not accept entries.
     Unfit,
-    /// The leader is asked to hand over.
+    /// The leader transfers its leadership.
     Transfer,
-    /// So much is submitted at once that the leader has several blocks under way. It may be cut off
-    /// with them.
+    /// A burst of transactions gives the leader several uncommitted blocks. The leader may also be
+    /// partitioned from its peers.
     Flood,
-    /// Bits of what is stored flip. The node is lost and replaced.
+    /// Bits flip on a disk. The node is lost and replaced.
     BitFlip,
     /// A disk is emptied. The node is lost and replaced.
     Wipe,
@@ -75,12 +76,12 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    /// Whether a voter's seat is vacant for a while after it.
+    /// Whether the fault can leave a voter slot vacant for a while.
     pub(crate) fn loses_a_node(self) -> bool {
         matches!(self, FaultKind::BitFlip | FaultKind::Wipe | FaultKind::Replace)
     }
 
-    /// Its name in counts.
+    /// Returns the name under which the fault is counted.
     pub(crate) fn name(self) -> &'static str {
         match self {
             FaultKind::Kill => "fault: kill",
@@ -101,7 +102,7 @@ impl FaultKind {
         }
     }
 
-    /// Each with its weight against the others.
+    /// All kinds of fault, each with its relative frequency.
     pub(crate) const ALL: [(FaultKind, u64); 15] = [
         (FaultKind::Kill, 8),
         (FaultKind::PowerFailure, 8),
@@ -121,7 +122,8 @@ impl FaultKind {
     ];
 }
 
-/// See the module. Times in microseconds of virtual time, chances per mille.
+/// The parameters of one run. Times are in microseconds of virtual time, and probabilities are per
+/// mille.
 #[derive(Clone, Debug)]
 pub struct Parameters {
     /// The changes of the configuration.
@@ -132,15 +134,15 @@ pub struct Parameters {
     pub protocol: u32,
     /// Whether members upgrade a contract, whose module each node must obtain.
     pub upgrades: bool,
-    /// Voters at the start: odd.
+    /// Initial number of voters, which is odd.
     pub voters: u64,
-    /// Learners at the start.
+    /// Initial number of learners.
     pub learners: u64,
-    /// Administrations.
+    /// Initial number of members.
     pub members: u64,
-    /// Clients, each with one call under way.
+    /// Number of clients, each with one call in flight.
     pub clients: u64,
-    /// Keys that calls are about; few, so that they meet.
+    /// Number of keys that clients use. It is small, so that calls contend.
     pub keys: u64,
     /// Length of the phase with faults.
     pub trouble: u64,
@@ -152,29 +154,30 @@ pub struct Parameters {
     pub governance: u64,
     /// Entries a node keeps below its synced ledger.
     pub keep_entries: u64,
-    /// How often a node syncs its ledger.
+    /// Interval at which a node syncs its ledger.
     pub sync_every: u64,
     /// Typical delay of a message.
     pub delay: u64,
-    /// Messages lost.
+    /// Probability that a message is lost.
     pub loss: u64,
-    /// Messages delivered twice.
+    /// Probability that a message is delivered twice.
     pub duplicates: u64,
     /// Typical time of an fsync.
     pub fsync: u64,
     /// Typical time to execute an entry.
     pub execute: u64,
-    /// Typical time to put a snapshot in the place of the ledger.
+    /// Typical time to install a snapshot.
     pub install: u64,
     /// Typical pause between two faults.
     pub fault_every: u64,
-    /// The faults of this world: not all at once, so that each can dominate somewhere.
+    /// The enabled faults, with their weights. Each run enables a subset, so that every kind
+    /// dominates in some runs.
     pub faults: Vec<(FaultKind, u64)>,
 }
 
 impl Parameters {
-    /// What a node keeps below its synced ledger: bytes of which large blocks have more, and small
-    /// ones less.
+    /// Returns the amount of log that a node retains below its synced ledger. Large blocks reach
+    /// the byte limit first, and small blocks the entry limit.
     pub(crate) fn margin(&self) -> Margin {
         Margin { entries: self.keep_entries, bytes: self.keep_entries * TYPICAL_BLOCK_BYTES }
     }
@@ -192,7 +195,7 @@ impl Parameters {
         self.scenario != Scenario::Plain
     }
 
-    /// Those of a seed.
+    /// Generates the parameters for a seed.
     pub(crate) fn draw(seed: u64, random: &mut Random) -> Parameters {
         let mut parameters =
             Parameters { scenario: Scenario::of(seed), ..Parameters::plain(random) };

@@ -1,11 +1,11 @@
-//! The one source of chance of a world.
+//! The only source of randomness in a run.
 
-/// SplitMix64: small, fast, and every seed is a good one.
+/// A SplitMix64 generator, which is small and fast, and has no weak seeds.
 #[derive(Clone, Debug)]
 pub(crate) struct Random(u64);
 
 impl Random {
-    /// A generator that repeats itself for the same seed.
+    /// Creates a generator. The same seed gives the same sequence.
     pub(crate) fn new(seed: u64) -> Random {
         Random(seed)
     }
@@ -19,7 +19,7 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// A number below `end`; 0 if that is 0. (The bias of a remainder does not matter here.)
+    /// Returns a number below `end`, or 0 if `end` is 0. The modulo bias does not matter here.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         if end == 0 { 0 } else { self.next() % end }
     }
@@ -29,17 +29,18 @@ impl Random {
         low + self.below(high.saturating_sub(low) + 1)
     }
 
-    /// True this many times in a thousand.
+    /// Returns true with a probability of `per_mille` in 1,000.
     pub(crate) fn chance(&mut self, per_mille: u64) -> bool {
         self.below(1_000) < per_mille
     }
 
-    /// One of `items`, if there is one.
+    /// Returns a random element, or `None` if `items` is empty.
     pub(crate) fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         items.get(self.below(items.len() as u64) as usize)
     }
 
-    /// A time around `typical`: mostly between half and twice of it, now and then twenty times.
+    /// Returns a time between half and twice `typical`. In 2% of calls, the time is twenty times
+    /// longer.
     pub(crate) fn around(&mut self, typical: u64) -> u64 {
         let factor = if self.chance(20) { 20 } else { 1 };
         factor * self.between(typical / 2, 2 * typical)

@@ -1,4 +1,4 @@
-//! Runs many worlds, each on one thread.
+//! Runs many simulations in parallel, each on one thread.
 
 use std::{
     collections::BTreeMap,
@@ -15,11 +15,11 @@ use precinto_vm::limits::THREAD_STACK_BYTES;
 
 use crate::world::{Report, run};
 
-/// Runs the worlds of `seeds` on `threads` threads and hands each report to `each` as it comes,
-/// until that says `false`.
+/// Simulates `seeds` on `threads` threads. Passes every report to `each`, and stops when `each`
+/// returns `false`.
 ///
 /// # Panics
-/// If a thread cannot be started, or a world panics outside of a node's process.
+/// If a thread cannot be started, or a run panics outside a simulated process.
 pub fn run_seeds(seeds: Range<u64>, threads: usize, mut each: impl FnMut(u64, Report) -> bool) {
     let next = AtomicU64::new(seeds.start);
     let enough = AtomicBool::new(false);
@@ -33,7 +33,7 @@ pub fn run_seeds(seeds: Range<u64>, threads: usize, mut each: impl FnMut(u64, Re
             let work = move || {
                 while !enough.load(Ordering::Relaxed) {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    // Nobody listens any more: that is enough.
+                    // Sending fails once the caller has stopped reading reports.
                     if seed >= end || sender.send((seed, run(seed, None))).is_err() {
                         return;
                     }
@@ -53,8 +53,8 @@ pub fn run_seeds(seeds: Range<u64>, threads: usize, mut each: impl FnMut(u64, Re
 }
 
 impl Report {
-    /// What to tell people about a violation: what was violated, in which world, and how to see it
-    /// again. `None` if there was none.
+    /// Describes the run's violation, its parameters, and how to reproduce it. Returns `None` if
+    /// there was no violation.
     pub fn failure(&self, seed: u64) -> Option<String> {
         let violation = self.violation.as_ref()?;
         let mut text = format!("seed {seed} violates {violation}\n");
@@ -70,7 +70,7 @@ impl Report {
     }
 }
 
-/// Adds what happened in one world to what happened in all.
+/// Adds one run's counters to the totals.
 pub fn add_counts(total: &mut BTreeMap<&'static str, u64>, counts: &BTreeMap<&'static str, u64>) {
     for (what, count) in counts {
         *total.entry(what).or_default() += count;

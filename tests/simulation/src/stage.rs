@@ -1,5 +1,5 @@
-//! What everybody in a world shares: time, what is going to happen, chance, the network, and those
-//! who watch.
+//! The state that all parts of a run share: virtual time, the event queue, randomness, the network
+//! and the checkers.
 
 use std::collections::BTreeMap;
 
@@ -23,18 +23,18 @@ use crate::{
     watch::Watch,
 };
 
-/// Why a step did not end well.
+/// The reason why a step failed.
 #[derive(Debug)]
 pub(crate) enum Stop {
-    /// Something may not have happened: the world ends.
+    /// A checker found a violation, which ends the run.
     Violation(Violation),
     /// The process ends, as it must when a write fails or bytes are damaged.
     Ends(String),
-    /// The node's member has put another one in its place.
+    /// The registry lists the node as retired.
     Retired,
 }
 
-/// What a step comes to.
+/// The result of a step.
 pub(crate) type Step<T = ()> = Result<T, Stop>;
 
 impl From<Violation> for Stop {
@@ -66,32 +66,27 @@ ends_the_process!(
     CborError
 );
 
-/// See the module.
+/// The environment of all simulated nodes and clients.
 pub(crate) struct Stage {
     /// Virtual time, microseconds.
     pub now: u64,
     queue: BTreeMap<(u64, u64), Event>,
     sequence: u64,
-    /// Chance.
     pub random: Random,
-    /// What the seed decided.
     pub parameters: Parameters,
-    /// The channel.
     pub channel: Channel,
-    /// The network.
     pub network: Network,
     /// The checkers.
     pub watch: Watch,
-    /// What happened.
     pub trace: Trace,
-    /// How often what happened.
+    /// Event counters, by name.
     pub counts: BTreeMap<&'static str, u64>,
-    /// Whether the trouble is over.
+    /// Whether the fault phase is over.
     pub calm: bool,
 }
 
 impl Stage {
-    /// At time 0.
+    /// Creates the environment at virtual time 0.
     pub(crate) fn new(random: Random, parameters: Parameters, trace: Trace) -> Stage {
         let channel = Channel::new(&parameters);
         Stage {
@@ -109,7 +104,7 @@ impl Stage {
         }
     }
 
-    /// Something happens `delay` microseconds from now.
+    /// Schedules an event `delay` microseconds from now.
     pub(crate) fn after(&mut self, delay: u64, event: Event) {
         self.at(self.now + delay, event);
     }
@@ -119,7 +114,7 @@ impl Stage {
         self.queue.insert((time, self.sequence), event);
     }
 
-    /// Something is due within a process.
+    /// Schedules a timer of a process.
     pub(crate) fn wake(&mut self, delay: u64, (node, life): (NodeId, Life), wake: Wake) {
         self.after(delay, Event::Wake(node, life, wake));
     }
@@ -131,7 +126,7 @@ impl Stage {
             .retain(|_, it| !matches!(it, Event::Arrive(_) | Event::Wake(..) | Event::Start(_)));
     }
 
-    /// The next thing that happens; time goes there.
+    /// Removes the next event from the queue, and advances virtual time to that event.
     pub(crate) fn next(&mut self) -> Option<Event> {
         let ((time, _), event) = self.queue.pop_first()?;
         self.now = time;
@@ -151,12 +146,12 @@ impl Stage {
         !arrivals.is_empty()
     }
 
-    /// What a right clock shows, milliseconds since 1970.
+    /// Returns the Unix time in milliseconds that a correct clock shows.
     pub(crate) fn wall_ms(&self) -> u64 {
         START_MS + 1 + self.now / MS
     }
 
-    /// Counts something.
+    /// Increments the counter named `what`.
     pub(crate) fn count(&mut self, what: &'static str) {
         *self.counts.entry(what).or_default() += 1;
     }

@@ -1,27 +1,27 @@
-//! What happened, as one number and, if somebody wants to read it, as lines.
+//! The trace of a run: a hash of its events and, optionally, a readable log.
 
 use std::io::Write;
 
 use precinto_protocol::identity::NodeId;
 
-/// Everything delivered and put out goes through here: two runs with the same hash did the same.
+/// Records every delivery and output, so two runs with the same hash behaved identically.
 pub(crate) struct Trace {
     hash: u64,
     lines: Option<Box<dyn Write>>,
 }
 
-/// FNV-1a, 64 bits: not against anybody, only against chance.
+/// The constants of 64-bit FNV-1a. The hash only needs to detect accidental differences.
 const OFFSET: u64 = 0xcbf2_9ce4_8422_2325;
 const PRIME: u64 = 0x0100_0000_01b3;
 
 impl Trace {
-    /// Nothing happened yet. Lines go to `lines`, if given.
+    /// Creates an empty trace, which writes its log to `lines` if specified.
     pub(crate) fn new(lines: Option<Box<dyn Write>>) -> Trace {
         Trace { hash: OFFSET, lines }
     }
 
-    /// At `now`, microseconds, something named `what` happened at `node` (0: nowhere), of which
-    /// `number` and `bytes` say more.
+    /// Records the event `what` on `node` (0 for no node) at the time `now`, in microseconds.
+    /// `number` and `bytes` are the event's details.
     pub(crate) fn event(&mut self, now: u64, node: NodeId, what: &str, number: u64, bytes: &[u8]) {
         for value in [now, node, number, bytes.len() as u64] {
             self.mix(&value.to_be_bytes());
@@ -31,7 +31,7 @@ impl Trace {
         if let Some(lines) = &mut self.lines {
             let seconds = now / 1_000_000;
             let micros = now % 1_000_000;
-            // Who reads has gone away: fine.
+            // Ignore write errors, such as a closed pipe.
             let _ = writeln!(
                 lines,
                 "{seconds:3}.{micros:06} n{node} {what} {number} ({} B)",
@@ -40,12 +40,12 @@ impl Trace {
         }
     }
 
-    /// A line for who reads, which is not part of the hash.
+    /// Writes a log line that does not affect the hash.
     pub(crate) fn remark(&mut self, now: u64, text: impl FnOnce() -> String) {
         if let Some(lines) = &mut self.lines {
             let seconds = now / 1_000_000;
             let micros = now % 1_000_000;
-            // As above.
+            // Ignore write errors, such as a closed pipe.
             let _ = writeln!(lines, "{seconds:3}.{micros:06} -- {}", text());
         }
     }

@@ -1,4 +1,4 @@
-//! A world: machines, clients, operators and faults on one event queue.
+//! One simulation run: machines, clients, operators and faults on one event queue.
 
 use std::{collections::BTreeMap, io::Write};
 
@@ -24,14 +24,14 @@ use crate::{
     watch::Watch,
 };
 
-/// Once everything works, the world must settle within this: elections take a second, a snapshot
-/// and a replaced node some more, a forwarded request that was lost ten.
+/// Time within which a run must converge after the fault phase. An election takes one second, a
+/// snapshot or a node replacement a few more, and resending a lost forwarded request takes ten.
 const SETTLES_WITHIN: u64 = 60 * SECOND;
 
-/// How often it is looked whether the world has settled.
+/// Interval between checks for convergence.
 const LOOK_EVERY: u64 = 50 * MS;
 
-/// See the module.
+/// The complete state of one simulation run.
 pub(crate) struct World {
     pub(crate) stage: Stage,
     pub(crate) machines: BTreeMap<NodeId, Machine>,
@@ -42,21 +42,21 @@ pub(crate) struct World {
     pub(crate) last_node: NodeId,
 }
 
-/// What a world came to.
+/// The result of a run.
 pub struct Report {
-    /// What the seed decided.
+    /// The parameters generated from the seed.
     pub parameters: Parameters,
-    /// Equal for two runs that did the same.
+    /// The hash of all events, which is equal for identical runs.
     pub trace_hash: u64,
     /// Virtual time that passed, microseconds.
     pub time: u64,
-    /// How often what happened.
+    /// Event counters, by name.
     pub counts: BTreeMap<&'static str, u64>,
-    /// What may not have happened, if it did.
+    /// The violation that ended the run, if any.
     pub violation: Option<Violation>,
 }
 
-/// Runs the world of a seed to its end; `lines`, if given, gets a line for everything that happens.
+/// Runs the simulation for `seed` to its end. Logs every event to `lines`, if specified.
 pub fn run(seed: u64, lines: Option<Box<dyn Write>>) -> Report {
     let mut random = Random::new(seed);
     let parameters = Parameters::draw(seed, &mut random);
@@ -193,8 +193,8 @@ impl World {
         }
     }
 
-    /// Something happens in a process: now, or when it goes on after a pause; not at all if it has
-    /// ended.
+    /// Delivers an event to a process. The event is postponed if the process is suspended, and
+    /// dropped if the process has ended.
     fn step<T>(
         &mut self,
         node: NodeId,
@@ -225,7 +225,7 @@ impl World {
         self.settle(node, result)
     }
 
-    /// Deals with what a step of a process came to.
+    /// Handles the result of a process's step: success, a violation, a retirement or an exit.
     pub(crate) fn settle(
         &mut self,
         node: NodeId,
@@ -268,7 +268,8 @@ impl World {
         those.map(|machine| machine.node)
     }
 
-    /// Ends a process, with or without the power of its machine; it starts again after `outage`.
+    /// Kills a process, and restarts it after `outage`. If `power`, the machine also loses its
+    /// power.
     pub(crate) fn kill(&mut self, node: NodeId, power: bool, outage: u64) {
         let World { machines, stage, .. } = self;
         let machine = machines.get_mut(&node).expect("machines are not taken away");
@@ -280,7 +281,7 @@ impl World {
         stage.after(outage, Event::Start(node));
     }
 
-    /// Ends a process whose disk is of no more use.
+    /// Kills a process permanently, because its disk is unusable.
     pub(crate) fn kill_for_good(&mut self, node: NodeId) {
         let World { machines, stage, .. } = self;
         let machine = machines.get_mut(&node).expect("machines are not taken away");
@@ -288,7 +289,7 @@ impl World {
         machine.state = State::Lost;
     }
 
-    /// What is still missing for everything to be as it should; `None` if nothing is.
+    /// Describes why the run has not converged yet, or returns `None` if it has.
     fn unsettled(&self) -> Option<String> {
         let nodes = self.stage.watch.nodes();
         let wanted = Membership::wanted(nodes);
@@ -317,7 +318,7 @@ impl World {
         })
     }
 
-    /// A node that still fetches earlier blocks which the active nodes can supply.
+    /// Describes a node that is still backfilling, unless the missing blocks are lost.
     fn unfilled(&self) -> Option<String> {
         let nodes = active(&self.machines, &self.stage);
         let node = nodes.iter().find(|it| it.is_backfilling())?;
@@ -325,8 +326,8 @@ impl World {
         (!is_lost).then(|| format!("the backfill of node {} does not end", node.host.node))
     }
 
-    /// A private record that a node is owed and lacks, or has without its owner knowing. What only
-    /// a node had that was replaced, nobody gets.
+    /// Describes a private record whose delivery or delivery acknowledgement is outstanding.
+    /// Ignores records that only a replaced node held.
     fn undelivered(&self) -> Option<String> {
         let Watch { exchange, .. } = &self.stage.watch;
         let active = || self.stage.watch.nodes().iter().filter(|node| node.is_active());
@@ -356,7 +357,7 @@ impl World {
         nodes.iter().any(|it| it.id == node && !it.is_active())
     }
 
-    /// The last checks, once everybody has everything.
+    /// Runs the final checks after the run has converged.
     fn finish(&mut self, seed: u64) -> Result<(), Violation> {
         self.clients.give_up(&mut self.stage);
         let World { machines, stage, .. } = self;

@@ -1,7 +1,7 @@
-//! Every deliberate bug must be found: a checker that finds none of them says nothing about the
-//! nodes either.
+//! Checks that the simulator finds every deliberate bug, which shows that its checkers are
+//! effective.
 //!
-//! `MUTATION=name` tries one of them alone.
+//! `MUTATION=name` tests a single mutation.
 #![cfg(feature = "mutations")]
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -20,14 +20,14 @@ use precinto_vm::limits::THREAD_STACK_BYTES;
 /// Characters of a violation that the table shows.
 const MAX_SHOWN: usize = 120;
 
-/// What trying a mutation came to.
+/// The result of testing a mutation.
 struct Tried {
     mutation: &'static Mutation,
-    /// The seed that found it, and how.
+    /// The seed that found the bug, with the violation.
     found: Option<(u64, Violation)>,
 }
 
-/// Tries seeds from 1 on until one finds the bug: one whose world is sound without it.
+/// Tries seeds from 1 on, until a run fails with the mutation and passes without it.
 fn hunt(mutation: &'static Mutation) -> Tried {
     let finds = |seed| {
         let active = Active::new(mutation);
@@ -40,16 +40,16 @@ fn hunt(mutation: &'static Mutation) -> Tried {
     Tried { mutation, found }
 }
 
-/// What a world violates, if it does.
+/// Runs a seed, and returns its violation, if any.
 fn violated(seed: u64) -> Option<Violation> {
     match catch_unwind(|| run(seed, None)) {
         Ok(report) => report.violation,
-        // A panic in the world itself is a bug that shows, too.
+        // A panic in the simulator also counts as finding the bug.
         Err(_) => Some(Violation::new("panic", "the world panicked")),
     }
 }
 
-/// A row of the table.
+/// Prints a row of the result table.
 fn tell(Tried { mutation: Mutation { name, seeds, .. }, found }: &Tried) {
     match found {
         Some((seed, Violation { checker, what })) => {
@@ -61,13 +61,13 @@ fn tell(Tried { mutation: Mutation { name, seeds, .. }, found }: &Tried) {
     }
 }
 
-/// Tries all that were asked for, one world per core at a time, and tells of each.
+/// Tests the selected mutations on all cores, and prints each result.
 fn hunt_all() -> Vec<Tried> {
     let only = env::var("MUTATION").ok();
     let asked = |mutation: &&Mutation| only.as_ref().is_none_or(|name| name == mutation.name);
     let left = Mutex::new(MUTATIONS.iter().filter(asked));
     let tried = Mutex::new(Vec::new());
-    // What the bugs make nodes say is of no interest.
+    // Suppress the panic messages that the mutations cause.
     set_hook(Box::new(|_| {}));
     println!("| mutation | seeds allowed | found by seed | by | because |\n|---|---|---|---|---|");
     scope(|threads| {

@@ -1,17 +1,16 @@
-//! A short selection of worlds: they hold, they repeat themselves, and something goes wrong in
-//! them.
+//! A short selection of simulation runs, which must pass, be deterministic, and include faults.
 
 use std::collections::BTreeMap;
 
 use precinto_simulation::{Report, add_counts, run_seeds};
 
-/// Worlds of the selection: what a pipeline has time for. `make simulate` runs more.
+/// The seeds that CI has time for. `make simulate` runs more.
 const SELECTION: std::ops::Range<u64> = 0..40;
 
-/// Worlds in which members also propose, vote and recover.
+/// Seeds in which members also propose, vote and recover.
 const GOVERNED: std::ops::Range<u64> = 1_001..1_018;
 
-/// A world in which root keys complete a seal, which few worlds need.
+/// A seed in which root keys complete a seal, which is rare.
 const STUCK_SEAL: std::ops::Range<u64> = 1_050..1_051;
 
 fn reports(seeds: std::ops::Range<u64>) -> BTreeMap<u64, Report> {
@@ -23,7 +22,7 @@ fn reports(seeds: std::ops::Range<u64>) -> BTreeMap<u64, Report> {
     reports
 }
 
-/// Runs worlds that must hold, and returns the sums of their counts.
+/// Runs seeds that must pass, and returns the sums of their counters.
 fn counts_of(seeds: std::ops::Range<u64>) -> BTreeMap<&'static str, u64> {
     let mut total = BTreeMap::new();
     for (seed, report) in reports(seeds) {
@@ -48,7 +47,7 @@ fn the_same_seed_does_the_same() {
     assert_eq!(counts(&first), counts(&second));
 }
 
-/// A simulation in which nothing fails finds nothing.
+/// Also checks that faults occur, because a simulation without faults would find no bugs.
 #[test]
 fn the_selection_holds_and_faults_happen_in_it() {
     let mut total = counts_of(SELECTION);

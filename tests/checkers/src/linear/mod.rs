@@ -17,38 +17,39 @@ use crate::Violation;
 
 const CHECKER: &str = "linear";
 
-/// Lines of a key's history that a violation shows.
+/// Maximum number of calls that a violation's message lists.
 const MAX_SHOWN: usize = 200;
 
-/// An object that takes one call at a time.
+/// A sequential object, which executes one call at a time.
 pub trait Object: Clone + Ord + Debug {
-    /// A call with the answer that was given to it.
+    /// A call with its observed result.
     type Call: Clone + PartialEq + Debug;
 
-    /// The state after a call; `None` if in this state its answer would have been another.
+    /// Returns the state after a call, or `None` if the call would have a different result in this
+    /// state.
     fn after(&self, call: &Self::Call) -> Option<Self>;
 
     /// Whether a call never changes the state.
     fn only_reads(call: &Self::Call) -> bool;
 
-    /// Whether a call without an answer, taken right before `next`, can be what makes the answer of
-    /// `next` possible. `true` is always right, and slow.
+    /// Whether applying an unanswered call directly before `next` could make the result of `next`
+    /// valid. Returning `true` is always correct, but slows the search.
     fn explains(unanswered: &Self::Call, next: &Self::Call) -> bool;
 }
 
-/// A call between when it was made and when its answer came. Leave out calls that certainly had no
-/// effect and gave no answer: refused ones, and reads that were not answered.
+/// A call with its start and end times. A history should omit calls that certainly had neither an
+/// effect nor a result: refused calls and unanswered reads.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Interval<C> {
-    /// When it was made, in any unit.
+    /// Start time, in any unit.
     pub invoked: u64,
-    /// When the answer came, not earlier; `None` if it never did.
+    /// Time of the response, which is not before `invoked`; `None` if there was no response.
     pub returned: Option<u64>,
-    /// The call, with its answer.
+    /// The call, with its result.
     pub call: C,
 }
 
-/// Something that holds a value or none.
+/// A register that holds an optional value.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Register<V>(pub Option<V>);
 
@@ -57,7 +58,7 @@ pub struct Register<V>(pub Option<V>);
 pub enum RegisterCall<V> {
     /// Sets or removes the value. Values should be written once each: the search is then short.
     Write(Option<V>),
-    /// Was answered with this.
+    /// A read that returned this value.
     Read(Option<V>),
 }
 
@@ -75,7 +76,7 @@ impl<V: Clone + Ord + Debug> Object for Register<V> {
         matches!(call, RegisterCall::Read(_))
     }
 
-    /// A write that is overwritten before anybody reads it might as well never have been.
+    /// An unanswered write matters only if a read returns its value before it is overwritten.
     fn explains(unanswered: &RegisterCall<V>, next: &RegisterCall<V>) -> bool {
         match (unanswered, next) {
             (RegisterCall::Write(value), RegisterCall::Read(read)) => value == read,
@@ -84,16 +85,16 @@ impl<V: Clone + Ord + Debug> Object for Register<V> {
     }
 }
 
-/// A log that only grows, of which the length alone is known.
+/// An append-only log, modelled by its length.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Growing(pub u64);
 
 /// A call of a [`Growing`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GrowingCall {
-    /// Adds an entry; the length after it, if an answer told.
+    /// Adds an entry. Holds the new length, if a response reported it.
     Append(Option<u64>),
-    /// Was answered with this.
+    /// A read that returned this length.
     Length(u64),
 }
 
@@ -119,19 +120,19 @@ impl Object for Growing {
     }
 }
 
-/// What a check came to, if it found no violation.
+/// The result of a check that found no violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Checked<K> {
-    /// Calls of all keys.
+    /// Total number of calls.
     pub calls: usize,
-    /// Keys whose search was given up: nothing is known of them.
+    /// Keys for which the search reached its limit without a result.
     pub undecided: Vec<K>,
 }
 
 /// Checks each key's history against an object that begins as `initial`.
 ///
 /// # Errors
-/// The first key whose history is that of no such object.
+/// A key's history is not linearizable. The violation names the first such key.
 pub fn check<K: Clone + Ord + Debug, O: Object>(
     initial: &O,
     histories: &BTreeMap<K, Vec<Interval<O::Call>>>,

@@ -1,11 +1,11 @@
-//! The search of one key's history.
+//! Searches for a linearization of one key's history.
 
 use std::collections::BTreeSet;
 
 use super::{Interval, Object};
 
-/// Points after which a search is given up. A history without a violation needs little more than
-/// one for each call; this many take about a second.
+/// Maximum number of points to visit, which takes about a second. A linearizable history needs
+/// little more than one point per call.
 const MAX_POINTS: usize = 200_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -15,19 +15,19 @@ pub(super) enum Finding {
     Undecided,
 }
 
-/// How far an order has got.
+/// A point of the search: the calls that are linearized so far, and the resulting state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Point<O> {
-    /// All answered calls before this one have been taken.
+    /// All answered calls before this index are linearized.
     done: usize,
-    /// Those at or after it that have been.
+    /// Sorted indices of the other answered calls that are linearized.
     ahead: Vec<usize>,
-    /// Unanswered calls that have been taken. Both in order.
+    /// Sorted indices of the unanswered calls that are linearized.
     pending: Vec<usize>,
     state: O,
 }
 
-/// One key's calls, in order of when they were made.
+/// One key's calls, sorted by start time.
 struct Calls<C> {
     answered: Vec<Interval<C>>,
     pending: Vec<Interval<C>>,
@@ -42,8 +42,8 @@ impl<C: Clone + PartialEq> Calls<C> {
         Calls { answered, pending }
     }
 
-    /// The answered calls that may come next, by when their answers came, and the time up to which
-    /// an unanswered one must have been made to come next.
+    /// Returns the answered calls that may come next, sorted by response time. Also returns the
+    /// latest start time with which an unanswered call may come next.
     fn next_answered<O>(&self, point: &Point<O>) -> (Vec<usize>, u64) {
         let mut first_return = u64::MAX;
         let mut next = Vec::new();
@@ -61,8 +61,8 @@ impl<C: Clone + PartialEq> Calls<C> {
         (next, first_return)
     }
 
-    /// The unanswered calls made up to `until` that are worth taking, because they may explain a
-    /// call that does not fit yet. Of equal ones the earliest stands for all.
+    /// Returns the unanswered calls that started by `until` and could make one of the `misfits`
+    /// valid. Among equal calls, only the earliest is returned.
     fn next_pending<O>(&self, point: &Point<O>, until: u64, misfits: &[usize]) -> Vec<usize>
     where
         O: Object<Call = C>,
@@ -88,7 +88,7 @@ impl<C: Clone + PartialEq> Calls<C> {
         point.done == self.answered.len()
     }
 
-    /// The points one call further, the most promising last.
+    /// Returns the points that linearize one more call, with the most promising point last.
     fn successors<O: Object<Call = C>>(&self, point: &Point<O>) -> Vec<Point<O>> {
         let (answered, until) = self.next_answered(point);
         let mut successors = Vec::new();
@@ -96,7 +96,7 @@ impl<C: Clone + PartialEq> Calls<C> {
         for index in answered {
             let call = &self.answered[index].call;
             match point.state.after(call) {
-                // It fits here and disturbs nothing: no order is lost by taking it now.
+                // A valid read changes no state, so linearizing it now excludes no solution.
                 Some(state) if O::only_reads(call) => return vec![self.take(point, index, state)],
                 Some(state) => successors.push(self.take(point, index, state)),
                 None => misfits.push(index),
@@ -123,7 +123,7 @@ impl<C: Clone + PartialEq> Calls<C> {
     }
 }
 
-/// Into a vector in order that lacks it.
+/// Inserts `index` into a sorted vector that does not contain it yet.
 fn insert(ordered: &mut Vec<usize>, index: usize) {
     let at = ordered.partition_point(|other| *other < index);
     ordered.insert(at, index);

@@ -102,7 +102,7 @@ fn keys_are_searched_apart_and_the_bad_one_is_named() {
     assert!(violation.what.starts_with("key \"b\""), "{violation}");
 }
 
-/// Some thousand calls of some clients at once, with answers that never came.
+/// Checks thousands of overlapping calls, some of which have no response.
 #[test]
 fn long_histories_are_searched_in_little_time() {
     let mut histories = BTreeMap::new();
@@ -122,14 +122,14 @@ fn long_histories_are_searched_in_little_time() {
     }
     let checked = check(&Register::default(), &histories).expect("registers");
     assert_eq!(checked, Checked { calls: 12_000, undecided: vec![] });
-    // One value that was overwritten long ago, at the end.
+    // Append a read of a value that was overwritten long ago.
     let history = histories.get_mut(&7).expect("there");
     history.push(call(10_000, 10_001, read(7_001)));
     let violation = check(&Register::default(), &histories).expect_err("a stale read");
     assert!(violation.what.starts_with("key 7"), "{violation}");
 }
 
-/// Forty calls at once, and one that fits nowhere: too many points to look at all.
+/// Forty concurrent writes and one impossible read have too many orders to search.
 #[test]
 fn a_search_that_would_not_end_is_given_up_and_said_so() {
     let mut history: Vec<_> = (0..40).map(|value| call(0, 1_000, write(value))).collect();
@@ -137,7 +137,7 @@ fn a_search_that_would_not_end_is_given_up_and_said_so() {
     assert_eq!(finds(&history), Finding::Undecided);
 }
 
-/// Whether some order of these calls is one of a register: by trying all orders.
+/// Decides by brute force whether the calls are linearizable.
 fn by_trying(state: Option<u32>, rest: &[Interval<Call>]) -> bool {
     if rest.iter().all(|interval| interval.returned.is_none()) {
         return true;

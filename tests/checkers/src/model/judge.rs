@@ -1,4 +1,5 @@
-//! The table "What becomes of an item" of docs/assurance/FORMATS.md, written down once more.
+//! An independent implementation of the table "What becomes of an item" in
+//! docs/assurance/FORMATS.md.
 
 use precinto_protocol::{
     call::Signer,
@@ -13,12 +14,12 @@ use precinto_protocol::{
 
 use super::{Model, PROBE, is_root_statement, probe};
 
-/// What the outcome of an executed transaction must be.
+/// The required outcome of an executed transaction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Expected {
     Committed,
     Rejected(&'static str),
-    /// The contract decides, and the model does not know it.
+    /// Any outcome is allowed, because the model does not implement the contract.
     Any,
 }
 
@@ -33,8 +34,8 @@ impl Expected {
 }
 
 impl Model {
-    /// The transaction that is to be executed, and its outcome; `None` if the item leaves nothing.
-    /// The numbers are those of the table.
+    /// Returns the item's transaction and its required outcome, or `None` if execution must skip
+    /// the item. The numbers in the comments are rows of the table.
     pub(super) fn judge(&self, item: &[u8], time_ms: u64) -> Option<(Transaction, Expected)> {
         let transaction = Transaction::decode(item).ok()?; // 1
         let statement = &transaction.statement;

@@ -40,7 +40,7 @@ pub const PROBE: &str = "probe";
 pub struct Contents {
     /// Value by key.
     pub plain: BTreeMap<StateKey, Vec<u8>>,
-    /// What contracts appended, in order.
+    /// The payloads of each record log, in order.
     pub record_logs: BTreeMap<StateKey, Vec<Vec<u8>>>,
 }
 
@@ -55,20 +55,20 @@ pub struct Model {
     /// Whether a recovery awaited its signatures before this block.
     recovering: bool,
     identities: BTreeMap<KeyId, Identity>,
-    /// Identity key of every node that ever was.
+    /// Identity key of every node that was ever registered.
     node_keys: BTreeMap<NodeId, [u8; 32]>,
     height: u64,
     time_ms: u64,
-    /// Height and expiry of everything executed.
+    /// The block height and expiry time of each executed transaction.
     executed: BTreeMap<TransactionId, (u64, u64)>,
-    /// The same in order.
+    /// The executed transactions, in order.
     executions: Vec<(TransactionId, Execution)>,
-    /// What `probe` holds.
+    /// The state of the contract `probe`.
     probe: Contents,
 }
 
 impl Model {
-    /// At the genesis, which is sound.
+    /// Creates the model from a valid genesis.
     pub fn new(genesis: &Genesis) -> Model {
         let max_expiry = genesis.parameters.iter().find(|p| p.name == parameter::MAX_EXPIRY_MS);
         let identities = genesis.identities.iter();
@@ -93,25 +93,25 @@ impl Model {
         self.height
     }
 
-    /// What was executed, in order: for [`crate::client::ClientChecker::ledger`].
+    /// Returns the executed transactions in order, for [`crate::client::ClientChecker::ledger`].
     pub fn executions(&self) -> impl Iterator<Item = (TransactionId, Execution)> + '_ {
         self.executions.iter().cloned()
     }
 
-    /// The next block in order, and what a node says became of it: the outcomes of the transactions
-    /// that it executed, in the order of items.
+    /// Executes the next block. `told` has the outcomes that a node reported, in the order of the
+    /// block's items.
     ///
     /// # Errors
-    /// The node executed what it should not have, left out what it should have executed, or came to
-    /// another outcome than the model.
+    /// The node executed an item that it should have skipped, skipped an item that it should have
+    /// executed, or reached a different outcome than the model.
     pub fn block(&mut self, block: &Block, told: &[(TransactionId, Outcome)]) -> Verdict {
         let content = block.content();
         self.height += 1;
         let mut told = told.iter();
         let mut recovered = false;
         for (index, item) in content.items.iter().enumerate() {
-            // Of a void, expired or repeated item nothing may be told: it would be found in the
-            // place of the next one, or left over.
+            // A void, expired or repeated item has no outcome. If the node reported one, it fails
+            // to match the next item, or is left over at the end.
             let Some((transaction, expected)) = self.judge(item, content.time_ms) else { continue };
             let at = format!("item {index} of block {}", self.height);
             let id = transaction.id();
@@ -126,7 +126,7 @@ impl Model {
             recovered |= *outcome == Outcome::Committed && is_root_statement(&transaction);
             self.execute(index as u32, &transaction, outcome, content.time_ms)?;
         }
-        // Both take effect with the next block.
+        // The end of a recovery and a new expiry limit take effect with the next block.
         self.recovering &= !recovered;
         let max_expiry = self.ballots.decided().parameters.get(parameter::MAX_EXPIRY_MS);
         self.max_expiry_ms = max_expiry.copied().unwrap_or(self.max_expiry_ms);
@@ -137,11 +137,11 @@ impl Model {
         })
     }
 
-    /// What `probe` holds, and which transactions execution remembers, are as in the model.
-    /// `contents` is all of a node's state after the model's last block.
+    /// Compares the state of `probe` and the replay entries with the model. `contents` is a node's
+    /// complete state after the model's last block.
     ///
     /// # Errors
-    /// An entry more, fewer or another one.
+    /// An entry is missing, unexpected or different.
     pub fn expect(&self, at: &str, contents: &Contents) -> Verdict {
         let replay = SystemKey::replays();
         let is_modelled = |key: &StateKey| {
@@ -154,7 +154,7 @@ impl Model {
         same(at, &self.probe.record_logs, record_logs)
     }
 
-    /// Of every transaction whose time was not over at the last block.
+    /// Returns the replay entries of the transactions that had not expired at the last block.
     fn replay_entries(&self) -> impl Iterator<Item = (StateKey, Vec<u8>)> + '_ {
         let live = self.executed.iter().filter(|(_, (_, expires_ms))| *expires_ms >= self.time_ms);
         live.map(|(id, (height, expires_ms))| {
@@ -170,7 +170,7 @@ impl Model {
         self.ballots.decided().contracts.get(name)
     }
 
-    /// An executed item: it is remembered, and takes effect if it was committed.
+    /// Records an executed transaction, and applies its effects if it was committed.
     fn execute(
         &mut self,
         index: u32,
@@ -199,7 +199,7 @@ fn is_root_statement(transaction: &Transaction) -> bool {
     call.contract == governance::CONTRACT && call.method == ROOT_STATEMENT
 }
 
-/// The two maps are equal; if not, says where they differ first.
+/// Checks that two maps are equal, and otherwise reports the first difference.
 fn same<'a, V: PartialEq + std::fmt::Debug + 'a>(
     at: &str,
     expected: &'a BTreeMap<StateKey, V>,

@@ -1,4 +1,4 @@
-//! What committed calls do: those of `probe`, and those that change identities.
+//! The effects of committed calls to `probe`, and of calls that change identities.
 
 use minicbor::bytes::ByteVec;
 use precinto_protocol::{
@@ -14,7 +14,7 @@ use precinto_protocol::{
 use super::{Expected, Model, PROBE};
 use crate::Verdict;
 
-/// What becomes of a call of `probe` whose arguments are well-formed and within the limits.
+/// Returns the required outcome of a call to `probe` whose arguments are within the size limits.
 pub(super) fn expected(call: &Call) -> Expected {
     match call.method.as_str() {
         "set" | "append" => committed::<(ByteVec, ByteVec)>(call),
@@ -35,7 +35,7 @@ where
 }
 
 impl Model {
-    /// The effects of a committed transaction.
+    /// Applies the effects of a committed transaction.
     pub(super) fn apply(&mut self, transaction: &Transaction, time_ms: u64) -> Verdict {
         let statement = &transaction.statement;
         let call = statement.call();

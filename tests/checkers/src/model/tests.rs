@@ -30,7 +30,7 @@ fn identity(seed: u8, valid_until_ms: u64) -> Identity {
     }
 }
 
-/// Identities 1 and 2, and 3 whose time is soon over. (The model asks for no more.)
+/// Returns a minimal genesis with identities 1 to 3. Identity 3 expires before the first block.
 fn genesis() -> Genesis {
     let contract = |id, name: &str, methods: &[&str]| {
         let policy = |method: &&str| MethodPolicy {
@@ -55,7 +55,7 @@ fn genesis() -> Genesis {
     }
 }
 
-/// A block under construction, and what a node says of it.
+/// A block under construction, with the outcomes that a node reports for it.
 struct Story {
     model: Model,
     time_ms: u64,
@@ -102,7 +102,7 @@ impl Story {
         self.told.extend(told.map(|outcome| (transaction.id(), outcome)));
     }
 
-    /// The block is ordered.
+    /// Completes the block, and passes it to the model.
     fn close(&mut self) -> Verdict {
         let place = BlockPlace {
             origin: Origin { channel: genesis().hash(), epoch: 0 },
@@ -117,7 +117,7 @@ impl Story {
     }
 }
 
-/// One item by one author: whether the model agrees that this came out.
+/// Whether the model accepts the outcome `told` for a block with one transaction.
 fn agrees(seed: u8, change: impl FnOnce(&mut Call), told: Option<Outcome>) -> bool {
     let mut story = Story::new();
     let mut call = story.set("a", "1");
@@ -126,7 +126,7 @@ fn agrees(seed: u8, change: impl FnOnce(&mut Call), told: Option<Outcome>) -> bo
     story.close().is_ok()
 }
 
-/// The model agrees with the right outcome, and with no other.
+/// Asserts that the model accepts the outcome `right`, and no other.
 fn decides(seed: u8, change: fn(&mut Call), right: Option<Outcome>) {
     for told in [None, Some(Outcome::Committed), Some(rejected("x")), right.clone()] {
         let expected = told == right;

@@ -1,4 +1,4 @@
-//! What one node's Raft log must hold after a power failure.
+//! Checks the contents of one node's Raft log after a power failure.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,12 +8,12 @@ use precinto_protocol::identity::NodeId;
 use super::CHECKER;
 use crate::{Verdict, ensure};
 
-/// What a node found on its disk when it started.
+/// The Raft state that a node found on its disk at startup.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Restart {
     /// Term, vote and commit index.
     pub hard_state: HardState,
-    /// What the log begins after.
+    /// The last entry before the log's first entry.
     pub mark: SnapshotMark,
     /// Terms of the entries that follow the mark, in order.
     pub terms: Vec<u64>,
@@ -31,13 +31,13 @@ struct State {
     log: BTreeMap<u64, u64>,
 }
 
-/// What a node promised, and what it was asked to write since.
+/// A node's acknowledged writes, and the writes that its replica requested since.
 #[derive(Default)]
 pub(super) struct PromisedDisk {
     promised: State,
-    /// In order; a power failure leaves any number of the first.
+    /// The unacknowledged writes, in order. Any prefix of them may survive a power failure.
     asked: VecDeque<WriteTask>,
-    /// After all of `asked`.
+    /// The state after all requested writes.
     tip: State,
 }
 
@@ -62,7 +62,7 @@ impl State {
         self.log.get(&index).copied().or(marked)
     }
 
-    /// Whether this is what was found. Compaction may have moved the beginning of the log.
+    /// Whether this state matches `found`. Compaction may have moved the beginning of the log.
     fn is(&self, found: &Restart) -> bool {
         let hard_state = &found.hard_state;
         let kept = self.log.range(found.mark.index + 1..).map(|(_, term)| term);
@@ -73,7 +73,7 @@ impl State {
 }
 
 impl PromisedDisk {
-    /// Returns a disk that has promised exactly what was found on it.
+    /// Returns a disk whose acknowledged state is `found`.
     pub(super) fn holding(found: &Restart) -> PromisedDisk {
         let HardState { term, vote, .. } = found.hard_state;
         let log = (found.mark.index + 1..).zip(found.terms.iter().copied()).collect();
@@ -81,7 +81,7 @@ impl PromisedDisk {
         PromisedDisk { promised: state.clone(), asked: VecDeque::new(), tip: state }
     }
 
-    /// Term of the entry that the task's first one follows, if it is known.
+    /// Returns the term of the entry before the task's first entry, if known.
     pub(super) fn term_before(&self, task: &WriteTask) -> Option<u64> {
         let first = task.entries.first()?.index;
         match task.snapshot {
@@ -102,7 +102,8 @@ impl PromisedDisk {
         }
     }
 
-    /// What was found is from now on all there is.
+    /// Checks that `found` has all acknowledged writes and a prefix of the others, and adopts it as
+    /// the new state.
     pub(super) fn restarted(&mut self, node: NodeId, found: &Restart) -> Verdict {
         let mut state = self.promised.clone();
         let mut is_there = state.is(found);

@@ -23,48 +23,49 @@ use crate::{Verdict, Violation, ensure};
 
 const CHECKER: &str = "raft";
 
-/// Whether a node's disk, as a power failure now would leave it, covers an entry: its log holds
-/// that index with that term, or begins after it.
+/// Returns whether an entry would survive a power failure on a node: the node's synced log has that
+/// index and term, or begins after the entry.
 pub type Durable<'a> = &'a dyn Fn(NodeId, SnapshotMark) -> bool;
 
-/// What the group has done so far, and what each replica showed last.
+/// The history of the Raft group, and the latest status of each replica.
 ///
-/// The reports of one node must come in the order in which they happened; a write is reported as
-/// asked before it is reported as promised.
+/// Each node's events must be reported in order. In particular, the request for a write comes
+/// before its acknowledgement.
 pub struct RaftChecker {
     /// The recovery block with which the epoch starts; index 0 in the first epoch.
     start: SnapshotMark,
     /// The committed entries after `start`: term and digest.
     history: Vec<(u64, Hash)>,
-    /// The last entry that was committed in a term, which may be later than the entry's own.
+    /// For each term, the last entry committed during that term. The entry itself may be from an
+    /// earlier term.
     committed_in: BTreeMap<u64, SnapshotMark>,
-    /// The group from the entry with this index on.
+    /// Each Raft membership, by the index at which it takes effect.
     groups: BTreeMap<u64, Membership>,
-    /// Who led a term.
+    /// The leader of each term.
     leaders: BTreeMap<u64, NodeId>,
     /// Digest and predecessor's term of every entry that any node was asked to write.
     entries: BTreeMap<(u64, u64), (Hash, Option<u64>)>,
     disks: BTreeMap<NodeId, PromisedDisk>,
     running: BTreeMap<NodeId, Running>,
-    /// What was committed when a read was asked.
+    /// The commit index at the start of each open read, by node and read id.
     reads: BTreeMap<(NodeId, u64), u64>,
 }
 
-/// What a running replica showed last.
+/// The latest status of a running replica.
 #[derive(Clone, Copy, Default)]
 struct Running {
     term: u64,
     commit: u64,
     applied: u64,
-    /// The last entry it handed out for execution.
+    /// Index of the last entry that the replica delivered for execution.
     delivered: u64,
-    /// The last entry of the snapshot that it installs, or installed last: the group is as of there
-    /// before the ledger is.
+    /// Index of the latest snapshot that the replica began to install. The replica adopts the
+    /// snapshot's membership before the ledger reaches that index.
     snapshot: u64,
 }
 
 impl RaftChecker {
-    /// Before the first start of any node; `group` is that of the genesis.
+    /// Creates the checker, with the membership `group` of the genesis.
     pub fn new(group: Membership) -> RaftChecker {
         RaftChecker {
             start: SnapshotMark::default(),
@@ -94,7 +95,7 @@ impl RaftChecker {
         checker
     }
 
-    /// Index of the last entry that any replica handed out.
+    /// Returns the index of the last entry that any replica delivered for execution.
     pub fn committed(&self) -> u64 {
         self.start.index + self.history.len() as u64
     }
@@ -109,10 +110,10 @@ impl RaftChecker {
         self.groups.values().next_back().expect("the first group stays")
     }
 
-    /// A node starts, or starts again, from what it found on its disk.
+    /// Checks the state that a node found on its disk at startup.
     ///
     /// # Errors
-    /// Its disk is not what it promised, followed by some of what it was asked to write since.
+    /// The disk does not hold exactly the acknowledged writes and a prefix of the later writes.
     pub fn started(&mut self, node: NodeId, found: &Restart) -> Verdict {
         let disk = self.disks.entry(node).or_default();
         disk.restarted(node, found)?;
@@ -135,16 +136,16 @@ impl RaftChecker {
         Ok(())
     }
 
-    /// A node stopped or lost power: what it had not promised may be gone.
+    /// Records that a node stopped or lost power. Its unacknowledged writes may be lost.
     pub fn stopped(&mut self, node: NodeId) {
         self.running.remove(&node);
         self.reads.retain(|(reader, _), _| *reader != node);
     }
 
-    /// A replica asked for a write.
+    /// Records that a replica requested a write.
     ///
     /// # Errors
-    /// Two logs hold an entry of one index and term, but differ in it or before it.
+    /// Two logs have an entry with the same index and term, but differ at or before that entry.
     pub fn asked(&mut self, node: NodeId, task: &WriteTask) -> Verdict {
         if let Some(mark) = task.snapshot {
             self.running.entry(node).or_default().snapshot = mark.index;
@@ -167,15 +168,16 @@ impl RaftChecker {
         Ok(())
     }
 
-    /// A replica was told that this write, and all before it, is on disk: from now on it must be.
+    /// Records that all writes up to `number` were acknowledged to the replica, so they must
+    /// survive a crash.
     pub fn promised(&mut self, node: NodeId, number: u64) {
         self.disks.entry(node).or_default().promised(number);
     }
 
-    /// A node made its staged snapshot the ledger: entries are handed out from there.
+    /// Records that a node installed a snapshot. Delivery of entries continues after `mark`.
     ///
     /// # Errors
-    /// The snapshot is of something that was not committed.
+    /// The snapshot's last entry was not committed.
     pub fn installed(&mut self, node: NodeId, mark: SnapshotMark) -> Verdict {
         self.agreed(node, mark)?;
         let running = self.running.entry(node).or_default();
@@ -183,12 +185,14 @@ impl RaftChecker {
         Ok(())
     }
 
-    /// What a replica shows after a step.
+    /// Checks a replica's status after a step.
     ///
     /// # Errors
-    /// Two leaders in a term; a leader that was demoted or removed; a leader that lacks what was
-    /// committed up to its term; a term, commit or applied index that fell; something applied that
-    /// is not committed; a group that is not the one that was executed.
+    /// * A term has two leaders, or a demoted or removed node leads.
+    /// * A leader lacks an entry that was committed up to its term.
+    /// * The term, commit index or applied index decreased.
+    /// * An uncommitted entry was applied.
+    /// * The replica's membership differs from the executed one.
     pub fn observed(&mut self, status: &Status, durable: Durable<'_>) -> Verdict {
         let node = status.node;
         let last = *self.running.entry(node).or_default();
@@ -222,9 +226,9 @@ impl RaftChecker {
             });
         }
         self.leaders.insert(term, node);
-        // Leader Completeness (Ongaro and Ousterhout, figure 3) asks for nothing that later terms
-        // committed: a candidate that was paused may count its votes long after them. By log
-        // matching, the last entry stands for all.
+        // Leader Completeness (Ongaro and Ousterhout, figure 3) does not cover entries committed in
+        // later terms, and a paused candidate may count its votes long after those. By Log
+        // Matching, checking the last entry suffices.
         let last = self.committed_in.range(..=term).map(|(_, it)| *it).max_by_key(|it| it.index);
         let complete = last.is_none_or(|entry| durable(node, entry));
         ensure(complete, CHECKER, || {
@@ -232,11 +236,11 @@ impl RaftChecker {
         })
     }
 
-    /// A replica hands out entries for execution.
+    /// Checks the entries that a replica delivers for execution.
     ///
     /// # Errors
-    /// An entry left out or repeated; another one than a replica handed out for that index; one
-    /// that is not on the disks of a quorum, or that no node was asked to write.
+    /// An entry is skipped or repeated, differs from another replica's entry at that index, is not
+    /// on the disks of a quorum, or was never written.
     pub fn committed_by(
         &mut self,
         node: NodeId,
@@ -260,7 +264,8 @@ impl RaftChecker {
         let term = entry.term;
         let written = self.entries.get(&(index, term)).map(|(digest, _)| *digest);
         let digest = match entry.change {
-            // Its payload is raft's encoding, which is not handed out.
+            // The encoded payload of a membership change is not delivered, so it cannot be
+            // compared.
             Some(_) => written,
             None => written.filter(|digest| *digest == sha256(&[&entry.block])),
         };
@@ -284,7 +289,8 @@ impl RaftChecker {
         })
     }
 
-    /// A leader counts with the group that it executed, which may lack the last change.
+    /// Whether a quorum of one of the last two memberships stores `entry`. A leader may not have
+    /// executed the latest change yet.
     fn is_on_a_quorum(&self, entry: SnapshotMark, durable: Durable<'_>) -> bool {
         self.groups.range(self.start.index..).rev().take(2).any(|(_, group)| {
             let holders = group.voters.iter().filter(|voter| durable(**voter, entry)).count();
@@ -292,10 +298,11 @@ impl RaftChecker {
         })
     }
 
-    /// A node executed the entry at `index`, a change, and this is the group from there on.
+    /// Records that a node executed the membership change at `index`, which resulted in `group`.
     ///
     /// # Errors
-    /// Another node came to another group, or more than one voter was promoted, demoted or removed.
+    /// Another node reached a different membership, or more than one voter was promoted, demoted or
+    /// removed.
     pub fn changed(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
         let known = self.group_at(index);
         let news = self.groups.keys().next_back().is_some_and(|last| *last < index);
@@ -311,10 +318,10 @@ impl RaftChecker {
         })
     }
 
-    /// A node's log drops entries up to `mark` while the ledger is on disk up to `synced`.
+    /// Checks a compaction of the log up to `mark`, while the ledger is synced up to `synced`.
     ///
     /// # Errors
-    /// A power failure would now leave a hole between ledger and log.
+    /// A power failure would now leave a gap between the ledger and the log.
     pub fn compacted(&self, node: NodeId, mark: SnapshotMark, synced: u64) -> Verdict {
         self.agreed(node, mark)?;
         ensure(mark.index <= synced, CHECKER, || {
@@ -324,11 +331,11 @@ impl RaftChecker {
         })
     }
 
-    /// A replica has an alarm to tell.
+    /// Checks an alarm that a replica raised.
     ///
     /// # Errors
-    /// It refused a block for another reason than a clock or a leader that it does not know yet: no
-    /// honest leader proposes such a block, or two for one place.
+    /// The alarm is impossible among honest nodes: two blocks for one index, a lost log, or a block
+    /// refused for any reason except a clock or an unknown leader.
     pub fn alarmed(&self, node: NodeId, alarm: &Alarm) -> Verdict {
         let (from, index, reason) = match alarm {
             Alarm::Block { from, index, reason } => (from, index, reason),
@@ -338,7 +345,7 @@ impl RaftChecker {
                     format!("node {node} got two blocks {index} from node {from}")
                 });
             }
-            // This refusal stops the node for good, and no checked run lets a disk forget a synced
+            // This refusal stops the node permanently, and no checked run lets a disk lose a synced
             // write.
             Alarm::Message { reason: reason @ MessageRefusal::LogLost { .. }, .. } => {
                 return ensure(false, CHECKER, || format!("node {node} stops: {reason}"));
@@ -352,15 +359,15 @@ impl RaftChecker {
         })
     }
 
-    /// A linearizable read is asked at a node.
+    /// Records the start of a linearizable read.
     pub fn read_asked(&mut self, node: NodeId, read: u64) {
         self.reads.insert((node, read), self.committed());
     }
 
-    /// A node that executed up to `applied` answers reads.
+    /// Checks the reads that a node completes after executing up to `applied`.
     ///
     /// # Errors
-    /// An answer that does not reflect what was committed when it was asked.
+    /// A read misses an entry that was committed before the read started.
     pub fn read_answered(&mut self, node: NodeId, reads: &[ReadOutcome], applied: u64) -> Verdict {
         for outcome in reads {
             let committed = self.reads.remove(&(node, outcome.read)).unwrap_or_default();
@@ -379,7 +386,7 @@ impl RaftChecker {
         group
     }
 
-    /// `mark` is of a committed entry.
+    /// Checks that `mark` names a committed entry.
     fn agreed(&self, node: NodeId, mark: SnapshotMark) -> Verdict {
         let known = match mark.index {
             0 => Some(0),
@@ -391,7 +398,7 @@ impl RaftChecker {
         })
     }
 
-    /// Who led, by term: to see that there were elections.
+    /// Returns the nodes that have led a term.
     pub fn leaders(&self) -> BTreeSet<NodeId> {
         self.leaders.values().copied().collect()
     }

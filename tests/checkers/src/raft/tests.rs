@@ -78,7 +78,7 @@ fn written() -> RaftChecker {
     checker
 }
 
-/// The same with the entries committed and handed out by node 1.
+/// Like `written`, but node 1 has also committed and delivered the entries.
 fn delivered() -> RaftChecker {
     let mut checker = written();
     let entries: Vec<_> = (1..=3).map(|index| committed(index, 1)).collect();
@@ -206,7 +206,7 @@ fn a_demoted_voter_that_leads_or_counts_is_found() {
     assert_eq!(checker.observed(&leads(1, 1), &on(&VOTERS)), Ok(()));
     assert!(checker.observed(&leads(3, 2), &on(&VOTERS)).is_err());
 
-    // Once the next change is executed, no leader counts with the group before the demotion.
+    // Once the next change is executed, no leader may use the membership from before the demotion.
     checker.asked(1, &task(3, 4, &[1, 1])).expect("two more entries");
     checker.committed_by(1, &[committed(4, 1)], &on(&[1, 2])).expect("on both voters");
     checker.changed(1, 4, &group(&[1, 2], &[3])).expect("one learner fewer");

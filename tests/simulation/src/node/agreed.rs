@@ -1,4 +1,4 @@
-//! The ledger as the exchange goes by it: control results and agreements.
+//! The view of the ledger that the exchange rules need: control results and agreements.
 
 use precinto_core::StatePort;
 use precinto_exchange::Ledger;
@@ -17,14 +17,13 @@ use crate::{
     stage::{Step, Stop},
 };
 
-/// More than worlds have of anything.
+/// Limit of a state scan. No run has this many records or agreements.
 const ENOUGH: usize = 1_000;
 
 /// Records and agreements in one state, and at one time.
 pub(super) struct Agreed {
     state: StatePort,
     now_ms: u64,
-    /// All agreements.
     pub agreements: Vec<Agreement>,
 }
 

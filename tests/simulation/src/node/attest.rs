@@ -1,4 +1,5 @@
-//! Attestation: the newest block boundary is signed, and told to peers once it is safe.
+//! Attestation: the node signs the newest block boundary, and sends the checkpoint to its peers
+//! once it is synced.
 
 use std::{mem, sync::Arc};
 
@@ -28,7 +29,7 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// Attestation of a process that starts.
+/// Creates the attestation state of a starting process.
 pub(super) fn attestation(
     node: NodeId,
     (ledger, provable): (LedgerCell, Provable),
@@ -76,7 +77,7 @@ impl Process {
         self.seal(stage)
     }
 
-    /// The leader puts other signers in force, as a node's own task does.
+    /// On the leader, submits the seal that activates a new signer set, as a real node's task does.
     fn seal(&mut self, stage: &mut Stage) -> Step {
         let node = self.host.node;
         if self.replica.status().leader != Some(node) {
@@ -125,7 +126,8 @@ impl Process {
         Ok(set.nodes().count() == set.signers.len() && self.is_stuck(|_| true)?)
     }
 
-    /// What members have not signed yet although they can; `None` if nothing.
+    /// Describes a signature that is possible but still missing, or returns `None` if there is
+    /// none.
     pub(crate) fn unsigned(&self) -> Step<Option<String>> {
         let size = self.ledger.get().head().map(|it| it.block.log_size);
         let awaited = if self.is_unsealable()? {
@@ -161,7 +163,8 @@ impl Process {
         self.heed_notices(stage)
     }
 
-    /// Nobody lies here: whoever is contradicted, or contradicts itself, shows a bug.
+    /// Handles the attestation's notices. No simulated node is Byzantine, so any contradiction is a
+    /// bug.
     fn heed_notices(&mut self, stage: &mut Stage) -> Step {
         for notice in self.attestation.take_notices() {
             match notice {

@@ -83,7 +83,8 @@ impl Process {
                 if base == 0 {
                     stage.count("histories backfilled");
                 }
-                // The steps that change the ledger in use are rare, and the most delicate.
+                // Steps that change the live ledger are rare and the riskiest, so interrupt them
+                // more often.
                 if stage.random.chance(if base < before { 100 } else { 4 }) {
                     stage.after(0, Event::InterruptBackfill(node));
                 }
@@ -104,7 +105,7 @@ impl Process {
         Ok(())
     }
 
-    /// Takes the reply to a request, or `None` after its time limit.
+    /// Handles the reply to a request for blocks. `blocks` is `None` after a timeout.
     pub(super) fn hear_blocks(
         &mut self,
         request: u64,

@@ -17,8 +17,8 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// Pause between two looks at the registry: shorter than in a node, so that a run holds many
-/// proposals.
+/// Interval between checks of the registry. It is shorter than in a real node, so that a run
+/// completes many proposals.
 pub(super) const LOOK_EVERY: u64 = 300 * MS;
 
 impl Process {

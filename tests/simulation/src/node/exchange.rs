@@ -1,5 +1,5 @@
-//! Private records: what nodes decide about them is `precinto-exchange`'s; here it is taken step by
-//! step.
+//! Requests and delivers private records, one step at a time. `precinto-exchange` makes the
+//! decisions.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,30 +26,30 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// How long a node may take for an answer: less than in a node, so that worlds settle soon.
+/// Time limit for a peer's reply. It is shorter than in a real node, so that runs converge quickly.
 const ANSWER_WITHIN: u64 = SECOND;
 
-/// How long a question of another node waits until this one is up to date, and how long the leader
-/// may take to say so.
+/// Time for which a peer's request waits for this node to be up to date. Also the time limit for
+/// the leader's confirmation.
 const WAITS: u64 = 2 * SECOND;
 
-/// See the module.
+/// The exchange state of one process.
 #[derive(Default)]
 pub(super) struct Exchange {
     lines: BTreeMap<MemberId, Line>,
-    /// Questions to owners that are under way, by the number of the request.
+    /// Open requests to owners, by request number.
     rounds: BTreeMap<u64, Asking>,
-    /// Questions of others.
+    /// Peers' requests that await a reply.
     questions: Vec<Question>,
     confirmed: Confirmed,
-    /// The read that is to confirm that this node is up to date, and when it was asked for.
+    /// The id and start time of the read that will confirm that this node is up to date.
     confirming: Option<(u64, Duration)>,
 }
 
 struct Asking {
     owner: MemberId,
     round: Round,
-    /// Nodes that were not asked yet.
+    /// The owner's nodes that have not been tried yet.
     left: Vec<NodeId>,
 }
 
@@ -61,10 +61,10 @@ struct Question {
 }
 
 impl Process {
-    /// Looks which records are lacking, and asks for them.
+    /// Finds the missing records, and requests them.
     ///
     /// # Errors
-    /// See [`crate::stage::Stop`], as of all of these.
+    /// See [`crate::stage::Stop`].
     pub(super) fn look(&mut self, stage: &mut Stage) -> Step {
         let active = self.nodes.iter().filter(|node| node.is_active());
         let owners: BTreeSet<MemberId> = active.map(|node| node.member.clone()).collect();
@@ -88,7 +88,8 @@ impl Process {
         self.give(stage)
     }
 
-    /// Decides something by the newest state; nothing, if this node is not registered.
+    /// Calls `decide` with the exchange rules for the newest state. Returns `None` if this node is
+    /// not registered.
     fn decide<T>(
         &self,
         stage: &mut Stage,
@@ -128,7 +129,7 @@ impl Process {
         Ok(())
     }
 
-    /// A node answers, or does not.
+    /// Handles a peer's reply. `given` is `None` after a timeout.
     pub(super) fn hear_records(
         &mut self,
         number: u64,
@@ -165,18 +166,19 @@ impl Process {
             stage.watch.exchange.taken(&held, self.height())?;
         }
         self.exchange.lines.entry(owner.clone()).or_default().done(&taken.done);
-        // There may be more, and the owner is to hear what became of these.
+        // Request again: more records may be missing, and the owner needs the delivery
+        // acknowledgements.
         if taken.useful { self.ask(owner, stage) } else { Ok(()) }
     }
 
-    /// What a node has of a record, as the checker sees it.
+    /// Describes a node's copy of a record for the checker.
     fn held(&self, owner: &str, node: NodeId, (record, extent): (&Wanted, Extent)) -> Held {
         let holder = self.member_of(node).unwrap_or_default();
         let Wanted { id, commitment, .. } = *record;
         Held { owner: owner.into(), holder, id, commitment, extent }
     }
 
-    /// A node asks for records.
+    /// Handles a peer's request for records.
     pub(super) fn asked(
         &mut self,
         (from, number): (NodeId, u64),
@@ -188,7 +190,7 @@ impl Process {
         self.give(stage)
     }
 
-    /// Answers the questions that wait, if this node is up to date.
+    /// Replies to the waiting requests, if this node is up to date.
     fn give(&mut self, stage: &mut Stage) -> Step {
         let now = Duration::from_micros(stage.now);
         let height = self.height();
@@ -220,7 +222,7 @@ impl Process {
         }
     }
 
-    /// The answer to a read that no client waits for.
+    /// Handles the result of the read that confirms that this node is up to date.
     pub(super) fn confirmed(&mut self, outcome: ReadOutcome, stage: &mut Stage) -> Step {
         let this = |(read, _): &mut (u64, Duration)| *read == outcome.read;
         match self.exchange.confirming.take_if(this) {
@@ -255,7 +257,7 @@ impl Process {
     }
 }
 
-/// How much of a record lies in a store.
+/// Returns the part of a record that `store` holds.
 pub(crate) fn extent(store: &MemoryStore, commitment: &Hash) -> Extent {
     match store.get(commitment) {
         Ok(Some(entry)) => match entry.opening {

@@ -1,4 +1,4 @@
-//! The verify and apply threads: one entry after the other.
+//! The verify and apply threads, which execute one entry at a time.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
 /// Pause before peers are asked again for a module that the next block needs.
 const FETCH_AGAIN_AFTER: u64 = 300 * MS;
 
-/// What the apply thread has to do.
+/// A job of the apply thread.
 pub(crate) enum Work {
     /// A committed entry.
     Entry(Committed),
@@ -100,7 +100,7 @@ impl Process {
         self.tell_done(&done, stage)
     }
 
-    /// What is on record is told.
+    /// Reports a stored result to the pending transactions, the replica and the attestation.
     fn tell_done(&mut self, done: &Done, stage: &mut Stage) -> Step {
         done.settle(&self.pending)?;
         for input in done.inputs() {

@@ -1,18 +1,17 @@
 //! One simulated node process: the node's real components, with queues and events instead of
 //! threads.
 //!
-//! | thread of a node | simulated by |
-//! |---|---|
-//! | raft | [`raft`]: inputs are fed immediately; outputs are taken slightly later, so that they form batches |
-//! | log writer | [`writer`]: tasks accumulate during an fsync |
-//! | verify, apply | [`execute`]: entries run in sequence, and each takes simulated time |
-//! | snapshots | [`snapshots`]: built, fetched in chunks, staged, installed |
-//! | clients and peers | [`serve`]: admission, forwarding, reads, status |
-//! | attestation | [`attest`] |
-//! | proofs and receipts | [`prove`] |
-//! | history | [`backfill`] |
-//! | private records | [`exchange`] |
-//! | governance tasks | [`duties`] |
+//! * [`raft`]: inputs are fed immediately; outputs are taken slightly later, so that they
+//!   form batches.
+//! * [`writer`] (log writer): tasks accumulate during an fsync.
+//! * [`execute`] (verify, apply): entries run in sequence, and each takes simulated time.
+//! * [`snapshots`]: built, fetched in chunks, staged, installed.
+//! * [`serve`] (clients and peers): admission, forwarding, reads, status.
+//! * [`attest`]: attestation.
+//! * [`prove`]: proofs and receipts.
+//! * [`backfill`]: history.
+//! * [`exchange`]: private records.
+//! * [`duties`]: governance tasks.
 
 mod agreed;
 mod attest;
@@ -66,40 +65,38 @@ use crate::{
     stage::{Stage, Step, Stop},
 };
 
-/// How often unfinished transactions are looked at, as in a node.
+/// Interval at which pending transactions are checked for resending, as in a real node.
 const RESEND_EVERY: u64 = 250 * MS;
-/// How often the newest block is attested.
+/// Interval at which the newest block is attested.
 const ATTEST_EVERY: u64 = 150 * MS;
-/// How often peers are told of checkpoints and nodes.
+/// Interval at which the node sends its checkpoint and its list of nodes to its peers.
 const TELL_EVERY: u64 = SECOND;
 
-/// How often it is looked which records of others are lacking: a node sees news at once and looks
-/// through everything every few minutes, which is too long for a world.
+/// Interval between scans for missing records. A real node reacts to events immediately and scans
+/// every few minutes, which is longer than a run.
 const LOOK_EVERY: u64 = 500 * MS;
 
-/// Typical pause between two things that people do about records and agreements.
+/// Typical pause between two user actions on records or agreements.
 const OFFICE_EVERY: u64 = SECOND;
 
 /// A machine's clock and disk, as its process sees them.
 #[derive(Clone)]
 pub(crate) struct Host {
-    /// Which node.
     pub node: NodeId,
-    /// Which of its processes.
+    /// The sequence number of this process on its machine.
     pub life: Life,
-    /// How far its clock is ahead, milliseconds.
+    /// Offset of the clock in milliseconds; positive if the clock is ahead.
     pub skew_ms: i64,
-    /// Where its storage is.
+    /// The storage of the Raft log and the ledger.
     pub directory: ChannelDirectory,
-    /// Where its private records are.
+    /// The storage of the private records.
     pub store: MemoryStore,
     /// Its contract modules.
     pub code: Code,
 }
 
-/// See the module.
+/// One node process, from its start until it exits or is killed.
 pub(crate) struct Process {
-    /// Where it runs.
     pub host: Host,
     replica: Replica<LogPort>,
     raft_log: RaftLog,
@@ -117,7 +114,7 @@ pub(crate) struct Process {
     executing: bool,
     reads: BTreeMap<u64, ReadFor>,
     forwards: BTreeMap<u64, Forward>,
-    /// Numbers of reads, and of requests to peers.
+    /// Counter for the ids of reads and of requests to peers.
     numbers: u64,
     building: bool,
     served: Served,
@@ -125,17 +122,17 @@ pub(crate) struct Process {
     staged: Option<Staged>,
     provable: Provable,
     attestation: Attestation,
-    /// Height when attestation was last seen to.
+    /// The ledger's height at the previous attestation step.
     attended: u64,
     exchange: Exchange,
     backfill: Backfilling,
 }
 
 impl Process {
-    /// Starts a node from what is on its disk.
+    /// Starts a node from its disk.
     ///
     /// # Errors
-    /// If it must not start, or a checker refuses what it found.
+    /// If the node must not start, or a checker rejects the disk's contents.
     pub(crate) fn start(
         host: Host,
         contacts: Contacts,
@@ -208,7 +205,7 @@ impl Process {
         Ok(process)
     }
 
-    /// What is due regularly begins at different moments on every node.
+    /// Starts the periodic timers, with random offsets so that the nodes are not synchronized.
     fn begin(&mut self, stage: &mut Stage) {
         let sync_every = stage.parameters.sync_every;
         for (every, wake) in [
@@ -231,14 +228,14 @@ impl Process {
         self.soon_hand_on(stage);
     }
 
-    /// Something is due.
+    /// Handles a timer.
     ///
     /// # Errors
     /// See [`Stop`].
     pub(crate) fn wakes(&mut self, wake: Wake, stage: &mut Stage) -> Step {
         match wake {
             Wake::Tick => {
-                // Quartz is not the same everywhere.
+                // Real clocks run at slightly different rates.
                 let delay = stage.random.between(49 * MS, 51 * MS);
                 self.wake(delay, Wake::Tick, stage);
                 if stage.parameters.busy_links && stage.random.chance(10) {
@@ -285,7 +282,7 @@ impl Process {
         Ok(())
     }
 
-    /// A peer's message arrives.
+    /// Handles a peer's message.
     ///
     /// # Errors
     /// See [`Stop`].
@@ -321,7 +318,8 @@ impl Process {
         Ok(())
     }
 
-    /// Whether the transport lets this peer in: the registry decides about whom it knows.
+    /// Whether the transport accepts this peer. The registry decides for registered nodes, and the
+    /// contacts for all others.
     fn hears(&self, peer: NodeId) -> bool {
         match self.nodes.iter().find(|node| node.id == peer) {
             Some(node) => node.is_active() || self.applier.membership().contains(peer),
@@ -335,21 +333,22 @@ impl Process {
 
     fn number(&mut self) -> u64 {
         self.numbers += 1;
-        // Unlike those of an earlier process, whose answers may still be on their way.
+        // The ids must differ from those of an earlier process, whose replies may still be in
+        // transit.
         (self.host.life << 32) + self.numbers
     }
 
-    /// Height of its ledger.
+    /// Returns the ledger's height.
     pub(crate) fn height(&self) -> u64 {
         self.ledger.get().head().map_or(0, |head| head.block.height)
     }
 
-    /// Its ledger.
+    /// Returns a view of the ledger.
     pub(crate) fn view(&self) -> LedgerView {
         self.ledger.view()
     }
 
-    /// What this machine's clocks show.
+    /// Reads this machine's wall clock and monotonic clock.
     fn now(&self, stage: &mut Stage) -> Now {
         let wall_ms = stage.wall_ms().saturating_add_signed(self.host.skew_ms);
         stage.watch.clock(self.host.node, wall_ms);

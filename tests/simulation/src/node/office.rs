@@ -1,5 +1,5 @@
-//! People of the node's member: they file, correct and withdraw records, and decide about
-//! agreements, at any moment.
+//! The users of a node. At random times they file, correct and withdraw records, and change
+//! agreements.
 
 use precinto_exchange::{Entry, Ledger, Opening, Wanted};
 use precinto_protocol::{
@@ -24,13 +24,13 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// Records of one member: few, so that they are corrected.
+/// Number of record ids per member. It is small, so that records are often corrected.
 const RECORDS: u64 = 6;
 
-/// Agreements that a member has at a time.
+/// A member proposes no new agreement while it is a party to this many.
 const MAX_AGREEMENTS: usize = 5;
 
-/// The schema that all of them state.
+/// The schema hash of every record.
 const SCHEMA: Hash = Hash([9; 32]);
 
 /// The field that some agreements withhold.
@@ -40,7 +40,7 @@ const AUTHOR: &str = "/author";
 type Deed = (&'static str, Vec<u8>);
 
 impl Process {
-    /// Somebody does something, which may come to nothing.
+    /// Performs a random user action, which may have no effect.
     ///
     /// # Errors
     /// See [`crate::stage::Stop`].
@@ -61,8 +61,8 @@ impl Process {
         self.request(Request { step: nobody(), ask }, stage)
     }
 
-    /// Puts a version of a record into the store, as a node does before its transaction is sent.
-    /// Now and then another document lies there than the one that is notarized.
+    /// Stores a new version of a record, as a node does before it submits the transaction.
+    /// Sometimes the stored document deliberately differs from the notarized one.
     fn file(
         &mut self,
         member: &MemberId,
@@ -110,7 +110,7 @@ impl Process {
     }
 }
 
-/// Proposes an agreement, or changes how the member stands to one.
+/// Returns a call that proposes, signs, suspends, resumes or leaves an agreement.
 fn decide(member: &MemberId, agreements: &[Agreement], stage: &mut Stage) -> Option<Deed> {
     let own = agreements.iter().filter_map(|it| Some((it, it.party(member)?)));
     let own: Vec<_> = own.filter(|(_, party)| party.left_ms.is_none()).collect();
@@ -158,7 +158,7 @@ fn propose(member: &MemberId, stage: &mut Stage) -> Deed {
     ("propose", cbor::encode(&Propose { id, parties, terms }))
 }
 
-/// A record as stores keep it. Nobody searches here.
+/// Builds a vault entry. It has no search terms, because the simulation does not search.
 pub(super) fn entry(owner: &MemberId, wanted: &Wanted, opening: Opening, text: String) -> Entry {
     Entry {
         commitment: wanted.commitment,

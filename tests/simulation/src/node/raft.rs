@@ -1,4 +1,4 @@
-//! The raft thread: inputs go in, outputs are handed on.
+//! The raft thread, which feeds inputs to the replica and dispatches its outputs.
 
 use precinto_consensus::{Fitness, Input, Output, Status};
 
@@ -9,10 +9,11 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// Inputs within this time are answered together.
+/// Longest delay before the outputs are dispatched, in microseconds. Inputs within that time form
+/// one batch.
 const BATCH: u64 = 200;
 
-/// How long a snapshot takes to build.
+/// Time needed to build a snapshot.
 const BUILD: u64 = 30 * MS;
 
 impl Process {
@@ -23,12 +24,12 @@ impl Process {
         self.soon_hand_on(stage);
     }
 
-    /// From now on the node is fit for this.
+    /// Sets whether the replica may lead and accept entries.
     pub(crate) fn set_fitness(&mut self, fitness: Fitness, stage: &mut Stage) {
         self.feed(Input::Fitness(fitness), stage);
     }
 
-    /// What the replica says of itself.
+    /// Returns the replica's status.
     pub(crate) fn status(&self) -> Status {
         self.replica.status()
     }
@@ -73,7 +74,7 @@ impl Process {
 
     fn rest(&mut self, output: Output, stage: &mut Stage) -> Step {
         for _ in &output.returned {
-            // It stays pending at the node that accepted it, which sends it again.
+            // The transaction stays pending at the node that accepted it, and that node resends it.
             stage.count("transactions returned");
         }
         for alarm in &output.alarms {

@@ -21,10 +21,10 @@ use crate::{
     watch::told,
 };
 
-/// How long the leader may take to answer a forwarded submission, as in a node.
+/// Time limit for the leader's reply to forwarded transactions, as in a real node.
 const FORWARD_WITHIN: u64 = 2 * SECOND;
 
-/// A read that waits until it may be answered.
+/// A client's read that has no response yet.
 pub(crate) struct ReadFor {
     step: ClientStep,
     method: &'static str,
@@ -40,7 +40,7 @@ pub(crate) struct Forward {
 }
 
 impl Process {
-    /// A client's request arrives.
+    /// Handles a client's request.
     ///
     /// # Errors
     /// See [`crate::stage::Stop`].
@@ -102,7 +102,7 @@ impl Process {
         Ok(())
     }
 
-    /// A local read, which also tells the height it is of.
+    /// Serves a local read, and reports its height to the checker.
     fn query(&self, read: &ReadFor, stage: Option<&mut Stage>) -> Step<Say> {
         let Some((value, height)) = self.value(read) else { return Ok(Say::Unavailable) };
         if let Some(stage) = stage {
@@ -138,7 +138,7 @@ impl Process {
         }
     }
 
-    /// One request after the other, so that they arrive in order.
+    /// Forwards the next batch. Only one batch is in flight at a time, which preserves their order.
     fn forward(&mut self, leader: NodeId, mut requests: VecDeque<Batch>, stage: &mut Stage) {
         let Some(batch) = requests.pop_front() else { return };
         let (ids, items): (Vec<_>, Vec<_>) = batch.into_iter().unzip();

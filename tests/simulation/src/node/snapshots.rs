@@ -1,4 +1,4 @@
-//! Snapshots: built for followers that fell behind, fetched by a node that did.
+//! Builds and serves snapshots for lagging followers, and fetches one when this node lags.
 
 use std::collections::BTreeMap;
 
@@ -22,10 +22,10 @@ use crate::{
 /// Snapshots kept to serve: the newest, and the one before it that a peer may still be fetching.
 const KEPT: usize = 2;
 
-/// How long a chunk is waited for.
+/// Time limit for a chunk request.
 const CHUNK_WITHIN: u64 = SECOND;
 
-/// Times a chunk is asked for before the download is given up.
+/// Number of requests for one chunk after which the download fails.
 const ATTEMPTS: u32 = 5;
 
 /// The snapshots that a machine keeps, by Raft index; they outlive its processes.
@@ -48,7 +48,7 @@ pub(crate) struct Staged {
 }
 
 impl Process {
-    /// What the machine keeps when the process ends.
+    /// Takes the built snapshots, which the machine retains when the process ends.
     pub(crate) fn served(&mut self) -> Served {
         std::mem::take(&mut self.served)
     }
@@ -107,7 +107,7 @@ impl Process {
         let content = manifest.block.content;
         let time_ms = manifest.block.time_ms;
         let applied = Applied { index, term, content, time_ms };
-        // Whatever came before is over, and its files are removed.
+        // Abandon any earlier download or staged snapshot, and remove its files.
         self.fetch = None;
         self.staged = None;
         self.host.directory.remove_leftovers()?;
@@ -116,7 +116,7 @@ impl Process {
         self.ask_chunk(stage)
     }
 
-    /// Asks for the next chunk, or checks and stages what is complete.
+    /// Requests the next chunk, or verifies and stages the snapshot once it is complete.
     fn ask_chunk(&mut self, stage: &mut Stage) -> Step {
         let request = self.number();
         let Some(fetch) = &mut self.fetch else { return Ok(()) };
@@ -168,7 +168,8 @@ impl Process {
         Ok(())
     }
 
-    /// A chunk did not come in time; `false` if the number is not of one.
+    /// Retries or abandons the download after a timeout. Does nothing unless `request` is the open
+    /// chunk request.
     pub(super) fn chunk_is_late(&mut self, request: u64, stage: &mut Stage) -> Step {
         let Some(fetch) = self.fetch.as_ref().filter(|fetch| fetch.request == request) else {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The log writer: tasks gather while an fsync is under way.
+//! The log writer. Tasks accumulate during an fsync.
 
 use std::collections::VecDeque;
 
@@ -16,18 +16,18 @@ enum Job {
     Compact(SnapshotMark),
 }
 
-/// What the log writer is at.
+/// The current activity of the log writer.
 #[derive(Default)]
 enum Busy {
     #[default]
     No,
-    /// The apply thread installs a snapshot, after which the log starts anew with this task.
+    /// The apply thread is installing a snapshot. Afterwards, this task resets the log.
     Installing(WriteTask),
     /// An fsync is under way.
     Writing(Gathered),
 }
 
-/// What the log writer has to do.
+/// The log writer's queue and state.
 #[derive(Default)]
 pub(crate) struct Writer {
     jobs: VecDeque<Job>,
@@ -36,8 +36,8 @@ pub(crate) struct Writer {
 
 impl Process {
     pub(super) fn write(&mut self, task: WriteTask, stage: &mut Stage) -> Step {
-        // Whether replaced entries are gone shows if the node starts before others are written
-        // there.
+        // Crash soon, because an incomplete truncation is visible only if the node restarts before
+        // new entries overwrite the old ones.
         if task.truncate_from.is_some() && stage.random.chance(200) {
             let soon = stage.random.below(4 * stage.parameters.fsync);
             stage.after(soon, Event::Crash(self.host.node));
@@ -85,7 +85,7 @@ impl Process {
         self.wake(delay, Wake::Written, stage);
     }
 
-    /// The snapshot is in use: the log may start anew.
+    /// Resets the log, now that the snapshot is installed.
     pub(super) fn snapshot_in_use(&mut self, stage: &mut Stage) {
         if let Busy::Installing(task) = std::mem::take(&mut self.writer.busy) {
             self.start_fsync(task, stage);
@@ -101,11 +101,11 @@ impl Process {
         self.start_write(stage)
     }
 
-    /// The process ends in the middle of an fsync: what it wrote may have reached the disk, and
-    /// nobody was told.
+    /// Completes the current write without acknowledging it, as when a process dies during an
+    /// fsync.
     pub(crate) fn write_unheard(&mut self) {
         if let Busy::Writing(gathered) = std::mem::take(&mut self.writer.busy) {
-            // If it fails, it is not on the disk.
+            // A failed write is simply lost.
             let _ = gathered.write(&self.raft_log);
         }
     }

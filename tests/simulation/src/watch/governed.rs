@@ -45,7 +45,7 @@ impl Newest {
     }
 }
 
-/// A block, and what the first node that executed it made of it.
+/// A block, with the results from the first node that executed it.
 pub(super) struct Executed {
     block: Block,
     outcomes: Vec<(TransactionId, Outcome)>,
@@ -67,7 +67,8 @@ impl Watch {
         effects: &BlockEffects,
         ledger: &Ledger,
     ) -> Step {
-        // A damaged disk ends the process here, and another node is the first instead.
+        // If a damaged disk ends the process here, the next node to execute the block reports it
+        // instead.
         let newest = self.governed.then(|| Newest::read(ledger)).transpose()?;
         let block = Block::decode(&entry.block).expect("it was decoded before it was executed");
         let outcomes = effects.outcomes.iter().map(|(id, it)| (*id, it.outcome.clone())).collect();
@@ -201,7 +202,7 @@ fn closed(status: ProposalStatus) -> Option<&'static str> {
     }
 }
 
-/// Returns the name under which an action is counted that a block of `leader` enacted.
+/// Returns the counter name for an enacted action. `leader` proposed the enacting block.
 fn enacted(action: &Action, leader: Option<NodeId>) -> &'static str {
     match action {
         Action::AddMember(_) => "enacted: member admitted",

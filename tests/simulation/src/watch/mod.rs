@@ -51,37 +51,38 @@ use crate::{
 /// Heights between two comparisons of a node's whole state with the model.
 const COMPARE_EVERY: u64 = 16;
 
-/// One seed in so many executes the whole history once more.
+/// One seed in this many replays the whole history.
 const REPLAY_EVERY: u64 = 4;
 
-/// See the module.
+/// All checkers of a run, with the observations that they share.
 pub(crate) struct Watch {
-    /// The invariants of Raft.
+    /// Checks the invariants of Raft.
     pub raft: RaftChecker,
-    /// One ledger.
+    /// Checks that all nodes have the same ledger.
     pub ledger: LedgerChecker,
-    /// What clients were told.
+    /// Checks the responses to clients.
     pub client: ClientChecker,
-    /// What was signed.
+    /// Checks the signed checkpoints.
     pub checkpoint: CheckpointChecker,
-    /// Who was given which private records.
+    /// Checks the deliveries of private records.
     pub exchange: ExchangeChecker,
     /// The blocks that nodes held before they installed snapshots.
     pub held: HistoryChecker,
-    /// What the ledger must come to.
+    /// The reference model, which the ledger must match.
     pub model: Model,
-    /// What clients did.
+    /// The clients' calls.
     pub history: History,
     /// The newest configuration and proposals; those of the genesis unless the run is governed.
     pub registry: Newest,
-    /// How often each transition happened.
+    /// Counters of configuration changes, by name.
     pub counts: BTreeMap<&'static str, u64>,
     /// Whether members propose and vote.
     governed: bool,
     /// The blocks of a governed run, from which the model is rebuilt after a recovery.
     blocks: Vec<Executed>,
-    /// Every node's Raft log as it was opened last: what it holds is synced. That of a lost disk,
-    /// too: what it acknowledged counted, and only one is lost at a time.
+    /// Each node's most recently opened Raft log, whose contents are all synced. The log of a lost
+    /// disk stays here, because its acknowledgements counted towards quorums, and only one disk is
+    /// lost at a time.
     logs: BTreeMap<NodeId, RaftLog>,
     /// The most advanced time each node's clock ever showed.
     clocks: BTreeMap<NodeId, u64>,
@@ -89,7 +90,7 @@ pub(crate) struct Watch {
     groups: Vec<Membership>,
     /// The registry's nodes as of the highest block that changed them.
     nodes: (u64, Vec<Node>),
-    /// Everything that was executed, in order.
+    /// All executed entries, in order.
     entries: Vec<Committed>,
 }
 
@@ -101,7 +102,7 @@ fn covers(logs: &BTreeMap<NodeId, RaftLog>, node: NodeId, entry: SnapshotMark) -
 }
 
 impl Watch {
-    /// At the genesis.
+    /// Creates the checkers at the genesis.
     pub(crate) fn new(genesis: &Genesis, governed: bool) -> Watch {
         let group = Membership::wanted(&genesis.nodes);
         Watch {
@@ -133,21 +134,22 @@ impl Watch {
         &self.nodes.1
     }
 
-    /// A node's clock shows this.
+    /// Records a reading of a node's clock.
     pub(crate) fn clock(&mut self, node: NodeId, now_ms: u64) {
         let most = self.clocks.entry(node).or_default();
         *most = now_ms.max(*most);
     }
 
-    /// A node's process starts with what it found.
+    /// Checks the storage with which a node's process starts.
     ///
     /// # Errors
-    /// See the checkers.
+    /// A checker finds a violation.
     pub(crate) fn started(&mut self, node: NodeId, log: &RaftLog, ledger: &Ledger) -> Verdict {
         self.logs.insert(node, log.clone());
         let head = ledger.head().expect("an opened ledger has a genesis");
         self.raft.started(node, &restart(log, head.applied.index))?;
-        // Of a change whose write failed and was on disk all the same, nobody else need have told.
+        // A membership change can reach the disk although its write failed. No other node may have
+        // reported that change yet.
         let group = cbor::decode(&head.membership).expect("an opened ledger has a group");
         self.grouped(node, head.applied.index, &group)?;
         self.ledger.opened(node, &seen(&head.block))?;
@@ -157,10 +159,10 @@ impl Watch {
         self.checkpoint.restarted(node, signed)
     }
 
-    /// What a replica put out.
+    /// Checks a replica's output.
     ///
     /// # Errors
-    /// See the checkers.
+    /// A checker finds a violation.
     pub(crate) fn output(
         &mut self,
         node: NodeId,
@@ -180,10 +182,11 @@ impl Watch {
         raft.observed(status, &durable)
     }
 
-    /// A node executed an entry; `group` is in force since, and its ledger is `ledger`.
+    /// Checks an executed entry. `group` and `ledger` are the node's membership and ledger after
+    /// the entry.
     ///
     /// # Errors
-    /// See the checkers.
+    /// A checker finds a violation.
     pub(crate) fn applied(
         &mut self,
         node: NodeId,
@@ -212,7 +215,7 @@ impl Watch {
         if due { self.compare(node, &ledger.view()) } else { Ok(()) }
     }
 
-    /// This group is in force at a node from the entry at `index` on.
+    /// Records that a node uses the membership `group` from the entry at `index` on.
     fn grouped(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
         let before = self.raft.group().clone();
         self.raft.changed(node, index, group)?;
@@ -223,10 +226,10 @@ impl Watch {
         Ok(())
     }
 
-    /// A node installed a snapshot.
+    /// Checks a node's ledger after a snapshot installation.
     ///
     /// # Errors
-    /// See the checkers.
+    /// A checker finds a violation.
     pub(crate) fn installed(&mut self, node: NodeId, ledger: &Ledger) -> Verdict {
         let head = ledger.head().expect("an installed ledger has a head");
         let mark = SnapshotMark { index: head.applied.index, term: head.applied.term };
@@ -235,10 +238,10 @@ impl Watch {
         self.ledger.opened(node, &seen(&head.block))
     }
 
-    /// Compares all that a node's state holds with the model, the block's root, and other nodes.
+    /// Compares a node's complete state with the model, the block's root, and other nodes.
     ///
     /// # Errors
-    /// See the checkers; and the process ends if its state cannot be read.
+    /// A checker finds a violation, or the state cannot be read, which ends the process.
     pub(crate) fn compare(&mut self, node: NodeId, view: &LedgerView) -> Step {
         let (head, contents) = read(view).map_err(|error| Stop::Ends(error.to_string()))?;
         let at = format!("node {node}, height {}", head.height);
@@ -249,11 +252,11 @@ impl Watch {
         Ok(self.ledger.snapshot(node, head.height, contents.digest)?)
     }
 
-    /// The checks that need the whole history; a quarter of the worlds also execute it once more.
-    /// Returns the calls that were checked for linearizability, and keys of which nothing is known.
+    /// Runs the checks that need the whole history. A quarter of the runs also replay the history.
+    /// Returns the counts from [`History::check`].
     ///
     /// # Errors
-    /// See the checkers.
+    /// A checker finds a violation.
     pub(crate) fn finish(&self, channel: &Channel, seed: u64) -> Result<(usize, usize), Violation> {
         self.client.ledger(self.model.executions())?;
         if seed.is_multiple_of(REPLAY_EVERY) {
@@ -265,7 +268,8 @@ impl Watch {
         self.history.check()
     }
 
-    /// No majority of any group lets a block pass that is later than this.
+    /// Returns the latest block time that a majority of any past or current membership could have
+    /// accepted.
     fn latest_ms(&self) -> u64 {
         let clock = |node: &NodeId| self.clocks.get(node).copied().unwrap_or_default();
         let latest = self.groups.iter().map(|group| latest_time(group.voters.iter().map(clock)));
@@ -298,7 +302,7 @@ fn restart(log: &RaftLog, applied: u64) -> Restart {
     }
 }
 
-/// A node's whole state, in the forms in which the checkers want it.
+/// A node's complete state, in the formats that the checkers need.
 struct State {
     payloads: Contents,
     entries: BTreeMap<StateKey, Entry>,
@@ -335,7 +339,7 @@ fn read(view: &LedgerView) -> Result<(BlockSummary, State), Box<dyn std::error::
     Ok((head, state))
 }
 
-/// Executes everything once more, on an empty disk.
+/// Replays all entries on an empty disk.
 fn replay(channel: &Channel, entries: &[Committed]) -> Result<Vec<BlockSeen>, Violation> {
     let failed = |error: &dyn Display| Violation::new("ledger", format!("executed again: {error}"));
     let directory = ChannelDirectory::in_memory(MemoryVolume::new());
@@ -357,10 +361,10 @@ fn replay(channel: &Channel, entries: &[Committed]) -> Result<Vec<BlockSeen>, Vi
     Ok(blocks)
 }
 
-/// What a stored outcome tells a client.
+/// Decodes a stored outcome into the status and result for a client.
 ///
 /// # Errors
-/// If it cannot be read.
+/// If the outcome cannot be decoded.
 pub(crate) fn told(bytes: &[u8]) -> Result<(Told, Vec<u8>), cbor::CborError> {
     let record: OutcomeRecord = cbor::decode(bytes)?;
     let rejected = match record.outcome {
