@@ -24,72 +24,71 @@ use tokio::{
 
 use crate::{dice::Dice, told::Book};
 
-/// Registers of a round. Few, so that clients meet at each.
+/// Number of registers in a round. It is small, so that clients contend for each register.
 const KEYS: usize = 8;
 
-/// Writes to a register. The contract lets an authorization change 128 times, and with it those
-/// that read its history afford that.
+/// Maximum number of writes to a register. The contract lets an authorization change 128 times,
+/// which bounds the cost of reading its history.
 const MOST_WRITES: u64 = 120;
 
-/// Clients that certify the same operator.
+/// Number of clients that try to certify the same operator.
 const RIVALS: u64 = 4;
 
-/// Clients that write and read, each one operation after the other.
+/// Number of clients. Each client runs one operation at a time.
 const CLIENTS: usize = 6;
 
-/// How long a node may take to answer before another one is asked. Nodes wait a second less for a
-/// commit, so that an answer tells more than that there was none.
+/// Time after which a client tries another node. Nodes wait one second less for a commit, so that
+/// the client gets a status instead of a timeout.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
-/// How long a client goes on with one transaction before it turns to something else. What became of
-/// it is asked when the round is over.
+/// Time for which a client retries one transaction. After that, the transaction's status is
+/// requested only at the end of the round.
 const PATIENCE: Duration = Duration::from_secs(6);
 
-/// How long a transaction may remain open once everything is healed.
+/// Time within which a transaction must become final after all faults have ended.
 const SETTLED_WITHIN: Duration = precinto_cluster_tests::PATIENCE;
 
-/// Pause after an answer that says to come again.
+/// Pause before a retry.
 const PAUSE: Duration = Duration::from_millis(30);
 
-/// Pause between operations of a client: a busy network, not one that does nothing else.
+/// Longest pause between two operations of a client. It keeps the network busy but not saturated.
 const THINKING_MS: u64 = 60;
 
 /// Pause between two local reads.
 const LOOK_EVERY: Duration = Duration::from_millis(25);
 
-/// Where clients work: the nodes, in whose name they sign, and where they write down what they are
-/// told.
+/// The connections, signing key and history that clients use in all rounds.
 #[derive(Clone)]
 pub struct Desk {
     /// The nodes, by their numbers.
     pub nodes: BTreeMap<u64, Client>,
-    /// Who signs.
+    /// The signer of all transactions.
     pub author: Arc<Author>,
-    /// What clients were told, also in other rounds.
+    /// The responses that clients received in all rounds.
     pub book: Arc<Book>,
 }
 
-/// What the clients of a round share.
+/// The state that the clients of one round share.
 pub struct Office {
     desk: Desk,
     round: u64,
     registers: Vec<Register>,
     claims: AtomicU64,
-    /// What became of them.
+    /// The final statuses of the competing certifications, by claim number.
     claimed: Mutex<BTreeMap<u64, Vec<Status>>>,
     stop: AtomicBool,
-    /// What clients gave up waiting for.
+    /// Transactions that had no final status when their client stopped retrying.
     open: Mutex<Vec<Write>>,
 }
 
 struct Register {
     operator: Operator,
-    /// How often it was written: the last number it was to have.
+    /// Number of writes so far, which is also the value of the latest write.
     writes: AtomicU64,
 }
 
-/// A transaction, and since when it may take effect.
+/// A transaction, with the earliest time at which it may take effect.
 struct Write {
     transaction: Transaction,
     purpose: Purpose,
@@ -98,17 +97,17 @@ struct Write {
 
 #[derive(Clone, Copy)]
 enum Purpose {
-    /// A register is to have a number.
+    /// Sets the register with this index to this value.
     Set(usize, u64),
-    /// An operator is to be certified, as others want it, too.
+    /// Certifies the operator of this claim number, in competition with other clients.
     Claim(u64),
 }
 
-/// Clients at work.
+/// The tasks of the running clients.
 pub struct Clients(Vec<JoinHandle<()>>);
 
 impl Office {
-    /// Certifies the registers of a round, at nodes that are well.
+    /// Certifies the operators that serve as the round's registers. The nodes must be healthy.
     pub async fn open(desk: Desk, round: u64, dice: &mut Dice) -> Arc<Office> {
         let register = |key| Register {
             operator: desk.author.operator(&format!("R{round}N{key}")),
@@ -135,7 +134,7 @@ impl Office {
         self.desk.author.signer.sign(call)
     }
 
-    /// Sends the clients to work.
+    /// Starts the clients.
     pub fn send_clients(self: &Arc<Self>, dice: &mut Dice) -> Clients {
         self.stop.store(false, Ordering::Relaxed);
         let work = |_| tokio::spawn(self.clone().work(dice.fork()));
@@ -155,7 +154,7 @@ impl Office {
         }
     }
 
-    /// Gives a register a number that it never had.
+    /// Writes a new, unique value to a random register.
     async fn write(&self, dice: &mut Dice) {
         let key = any_key(dice);
         let Register { operator, writes } = &self.registers[key];
@@ -166,7 +165,7 @@ impl Office {
         }
     }
 
-    /// Certifies an operator that other clients certify at the same time: one of them can.
+    /// Certifies an operator in competition with other clients. Exactly one client must succeed.
     async fn claim(&self, dice: &mut Dice) {
         let claim = self.claims.fetch_add(1, Ordering::Relaxed) / RIVALS;
         let operator = self.desk.author.operator(&format!("C{}N{claim}", self.round));
@@ -182,7 +181,7 @@ impl Office {
         }
     }
 
-    /// Notes what became of a transaction.
+    /// Records the final status of a transaction.
     fn close(&self, write: &Write, status: Status) {
         match write.purpose {
             Purpose::Set(key, number) => {
@@ -194,8 +193,8 @@ impl Office {
         }
     }
 
-    /// Submits the same bytes, at one node and another, until their status is final; `None` if it
-    /// is not within that time.
+    /// Resubmits a transaction to random nodes until its status is final. Returns `None` after
+    /// `within`.
     async fn submit(
         &self,
         transaction: &Transaction,
@@ -225,7 +224,7 @@ impl Office {
         None
     }
 
-    /// Reads a register, not older than the question.
+    /// Runs a linearizable read of a random register.
     async fn read(&self, dice: &mut Dice) {
         let key = any_key(dice);
         let invoked = self.desk.book.now();
@@ -234,7 +233,7 @@ impl Office {
         self.desk.book.done(key, invoked, RegisterCall::Read(number(&answer)));
     }
 
-    /// Reads every register afresh, as soon as that is possible.
+    /// Runs a linearizable read of every register, retrying until each read succeeds.
     pub async fn read_all(&self, dice: &mut Dice) {
         let deadline = Instant::now() + SETTLED_WITHIN;
         for key in 0..KEYS {
@@ -251,7 +250,7 @@ impl Office {
         }
     }
 
-    /// Asks nodes one after the other for what they know, however old.
+    /// Runs local reads, which may be stale, on each node in turn.
     async fn look(self: Arc<Self>) {
         while !self.stop.load(Ordering::Relaxed) {
             for &node in self.desk.nodes.keys() {
@@ -271,7 +270,7 @@ impl Office {
         match timeout(ANSWER_WITHIN, asked).await.ok()? {
             Ok(answer) => Some(answer),
             Err(error) => {
-                // A node that starts may be behind the certification.
+                // A restarted node may not have executed the certification yet.
                 let behind = consistency == Consistency::Local
                     && error.code() == Some("unknown-authorization");
                 assert!(behind || error.retryable(), "node {node}: {error:?}");
@@ -286,7 +285,7 @@ impl Office {
         (node, &self.desk.nodes[&node])
     }
 
-    /// Calls the clients back, and asks what became of what they gave up waiting for.
+    /// Stops the clients, and waits for the final status of every open transaction.
     pub async fn settle(&self, clients: Clients, dice: &mut Dice) {
         self.stop.store(true, Ordering::Relaxed);
         for client in clients.0 {
@@ -315,7 +314,8 @@ fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock()
 }
 
-/// A register's number as the private record that the terms name.
+/// Encodes a register's value as the hash of a private record, which an authorization's terms can
+/// hold.
 fn record(number: u64) -> Hash {
     let mut bytes = [0; 32];
     bytes[..8].copy_from_slice(&number.to_be_bytes());

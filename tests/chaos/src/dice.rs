@@ -1,18 +1,18 @@
-//! What is drawn from a seed.
+//! The seeded random number generator.
 
 use std::{ops::RangeInclusive, time::Duration};
 
-/// A generator (SplitMix64): the same seed, the same draws.
+/// A SplitMix64 generator. The same seed gives the same sequence.
 #[derive(Debug)]
 pub struct Dice(u64);
 
 impl Dice {
-    /// The generator of a seed.
+    /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Dice {
         Dice(seed)
     }
 
-    /// Another one, whose draws do not depend on how many are taken here later.
+    /// Returns a new generator whose sequence does not depend on later use of this generator.
     pub fn fork(&mut self) -> Dice {
         Dice(self.next())
     }
@@ -24,29 +24,29 @@ impl Dice {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number of the range.
+    /// Returns a number in `range`.
     pub fn within(&mut self, range: RangeInclusive<u64>) -> u64 {
         let (first, last) = range.into_inner();
         first + self.next() % (last - first + 1)
     }
 
-    /// A time of so many milliseconds.
+    /// Returns a duration in `range`, which is in milliseconds.
     pub fn millis(&mut self, range: RangeInclusive<u64>) -> Duration {
         Duration::from_millis(self.within(range))
     }
 
-    /// Whether something of this chance happens.
+    /// Returns true with a probability of `chance` in 1,000.
     pub fn per_mille(&mut self, chance: u64) -> bool {
         self.next() % 1000 < chance
     }
 
-    /// One of these. There must be one.
+    /// Returns a random element of `from`, which must not be empty.
     pub fn pick<T: Copy>(&mut self, from: &[T]) -> T {
         let index = self.next() % from.len() as u64;
         from[index as usize]
     }
 
-    /// `count` of these (at most all), in any order.
+    /// Returns up to `count` distinct elements of `from`, in random order.
     pub fn some<T: Copy>(&mut self, from: &[T], count: usize) -> Vec<T> {
         let mut left = from.to_vec();
         let count = count.min(left.len());

@@ -18,7 +18,7 @@ use crate::{
     pool::{self, ANSWER_WITHIN, COMMIT_WITHIN, OWNER, PARTNERS, PAUSE, TYPE},
 };
 
-/// Findings that are erased in each round, and bits that are flipped.
+/// Number of findings erased in each round, and also the number of bits flipped.
 const COUNT: u32 = 3;
 
 /// Findings that are being withdrawn, each with its traces at the partners.
@@ -107,7 +107,7 @@ impl Erasures {
 }
 
 /// Flips bits in the database of a stopped node's vault, one at a time. `fsck` must report each
-/// flip that costs a record.
+/// flip that makes a record unreadable.
 pub(crate) fn flip_bits(network: &Network, node: u64, dice: &mut Dice) {
     let directory = network.node(node).directory();
     let holds_data =

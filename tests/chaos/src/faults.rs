@@ -1,4 +1,4 @@
-//! What is done to a network in a round, drawn from its seed.
+//! Generates the faults of a round from the round's seed.
 
 use std::{fmt, time::Duration};
 
@@ -9,55 +9,57 @@ use crate::{
     links::{Fate, Rule, SlowLink},
 };
 
-/// Faults of a round.
+/// Maximum number of faults in a round.
 const FAULTS: u64 = 4;
 
-/// How long a fault lasts, in milliseconds: from a hiccup to several elections.
+/// Duration of a fault in milliseconds. The longest faults span several elections.
 const LASTS_MS: std::ops::RangeInclusive<u64> = 200..=5_000;
 
-/// Whom it is done to.
+/// The nodes that a fault affects.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Target {
-    /// The node that leads when it begins.
+    /// The node that leads when the fault begins.
     Leader,
-    /// These.
+    /// The nodes with these ids.
     Nodes(Vec<u64>),
 }
 
-/// What is done.
+/// A fault that can be injected.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Fault {
-    /// The process is killed (SIGKILL), and started again in the end.
+    /// The process is killed (SIGKILL), and restarted when the fault ends.
     Kill(Target),
-    /// The process does not run (SIGSTOP), nor notices.
+    /// The process is suspended (SIGSTOP).
     Freeze(Target),
-    /// The process is asked to end (SIGTERM), hands over if it leads, and is started again at once.
+    /// The process stops gracefully (SIGTERM), transferring any leadership, and is restarted
+    /// immediately.
     Restart(Target),
-    /// There is no byte left on its disk.
+    /// The node's disk has no free space.
     FullDisk(Target),
-    /// Its clock is so many milliseconds off.
+    /// The node's clock is shifted by this many milliseconds.
     ClockOff(Target, i64),
-    /// Packets between nodes are lost, late or doubled, or pass a slow link.
+    /// Packets between nodes are lost, delayed or duplicated, or pass a slow link.
     Links(Vec<Rule>),
 }
 
-/// A fault, and when.
+/// A fault with its start and end times.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Planned {
-    /// From the beginning of the round.
+    /// Start time, measured from the start of the round.
     pub begins: Duration,
-    /// From the beginning of the round, later.
+    /// End time, measured from the start of the round.
     pub ends: Duration,
-    /// What is done.
+    /// The fault to inject.
     pub fault: Fault,
 }
 
-/// Which faults can be done on this machine, beside those of processes and clocks.
+/// The optional kinds of fault that this machine supports. Process and clock faults are always
+/// available.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Kinds {
-    /// Links have faults.
+    /// Whether link faults can be injected.
     pub links: bool,
-    /// Disks are small enough to be filled.
+    /// Whether the disks are small enough to be filled.
     pub disks: bool,
 }
 
@@ -93,18 +95,20 @@ fn one_target(dice: &mut Dice) -> Target {
     if dice.per_mille(500) { Target::Leader } else { Target::Nodes(vec![dice.pick(&NODES)]) }
 }
 
-/// The leader, one, or a majority.
+/// Picks the leader, one random node, or a majority of the voters.
 fn victims(dice: &mut Dice) -> Target {
     if dice.per_mille(250) { Target::Nodes(dice.some(&VOTERS, 2)) } else { one_target(dice) }
 }
 
-/// Disks of voters only are small. Each of them full: nothing can be written anywhere.
+/// Picks some voters, because only voters have small disks. If all are picked, the network can
+/// write nothing.
 fn disks(dice: &mut Dice) -> Target {
     let count = dice.within(1..=VOTERS.len() as u64);
     Target::Nodes(dice.some(&VOTERS, count as usize))
 }
 
-/// Some seconds, within what is tolerated or beyond, or an hour.
+/// Picks a clock shift in milliseconds: some seconds, within or beyond the nodes' tolerance, or an
+/// hour.
 fn clock(dice: &mut Dice) -> i64 {
     let ms = dice.pick(&[500, 5_000, 25_000, 3_600_000]);
     if dice.per_mille(500) { ms } else { -ms }
@@ -116,12 +120,12 @@ fn links(dice: &mut Dice) -> Vec<Rule> {
     let some = dice.some(&NODES, count);
     let rest: Vec<u64> = NODES.into_iter().filter(|node| !some.contains(node)).collect();
     match dice.within(0..=6) {
-        // A split.
+        // A partition in both directions.
         0 | 1 => vec![rule(&some, &rest, Fate::Cut), rule(&rest, &some, Fate::Cut)],
-        // They hear, and are not heard; or the reverse.
+        // A one-way partition.
         2 => vec![rule(&some, &rest, Fate::Cut)],
         3 => vec![rule(&rest, &some, Fate::Cut)],
-        // Two do not reach each other, and everybody else does.
+        // Two voters cannot reach each other, but all other links work.
         4 => {
             let pair = dice.some(&VOTERS, 2);
             vec![rule(&pair, &pair, Fate::Cut)]

@@ -1,4 +1,4 @@
-//! Being where namespaces may be made and file systems mounted: as root of a user namespace.
+//! Enters a user namespace as root, where the tests may create namespaces and mount file systems.
 
 use std::{
     env, io,
@@ -11,10 +11,10 @@ use precinto_cluster_tests::NODES;
 
 use crate::{dice::Dice, links::Links, site::Means};
 
-/// Set for the program that runs inside.
+/// Environment variable that is set once the process runs inside the namespaces.
 const INSIDE: &str = "PRECINTO_CHAOS_INSIDE";
 
-/// Everything that is needed there, done once.
+/// Shell command that tries each privileged operation that the tests need.
 const PROBE: &str = "ip tuntap add probe mode tun && mount -t tmpfs probe /mnt";
 
 fn unshare() -> Command {
@@ -23,14 +23,14 @@ fn unshare() -> Command {
     command
 }
 
-/// Starts this program again, in the same process, inside new namespaces, and there says what can
-/// be done; where the machine does not allow it, nothing of it can, and the reason is given.
+/// Re-executes this binary inside new namespaces, and there returns the available capabilities. If
+/// the machine forbids namespaces, returns no capabilities and the reason.
 ///
 /// # Errors
-/// If the program cannot be started again, or links cannot be made all the same.
+/// If the binary cannot be re-executed, or the links cannot be created.
 ///
 /// # Panics
-/// Without a runtime of tokio.
+/// If called outside a tokio runtime.
 pub fn enter() -> io::Result<(Means, Option<String>)> {
     if env::var_os(INSIDE).is_some() {
         let links = Some(Arc::new(Links::make(&NODES, Dice::new(0))?));

@@ -1,4 +1,4 @@
-//! What the nodes have executed, as all of them tell it.
+//! Reads the executed blocks from all nodes, and compares them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use precinto_protocol::transaction::TransactionId;
 
 use crate::told;
 
-/// All that was executed, up to a height.
+/// All transactions that were executed up to `height`.
 #[derive(Default)]
 pub(crate) struct Ledger {
     height: u64,
@@ -17,8 +17,8 @@ pub(crate) struct Ledger {
 }
 
 impl Ledger {
-    /// Reads on at every node, once all have arrived at one height, and asserts that they agree
-    /// about every block that they have: a node that caught up by a snapshot has not all of them.
+    /// Waits until all nodes have the same height, reads their new blocks, and asserts that the
+    /// blocks are equal. A node that installed a snapshot may lack some blocks.
     pub(crate) async fn read_on(&mut self, network: &Network) {
         let ids = network.ids();
         let height = audit::assert_agreement(network, &ids).await;
@@ -47,7 +47,7 @@ impl Ledger {
     }
 }
 
-/// Those of the blocks from `from` to `to` that a node has.
+/// Returns the blocks from height `from` to `to`, skipping any that the node lacks.
 async fn blocks(client: &Client, from: u64, to: u64) -> Vec<BlockDetail> {
     let mut blocks = Vec::new();
     for height in from..=to {

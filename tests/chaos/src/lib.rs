@@ -39,7 +39,7 @@ mod trial;
 
 pub use trial::Trial;
 
-/// Tells whoever watches.
+/// Prints a progress line.
 #[expect(clippy::print_stdout, reason = "a program that is watched")]
 pub fn say(line: impl std::fmt::Display) {
     println!("chaos: {line}");

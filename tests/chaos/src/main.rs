@@ -10,22 +10,22 @@ use clap::Parser;
 use precinto_chaos::{Trial, inside, say, site::Means, slow};
 use precinto_cluster_tests::Program;
 
-/// Rounds on one network. Its ledger would fill the disks of more, and a failure is repeated from
-/// the beginning of its network.
+/// Maximum number of rounds on one network. More rounds would fill the small disks, and reproducing
+/// a failure repeats all earlier rounds of its network.
 const ROUNDS_PER_NETWORK: u64 = 10;
 
-/// Harms a network of real processes under load, round after round, and checks after each that
-/// nothing is lost, doubled or contradicted.
+/// Inject faults into a network of real processes under load, and check after each round that
+/// nothing is lost, duplicated or contradicted.
 #[derive(Parser)]
 struct Options {
-    /// How many rounds.
+    /// Run this many rounds.
     #[arg(long, default_value_t = 10)]
     rounds: u64,
-    /// What the first network is drawn from; each further one from the next number. By default from
-    /// the clock.
+    /// Use this seed for the first network, and the following numbers for later networks. The
+    /// default comes from the clock.
     #[arg(long)]
     seed: Option<u64>,
-    /// During how many seconds of a round faults begin.
+    /// Start faults during this many seconds of each round.
     #[arg(long, default_value_t = 8)]
     seconds: u64,
     /// Run the fixed scenario instead of rounds: import 1,000 records at 200 ms round trip and 2

@@ -1,7 +1,7 @@
-//! Private records that travel while nodes fail.
+//! Shares private records while nodes fail.
 //!
-//! Two members and the owner have an agreement, the third voter's has none. One client files
-//! findings at the owner's node, each until the ledger has it.
+//! The owner has an agreement with two members, but not with the third voter's member. One client
+//! files findings at the owner's node, and retries each finding until it is committed.
 
 use std::{
     sync::{
@@ -26,19 +26,19 @@ pub(crate) const TYPE: &str = "control-result";
 const FINDING: &str =
     include_str!("../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
 
-/// The owner's node, its partners', and one whose member has no agreement.
+/// The node at which the findings are filed.
 pub(crate) const OWNER: u64 = 1;
 pub(crate) const PARTNERS: [u64; 2] = [2, 4];
 const STRANGER: u64 = 3;
 
-/// How long a node may take to answer, and to commit.
+/// Time limit for a node's response.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 pub(crate) const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
-/// Pause between findings, and before one is filed once more.
+/// Pause between findings, and before a retry.
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 
-/// The pool, and how many findings are in it.
+/// The state of the client that files findings.
 #[derive(Default)]
 pub(crate) struct Pool {
     filed: AtomicUsize,
@@ -46,13 +46,13 @@ pub(crate) struct Pool {
 }
 
 impl Pool {
-    /// Has the agreement signed.
+    /// Signs the agreement between the owner and its partners.
     pub(crate) async fn agree(network: &Network) -> Arc<Pool> {
         network.pool(TYPE, &[&[OWNER], &PARTNERS[..]].concat()).await;
         Arc::default()
     }
 
-    /// Sends the client to work.
+    /// Starts the client.
     pub(crate) fn open(self: &Arc<Self>, network: &Network) -> JoinHandle<()> {
         self.stop.store(false, Ordering::Relaxed);
         tokio::spawn(self.clone().work(network.client(OWNER)))
@@ -69,8 +69,8 @@ impl Pool {
         }
     }
 
-    /// Lets the client finish, and asserts that partners have every finding, and nobody else has
-    /// one; how many there are.
+    /// Stops the client, and asserts that the partners hold every finding and the other member
+    /// holds none. Returns the number of findings.
     pub(crate) async fn close(&self, client: JoinHandle<()>, network: &Network) -> usize {
         self.stop.store(true, Ordering::Relaxed);
         client.await.expect("the client does not panic");
@@ -99,8 +99,8 @@ pub(crate) fn finding(reference: &str) -> Box<RawValue> {
     RawValue::from_string(record.to_string()).expect("it is JSON")
 }
 
-/// Whether the ledger has the finding now. The same again changes nothing, so it is filed until it
-/// has.
+/// Files a finding, and returns whether it is committed. Filing is idempotent, so callers may
+/// retry.
 pub(crate) async fn file(client: &Client, document: &RawValue) -> bool {
     let documents = [document.to_owned()];
     let filing = client.file_records(TYPE, &documents, BatchMode::Strict, Some(COMMIT_WITHIN));

@@ -1,4 +1,4 @@
-//! A network to which things are done, and undone.
+//! Injects faults into a network, and removes them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,19 +21,21 @@ use crate::{
     told::Book,
 };
 
-/// Two databases with their preallocated logs, the reserve, and ten rounds.
+/// Size of a voter's disk: enough for two databases with preallocated logs, the reserve, and ten
+/// rounds.
 const DISK: &std::ffi::CStr = c"size=512m";
 
-/// The least reserve that may be configured, so that little memory does for a disk.
+/// Configures the smallest allowed reserve, so that the in-memory disks can be small.
 const RESERVE: (&str, &str) = ("# reserve_mib = 256", "reserve_mib = 64");
 
-/// What takes the room on a full disk.
+/// Name of the file that fills a disk.
 const FILLER: &str = "filler";
 
-/// How long a node may take to say who leads.
+/// Time limit for the status request that finds the leader.
 const TELLS_WITHIN: Duration = Duration::from_millis(300);
 
-/// What harm can be done on this machine, beside that to processes and clocks.
+/// The optional fault injection that this machine supports. Process and clock faults are always
+/// available.
 #[derive(Clone, Default)]
 pub struct Means {
     /// Links that may have faults. One network uses them at a time.
@@ -43,31 +45,31 @@ pub struct Means {
 }
 
 impl Means {
-    /// The faults that these allow.
+    /// Returns the kinds of fault that can be injected.
     pub fn kinds(&self) -> Kinds {
         Kinds { links: self.links.is_some(), disks: self.disks }
     }
 }
 
-/// A network, and what was done to it and not yet undone.
+/// A network with its active faults.
 pub struct Site {
     /// The network.
     pub network: Network,
     links: Option<Arc<Links>>,
-    /// Voters' data directories, where these are disks of their own.
+    /// The voters' data directories, if each is mounted as a separate disk.
     disks: BTreeMap<u64, PathBuf>,
     down: BTreeSet<u64>,
     frozen: BTreeSet<u64>,
     full: BTreeSet<u64>,
-    /// Whose disk was full in this round.
+    /// The nodes whose disk was full at some time in this round.
     filled: BTreeSet<u64>,
-    /// By the number of the fault.
+    /// The active link rules, by fault number.
     rules: BTreeMap<usize, Vec<Rule>>,
     targets: BTreeMap<usize, Vec<u64>>,
 }
 
 impl Site {
-    /// A network with the means to harm it; its nodes are not running yet.
+    /// Creates a network that is prepared for fault injection. No node is started.
     pub async fn make(means: Means) -> Site {
         let Means { links, disks: small_disks } = means;
         let mut network = match &links {
@@ -100,7 +102,7 @@ impl Site {
         }
     }
 
-    /// Packets that were sent so far over links that may have faults, and those that were lost.
+    /// Returns the numbers of packets sent and dropped on the simulated links.
     pub fn packets(&self) -> (u64, u64) {
         self.links.as_ref().map_or((0, 0), |links| links.packets())
     }
@@ -132,7 +134,7 @@ impl Site {
         self.targets.insert(number, targets);
     }
 
-    /// Ends it.
+    /// Ends fault `number` of the round.
     pub fn end(&mut self, number: usize, fault: &Fault) {
         for id in self.targets.remove(&number).unwrap_or_default() {
             match fault {
@@ -148,7 +150,7 @@ impl Site {
         }
     }
 
-    /// Asserts that no node ended by itself but for want of room, and starts those that did.
+    /// Restarts the nodes that exited, and asserts that each of them had a full disk.
     pub fn revive(&mut self, book: &Book) {
         for id in NODES {
             if self.network.runs(id) {
@@ -212,7 +214,7 @@ impl Site {
         if self.frozen.contains(&id) || !self.network.runs(id) {
             return;
         }
-        // One that is only starting does not know the signal yet, and would die of it.
+        // A starting node has no signal handler yet, so SIGTERM would kill it.
         if self.network.client(id).readiness().await.is_err() {
             return;
         }
@@ -249,7 +251,7 @@ impl Site {
         links.set(self.rules.values().flatten().cloned().collect());
     }
 
-    /// Copies what is on the voters' disks to where it outlives this process.
+    /// Copies the voters' in-memory disks to directories that outlive this process.
     fn keep_disks(&self) {
         for data in self.disks.values() {
             let _ = fs::remove_file(data.join(FILLER));
@@ -273,13 +275,14 @@ impl Drop for Site {
             self.keep_disks();
         }
         for data in self.disks.values() {
-            // The network's directory could not be removed otherwise; there is nobody to tell.
+            // A mounted disk prevents removal of the network's directory. `drop` cannot report an
+            // error.
             let _ = unmount(data, UnmountFlags::DETACH);
         }
     }
 }
 
-/// Puts a data directory on a new disk in memory, with what it holds.
+/// Moves a data directory's contents to a new in-memory disk, mounted at the same path.
 fn move_to_disk(data: &Path) {
     let before = data.with_extension("before");
     assert!(copy(data, &before), "{} is copied", data.display());
@@ -289,13 +292,13 @@ fn move_to_disk(data: &Path) {
     fs::remove_dir_all(&before).expect("the directory is ours");
 }
 
-/// Whether all of it could be copied.
+/// Copies a directory, and returns whether the copy succeeded.
 fn copy(from: &Path, to: &Path) -> bool {
     let copied = Command::new("cp").args(["-a", "--sparse=always"]).arg(from).arg(to).status();
     copied.is_ok_and(|status| status.success())
 }
 
-/// Writes until there is no room at all.
+/// Writes to `file` until the disk is full.
 fn fill(file: &Path) {
     let mut file = File::create(file).expect("the disk is there");
     let bytes = vec![7; 256 * 1024];

@@ -1,4 +1,4 @@
-//! What clients were told: the history of their operations.
+//! The history of the clients' operations and of the responses that they received.
 
 use std::{collections::BTreeMap, fmt::Write as _, time::Instant};
 
@@ -10,11 +10,11 @@ use precinto_checkers::{
 use precinto_client::types::{Status, TransactionAnswer};
 use precinto_protocol::transaction::TransactionId;
 
-/// What clients did with a register, with times in microseconds of a [`Book`]. An authorization is
-/// a register: of the number that its terms name, if they name one.
+/// A client's operation on a register, with times from [`Book::now`]. Each authorization serves as
+/// a register, whose value is the optional record hash in its terms.
 pub type Done = Interval<RegisterCall<u64>>;
 
-/// Everything that clients were told, written down as they are told it.
+/// Records and checks every response that clients receive.
 pub struct Book {
     began: Instant,
     pages: Mutex<Pages>,
@@ -23,13 +23,13 @@ pub struct Book {
 #[derive(Default)]
 struct Pages {
     statuses: ClientChecker,
-    /// How often each node was started again.
+    /// The number of restarts of each node.
     starts: BTreeMap<u64, u64>,
     history: BTreeMap<usize, Vec<Done>>,
     committed: usize,
 }
 
-/// A question to a node, before it is answered.
+/// A request to a node that has not responded yet.
 #[derive(Clone, Copy, Debug)]
 pub struct Question {
     node: u64,
@@ -37,35 +37,37 @@ pub struct Question {
 }
 
 impl Book {
-    /// An empty one.
+    /// Creates an empty history.
     pub fn new() -> Book {
         Book { began: Instant::now(), pages: Mutex::default() }
     }
 
-    /// Microseconds since the book was begun.
+    /// Returns the microseconds since the history was created.
     pub fn now(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_micros()).expect("a run of less than an age")
     }
 
-    /// A node is asked.
+    /// Records the start of a request to `node`.
     pub fn ask(&self, node: u64) -> Question {
         Question { node, starts: self.pages.lock().starts.get(&node).copied().unwrap_or_default() }
     }
 
-    /// A node ends now, and starts again: to be said before it ends.
+    /// Records a node's restart. Must be called before the old process ends.
     pub fn restarted(&self, node: u64) {
         let mut pages = self.pages.lock();
         *pages.starts.entry(node).or_default() += 1;
         pages.statuses.restarted(node);
     }
 
-    /// The node answered with a status. One question is open for a transaction at a time.
+    /// Checks a status that a node returned. A transaction may have only one open request at a
+    /// time.
     pub fn status(&self, question: Question, answer: &TransactionAnswer) {
         let mut pages = self.pages.lock();
         let Question { node, starts } = question;
         let told = told(answer);
         let verdict = pages.statuses.status(node, answer.id, &told);
-        // It was told by a process that is gone, and binds the network, not the next process.
+        // The response came from a process that has ended since. The status stays final, but the
+        // new process may not know it yet.
         if pages.starts.get(&node).copied().unwrap_or_default() != starts {
             pages.statuses.restarted(node);
         }
@@ -74,7 +76,7 @@ impl Book {
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
-    /// The node answered from its own state. One such question is open at a time.
+    /// Checks the height of a local read. Only one local read may be open at a time.
     pub fn local_read(&self, question: Question, height: u64) {
         let mut pages = self.pages.lock();
         let Question { node, starts } = question;
@@ -84,20 +86,21 @@ impl Book {
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
-    /// A client has done something with a register, beginning at a time of [`Book::now`].
+    /// Records an operation on a register that has just completed. `invoked` comes from
+    /// [`Book::now`].
     pub fn done(&self, key: usize, invoked: u64, call: RegisterCall<u64>) {
         let returned = Some(self.now());
         let done = Interval { invoked, returned, call };
         self.pages.lock().history.entry(key).or_default().push(done);
     }
 
-    /// How often a client was told that something is committed.
+    /// Returns the number of responses that reported a commit.
     pub fn committed(&self) -> usize {
         self.pages.lock().committed
     }
 
-    /// Asserts that each register's history since the last call is that of one register, which
-    /// began without a number; how many operations that are.
+    /// Asserts that each register's history since the last call is linearizable, starting from an
+    /// empty register. Returns the number of operations checked.
     pub fn assert_linearizable(&self) -> usize {
         let history = std::mem::take(&mut self.pages.lock().history);
         let verdict = linear::check(&Register::default(), &history);
@@ -106,19 +109,19 @@ impl Book {
         checked.calls
     }
 
-    /// Asserts that the ledger has what clients were told, as they were told it, and nothing twice.
+    /// Asserts that the ledger agrees with every response, and executed no transaction twice.
     pub fn assert_kept(&self, ledger: impl IntoIterator<Item = (TransactionId, Execution)>) {
         let verdict = self.pages.lock().statuses.ledger(ledger);
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
-    /// How many transactions clients know to be final.
+    /// Returns the number of transactions for which a client received a final status.
     pub fn acknowledged(&self) -> usize {
         self.pages.lock().statuses.acknowledged()
     }
 
-    /// The history since it was last checked, one operation per line; also after a client has
-    /// failed.
+    /// Formats the history since the last check, one operation per line. Also works after a client
+    /// has panicked.
     pub fn text(&self) -> String {
         let pages = self.pages.lock();
         let mut text = String::from("key invoked_us returned_us call\n");
@@ -151,7 +154,7 @@ fn told(answer: &TransactionAnswer) -> Told {
     }
 }
 
-/// The code of a rejection, with which it must be the same everywhere.
+/// Returns the rejection code of a rejected transaction. All nodes must report the same code.
 pub(crate) fn rejected(status: Status, code: Option<&str>) -> Option<String> {
     (status == Status::Rejected).then(|| code.unwrap_or_default().to_owned())
 }
@@ -206,7 +209,7 @@ mod tests {
         };
         assert!(panics(|| told(None)));
         told(Some(true));
-        // The answer was on its way while the node ended.
+        // The response was in transit when the node restarted.
         told(Some(false));
     }
 

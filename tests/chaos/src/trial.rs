@@ -17,17 +17,16 @@ use crate::{
     told::Book,
 };
 
-/// Commits that show that clients are served.
+/// Number of new commits after which the network counts as recovered.
 const SOME: usize = 20;
 
-/// Raft entries that nodes keep for others, in networks where a node that was away needs a
-/// snapshot.
+/// Number of retained Raft entries that is so small that a node needs a snapshot after an outage.
 const FEW: &str = "16";
 
-/// What a node logs when it has caught up by one.
+/// The message that a node logs after it has installed a snapshot.
 const SNAPSHOT_USED: &str = "a snapshot took over";
 
-/// A network in trouble. Dropping it ends its nodes.
+/// A network under test. Dropping the trial kills its nodes.
 pub struct Trial {
     seed: u64,
     round: u64,
@@ -41,7 +40,8 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// Makes the network of a seed. Faults begin during the first `length` of each round.
+    /// Creates and starts the network for `seed`. Faults begin during the first `length` of each
+    /// round.
     pub async fn begin(seed: u64, means: Means, length: Duration) -> Trial {
         let mut dice = Dice::new(seed);
         let kinds = means.kinds();
@@ -64,7 +64,8 @@ impl Trial {
         Trial { seed, round: 0, kinds, length, plan, site, desk, pool, ledger }
     }
 
-    /// One round: harm, heal, check. Panics with what is wrong.
+    /// Runs one round: injects the faults, removes them, and checks the result. Panics if a check
+    /// fails.
     pub async fn round(&mut self) {
         self.round += 1;
         let began = Instant::now();
@@ -101,13 +102,13 @@ impl Trial {
         ));
     }
 
-    /// How often a node has caught up by a snapshot.
+    /// Returns the number of snapshots that the nodes have installed.
     fn snapshots(&self) -> usize {
         let used = |id| self.site.network.node(id).log().matches(SNAPSHOT_USED).count();
         NODES.into_iter().map(used).sum()
     }
 
-    /// Does the faults of the plan, each in its time.
+    /// Begins and ends each planned fault at its scheduled time.
     async fn harm(&mut self) {
         let began = Instant::now();
         let begins = self.plan.iter().enumerate().map(|(number, it)| (it.begins, number, true));
@@ -134,7 +135,8 @@ impl Trial {
         eventually(&what, PATIENCE, async || (book.committed() >= enough).then_some(())).await;
     }
 
-    /// Asserts that nothing is lost, doubled, contradicted or out of order; the operations checked.
+    /// Asserts that nothing is lost, duplicated, contradicted or out of order. Returns the number
+    /// of operations checked.
     async fn check(&mut self) -> usize {
         let network = &self.site.network;
         let book = &self.desk.book;
@@ -143,7 +145,7 @@ impl Trial {
         book.assert_linearizable()
     }
 
-    /// Stops all nodes, in good order or not, examines their disks and starts them again.
+    /// Stops or kills all nodes, checks their disks, and restarts them.
     async fn rest(&mut self, dice: &mut Dice) {
         let in_order = dice.per_mille(500);
         for id in NODES {
@@ -165,7 +167,7 @@ impl Trial {
         self.site.network.ready(&NODES).await;
     }
 
-    /// Asserts that what a stopped node has on its disk is whole.
+    /// Asserts that a stopped node's storage passes `fsck`.
     fn examine(&self, id: u64) {
         let network = &self.site.network;
         let mut command = network.program().command(["fsck"]);
@@ -183,7 +185,7 @@ impl Drop for Trial {
             return;
         }
         let history = self.site.network.root().join("history");
-        // The panic has said what is wrong; that there is no history is the lesser trouble.
+        // Ignore a write error, because the panic has already reported the failure.
         let _ = fs::write(&history, self.desk.book.text());
         say(format_args!("FAILED: seed {} round {}", self.seed, self.round));
         for planned in &self.plan {

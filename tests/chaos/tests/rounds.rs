@@ -1,4 +1,4 @@
-//! A few rounds, as `make chaos` does many, and the slow-link scenario.
+//! Runs a few of the rounds of `make chaos`, and the slow-link scenario.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::process::Command;

@@ -1,10 +1,10 @@
-//! Agreements under which records travel.
+//! Sets up agreements for sharing records.
 
 use precinto_client::types::{NewAgreement, Share, SharingTerms};
 
 use crate::{Network, PATIENCE, WAIT, eventually};
 
-/// Terms of one share, in force now and for good.
+/// Returns terms with one share that are in force now and never expire.
 pub fn terms(share: Share) -> SharingTerms {
     SharingTerms {
         shares: vec![share],
@@ -20,18 +20,18 @@ pub fn terms(share: Share) -> SharingTerms {
 }
 
 impl Network {
-    /// Has the members of these nodes agree to give one another all their records of a type.
+    /// Signs an agreement under which the members of `nodes` share all records of a type.
     pub async fn pool(&self, record_type: &str, nodes: &[u64]) {
         self.pool_all(&[record_type], nodes).await;
     }
 
-    /// The same for several types, in one agreement.
+    /// Like [`Network::pool`], for several record types in one agreement.
     pub async fn pool_all(&self, record_types: &[&str], nodes: &[u64]) {
         let share = |it: &&str| Share { record_type: (*it).into(), ..Share::default() };
         self.pool_shares(record_types.iter().map(share).collect(), nodes).await;
     }
 
-    /// The same with the specified limits and withheld fields.
+    /// Like [`Network::pool`], with the limits and withheld fields of `shares`.
     pub async fn pool_shares(&self, shares: Vec<Share>, nodes: &[u64]) {
         let mut terms = terms(Share::default());
         terms.shares = shares;

@@ -1,4 +1,4 @@
-//! Whether the nodes agree, and nothing acknowledged is lost or doubled.
+//! Checks that the nodes agree, and that no acknowledged transaction is lost or duplicated.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +14,11 @@ use crate::{
     wait::{PATIENCE, eventually},
 };
 
-/// A ledger's end: height, size and root of the log, root of the state.
+/// The height and the roots of a node's ledger.
 type End = (u64, u64, Hash, Hash);
 
-/// Waits until these nodes have executed the same blocks, asserts that they have the same roots,
-/// and gives their height.
+/// Waits until these nodes have the same height, asserts that they have the same roots, and returns
+/// the height.
 pub async fn assert_agreement(network: &Network, ids: &[u64]) -> u64 {
     let what = format!("nodes {ids:?} arrive at one height");
     let ends = eventually(&what, PATIENCE, async || {
@@ -39,8 +39,8 @@ pub async fn assert_agreement(network: &Network, ids: &[u64]) -> u64 {
     ends[0].1.0
 }
 
-/// Asserts that these nodes agree, block by block, and that every acknowledged transaction is
-/// committed on each of them exactly once, where it was said to be.
+/// Asserts that these nodes have the same blocks, and that every acknowledged transaction is
+/// committed exactly once, at the reported height.
 pub async fn assert_nothing_lost(network: &Network, ids: &[u64], acknowledged: &[Acknowledged]) {
     assert!(!acknowledged.is_empty(), "nothing was acknowledged: nothing is shown");
     let height = assert_agreement(network, ids).await;
@@ -79,7 +79,7 @@ pub fn assert_same_blocks(one: &[BlockDetail], other: &[BlockDetail], nodes: (u6
     }
 }
 
-/// Where each transaction was executed (a height), and what became of it there.
+/// Returns the height and status of every execution of each transaction.
 fn executed(blocks: &[BlockDetail]) -> BTreeMap<TransactionId, Vec<(u64, Status)>> {
     let mut executed: BTreeMap<TransactionId, Vec<(u64, Status)>> = BTreeMap::new();
     for block in blocks {

@@ -1,4 +1,4 @@
-//! Signing transactions with a key of one's own.
+//! Signs transactions on the client side.
 
 use std::{
     path::Path,
@@ -19,7 +19,7 @@ use precinto_protocol::{
 
 use crate::{network::Network, wait::WAIT};
 
-/// Half of how far ahead the development network lets a transaction expire.
+/// Lifetime of a transaction: half of the development network's maximum.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// Validity of an enrolled key.
@@ -46,26 +46,27 @@ impl Operator {
     }
 }
 
-/// Somebody, mostly an officer, who signs with a key of her own, enrolled by her member.
+/// A client, usually an officer, that signs with its own enrolled key.
 #[derive(Debug)]
 pub struct Author {
-    /// Her key and channel.
+    /// The author's key and channel.
     pub signer: Signer,
-    /// Her member.
+    /// The author's member.
     pub member: String,
-    /// The node through which her member enrols and revokes her.
+    /// The node through which the key is enrolled and revoked.
     node: u64,
     lookup_key: [u8; 32],
 }
 
 impl Author {
-    /// Enrols a new key with the role `officer` for the member of `node`, by its admin key. Every
-    /// node that runs knows it afterwards.
+    /// Enrols a new `officer` key for the member of `node`, using the member's admin key. Waits
+    /// until every running node has executed the enrolment.
     pub async fn enrol(network: &Network, node: u64) -> Author {
         Self::enrol_through(network, (node, node), &[Role::Officer]).await
     }
 
-    /// The same in other roles, and through another node: that of the member need not run.
+    /// Enrols a new key with `roles` for the member of node `of`. The call goes through `node`, so
+    /// the member's own node need not run.
     pub async fn enrol_through(
         network: &Network,
         (of, node): (u64, u64),
@@ -91,7 +92,7 @@ impl Author {
         author
     }
 
-    /// A node, which signs what it does by itself. It need not run.
+    /// Returns an author that signs with a node's identity key. The node need not run.
     pub fn of_node(network: &Network, node: u64) -> Author {
         let keys = network.node(node).directory().join("keys");
         let key = SigningKey::from_seed(&secret(&keys.join("identity.key")));
@@ -103,7 +104,8 @@ impl Author {
         }
     }
 
-    /// Revokes her key, by her member's admin key. Every node that runs knows it afterwards.
+    /// Revokes the author's key, using the member's admin key. Waits until every running node has
+    /// executed the revocation.
     pub async fn revoke(&self, network: &Network) {
         let revoke = Revoke { key_id: self.signer.key_id(), reason: "test".into() };
         self.administer(network, "revoke", cbor::encode(&revoke)).await;
@@ -143,7 +145,7 @@ impl Author {
         call(aeo::CONTRACT, "certify", cbor::encode(&certify))
     }
 
-    /// The unsigned change of what was certified to terms that name this private record.
+    /// Returns an unsigned amendment whose terms name the private record `record`.
     pub fn amendment(&self, operator: &Operator, record: Hash) -> NewCall {
         let amend = Amend {
             operator: operator.tag,
@@ -170,7 +172,7 @@ pub fn in_days(days: i32) -> Date {
     Date(Date::of_ms(now_ms()).0.saturating_add_signed(days))
 }
 
-/// What tests grant.
+/// Returns the terms of every test authorization.
 fn terms(record: Option<Hash>) -> Terms {
     Terms {
         types: vec![AeoType::C],
@@ -182,7 +184,7 @@ fn terms(record: Option<Hash>) -> Terms {
     }
 }
 
-/// A call for version 1 of a contract, unlike any other call of this process.
+/// Returns a call to version 1 of a contract, with a nonce that is unique in this process.
 fn call(contract: &str, method: &str, args: Vec<u8>) -> NewCall {
     static CALLS: AtomicU64 = AtomicU64::new(0);
     let mut nonce = [0; 16];
@@ -204,7 +206,7 @@ fn secret(file: &Path) -> [u8; 32] {
     secret
 }
 
-/// This machine's clock, milliseconds since 1970.
+/// Returns this machine's Unix time in milliseconds.
 pub fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).expect("it is later than 1970");
     u64::try_from(since.as_millis()).expect("it is earlier than the year 584 million")

@@ -1,4 +1,4 @@
-//! Transactions without end, and what was acknowledged of them.
+//! Submits transactions continuously, and records the acknowledged ones.
 
 use std::{
     sync::{
@@ -22,33 +22,33 @@ use tokio::{
 
 use crate::{Author, PATIENCE};
 
-/// How long one request waits for the commit. Short, so that a writer soon asks again after a node
-/// was lost.
+/// Time for which one request waits for the commit. It is short, so that a writer retries soon
+/// after a node fails.
 const WAIT: Duration = Duration::from_secs(2);
 
 /// Pause before a transaction is submitted again.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// How long a transaction may take, whatever happens to the nodes: a writer's node may be down
-/// while a test waits for something else. Shorter than the expiry of an [`Author`]'s transactions.
+/// Time limit for a commit. It is long, because a writer's node may be down while a test waits for
+/// something else, but shorter than the lifetime of an [`Author`]'s transactions.
 const COMMITTED_WITHIN: Duration = Duration::from_secs(240);
 
-/// Commits at full speed beyond those that a test waits for, so that the test's next fault meets
-/// transactions in flight.
+/// Number of extra commits at full speed after those that a test waits for, so that transactions
+/// are in flight during the test's next fault.
 const OVERRUN: usize = 20;
 
 /// Pause of a writer after each further commit. At full speed, the writers would take both cores
 /// while a test waits for something else.
 const IDLE_PAUSE: Duration = Duration::from_millis(200);
 
-/// A transaction that a node said is committed.
+/// A transaction that a node reported as committed.
 #[derive(Clone, Copy, Debug)]
 pub struct Acknowledged {
     /// The transaction.
     pub id: TransactionId,
-    /// Height of its block, as the node said.
+    /// The reported height of its block.
     pub height: u64,
-    /// When the answer arrived.
+    /// The time at which the response arrived.
     pub at: Instant,
 }
 
@@ -88,7 +88,8 @@ impl Load {
         reached.expect("a writer failed; its panic is above");
     }
 
-    /// Stops the writers, each after its present transaction; all that was acknowledged, by time.
+    /// Stops each writer after its current transaction. Returns all acknowledged transactions,
+    /// sorted by time.
     pub async fn finish(self) -> Vec<Acknowledged> {
         self.stop.store(true, Ordering::Relaxed);
         let mut all = Vec::new();
@@ -137,8 +138,8 @@ impl Writer {
         contracts.iter().find(|it| it.name == aeo::CONTRACT).expect("aeo is installed").version
     }
 
-    /// Submits the same bytes until they are committed; the height of their block, or `None` after
-    /// an upgrade of the contract.
+    /// Resubmits a transaction until it is committed. Returns the block's height, or `None` if the
+    /// contract was upgraded.
     async fn submit(&self, transaction: &Transaction) -> Option<u64> {
         loop {
             match self.client.submit(transaction, Some(WAIT)).await {

@@ -1,8 +1,8 @@
-//! What a node exports.
+//! Parses a node's Prometheus metrics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The figures of one node at one moment.
+/// The metrics of one node at one moment.
 #[derive(Debug)]
 pub struct Figures {
     families: BTreeSet<String>,
@@ -10,7 +10,7 @@ pub struct Figures {
 }
 
 impl Figures {
-    /// Of Prometheus' text format.
+    /// Parses the Prometheus text format.
     pub(crate) fn parse(text: &str) -> Figures {
         let families = text.lines().filter_map(|line| {
             line.strip_prefix("# TYPE ")?.split_whitespace().next().map(str::to_owned)
@@ -28,13 +28,14 @@ impl Figures {
         self.families.clone()
     }
 
-    /// A sample, named with its labels (`name{label="value"}`).
+    /// Returns the value of a sample, written as `name{label="value"}`. Panics if the sample is
+    /// missing.
     pub fn value(&self, sample: &str) -> f64 {
         let value = self.get(sample);
         value.unwrap_or_else(|| panic!("no {sample} in {:?}", self.values.keys()))
     }
 
-    /// The same, if it is there now.
+    /// Returns the value of a sample, or `None` if the sample is missing.
     pub fn get(&self, sample: &str) -> Option<f64> {
         self.values.get(sample).copied()
     }

@@ -1,4 +1,4 @@
-//! A network in a directory of its own.
+//! A test network in a temporary directory.
 
 use std::{
     collections::BTreeMap,
@@ -23,29 +23,29 @@ use crate::{
     wait::eventually,
 };
 
-/// The network that users run first is the one that is tested most.
+/// The default network configuration of the tests, because users run it first.
 const DEVELOPMENT: &str = "dev";
 
 /// All nodes of the development network.
 pub const NODES: [u64; 4] = [1, 2, 3, 4];
 
-/// Its voters.
+/// The voters of the development network.
 pub const VOTERS: [u64; 3] = [1, 2, 3];
 
-/// Its learner.
+/// The learner of the development network.
 pub const LEARNER: u64 = 4;
 
-/// Networks of one process that run at once: four nodes each, which wait most of the time, are what
-/// two cores carry without elections being lost to waiting.
+/// Maximum number of concurrent networks in one process. Two cores can run this many networks of
+/// four mostly idle nodes without election timeouts.
 pub const MAX_NETWORKS: usize = 3;
 
 static SLOTS: Semaphore = Semaphore::const_new(MAX_NETWORKS);
 
-/// Nodes notarize who read what when a period ends, by default every full hour. A test that counts
-/// blocks or transactions must not meet that: no period of this length ends.
+/// A reporting period so long that it never ends. By default, nodes notarize their access reports
+/// every full hour, which would disturb tests that count blocks or transactions.
 const NO_READINGS: (&str, u64) = ("reading-period-ms", 1_000_000_000_000_000);
 
-/// How long nodes may take to start, elect a leader and answer. The first start compiles the
+/// Time limit for nodes to start, elect a leader and respond. The first start compiles the
 /// contracts, which can take four nodes on a busy machine more than a minute.
 const READY_WITHIN: Duration = Duration::from_secs(180);
 
@@ -63,7 +63,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// The development network, its nodes ready.
+    /// Starts the development network, and waits until its nodes are ready.
     pub async fn start() -> Network {
         Self::start_with(&[]).await
     }
@@ -103,32 +103,32 @@ impl Network {
         self.environment = environment.iter().map(owned).collect();
     }
 
-    /// The development network with other channel parameters than the file's; its nodes are ready.
+    /// Starts the development network with additional channel parameters.
     pub async fn start_with_parameters(parameters: &[(&str, u64)]) -> Network {
         let mut network = Self::make_with_parameters(parameters).await;
         network.boot_all().await;
         network
     }
 
-    /// The same, its nodes not running yet.
+    /// Creates the development network with additional channel parameters. No node is started.
     pub async fn make_with_parameters(parameters: &[(&str, u64)]) -> Network {
         let address = own_address();
         Self::make_with(DEVELOPMENT, parameters, |_| address).await
     }
 
-    /// The development network, its nodes not running yet.
+    /// Creates the development network. No node is started.
     pub async fn make() -> Network {
         Self::make_of(DEVELOPMENT).await
     }
 
-    /// The network of `network-configs/<name>.toml`, its nodes not running yet. A path is of a
-    /// network file elsewhere.
+    /// Creates the network of `network-configs/<name>.toml`. `name` may also be the path of another
+    /// network file. No node is started.
     pub async fn make_of(name: &str) -> Network {
         let address = own_address();
         Self::make_with(name, &[], |_| address).await
     }
 
-    /// The development network, each of its nodes at an address of its own; not running yet.
+    /// Creates the development network with a separate address for each node. No node is started.
     pub async fn make_at(address: impl Fn(u64) -> Ipv4Addr) -> Network {
         Self::make_with(DEVELOPMENT, &[], address).await
     }
@@ -226,7 +226,7 @@ impl Network {
         }
     }
 
-    /// Waits until a node is connected to these.
+    /// Waits until node `id` is connected to all nodes in `to`.
     pub async fn connected(&self, id: u64, to: &[u64]) {
         let client = self.client(id);
         eventually(&format!("node {id} is connected to {to:?}"), READY_WITHIN, async || {
@@ -237,12 +237,12 @@ impl Network {
         .await;
     }
 
-    /// Its nodes.
+    /// Returns the ids of the nodes.
     pub fn ids(&self) -> Vec<u64> {
         self.nodes.keys().copied().collect()
     }
 
-    /// What it began with.
+    /// Returns the network's genesis.
     pub fn genesis(&self) -> &Genesis {
         &self.genesis
     }
@@ -258,28 +258,28 @@ impl Network {
         self.home.clone()
     }
 
-    /// Takes in the node in `directory`; not started.
+    /// Adds the node in `directory`, without starting it.
     pub fn adopt(&mut self, id: u64, directory: PathBuf) {
         share_compiled_contracts(&directory);
         self.nodes.insert(id, Node::new(directory));
     }
 
-    /// The address of all its nodes; of its first, where each has its own.
+    /// Returns the address that the nodes share, or the first node's address if they differ.
     pub fn address(&self) -> Ipv4Addr {
         self.address
     }
 
-    /// Where a test may put files of its own.
+    /// Returns the temporary directory, in which a test may create its own files.
     pub fn root(&self) -> &Path {
         self.directory.as_ref().expect("it is taken on drop alone").path()
     }
 
-    /// The program that its nodes run.
+    /// Returns the binary that the nodes run.
     pub fn program(&self) -> &Program {
         &self.program
     }
 
-    /// One of [`Network::ids`].
+    /// Returns the node with this id, which must be in [`Network::ids`].
     pub fn node(&self, id: u64) -> &Node {
         &self.nodes[&id]
     }
@@ -293,23 +293,24 @@ impl Network {
         self.nodes.iter().filter(|(_, node)| node.is_started()).map(|(id, _)| *id)
     }
 
-    /// Whether the process of a node runs: it may also have ended by itself.
+    /// Whether a node's process is alive. Unlike [`Network::running`], this detects an unexpected
+    /// exit.
     pub fn runs(&mut self, id: u64) -> bool {
         self.node_mut(id).runs()
     }
 
-    /// A client of a node, as its officer.
+    /// Returns a client with the token of a node's `officer` account.
     pub fn client(&self, id: u64) -> Client {
         self.node(id).client("officer")
     }
 
-    /// Puts data and vault of a node on a disk of their own of that size, from its next start on.
+    /// Puts a node's data and vault on a separate disk of `mib` MiB, from its next start on.
     pub fn use_small_disk(&mut self, id: u64, mib: u64) {
         self.node_mut(id).use_small_disk(mib);
     }
 
-    /// Starts a node as the last arguments of this command (`nsenter --net=FILE`), from its next
-    /// start on. The command must become the node: its process is what is signalled.
+    /// Sets a command prefix, such as `nsenter --net=FILE`, for a node's later starts. The command
+    /// must `exec` the node, because signals go to the command's process.
     pub fn run_within(&mut self, id: u64, command: Vec<OsString>) {
         self.node_mut(id).run_within(command);
     }
@@ -330,17 +331,17 @@ impl Network {
         self.node(id).signal(Signal::TERM);
     }
 
-    /// Freezes a node (SIGSTOP): it neither runs nor notices, as in a long pause of its machine.
+    /// Suspends a node (SIGSTOP), to simulate a long pause of its machine.
     pub fn freeze(&self, id: u64) {
         self.node(id).signal(Signal::STOP);
     }
 
-    /// Lets a frozen node go on.
+    /// Resumes a suspended node.
     pub fn thaw(&self, id: u64) {
         self.node(id).signal(Signal::CONT);
     }
 
-    /// Waits until a node has ended by itself.
+    /// Waits until a node's process exits.
     pub async fn ended(&mut self, id: u64) -> ExitStatus {
         self.node_mut(id).ended().await
     }
@@ -364,7 +365,7 @@ impl Network {
         answer.unwrap_or_else(|error| panic!("node {id} gives no status: {error}"))
     }
 
-    /// The node that leads, once one of `ids` leads and says so.
+    /// Waits until one of `ids` reports itself as the leader, and returns its id.
     pub async fn leader_among(&self, ids: &[u64]) -> u64 {
         let clients: Vec<_> = ids.iter().map(|&id| (id, self.client(id))).collect();
         eventually(&format!("one of {ids:?} leads"), READY_WITHIN, async || {
@@ -426,7 +427,7 @@ fn placed(config: &str, address: impl Fn(u64) -> Ipv4Addr) -> String {
     let mut node = VOTERS[0];
     let mut text = String::new();
     for line in config.lines() {
-        // Members have ids, too, in quotes.
+        // Members' ids are quoted strings, so they do not parse as numbers.
         let id = line.strip_prefix("id = ").and_then(|id| id.parse().ok());
         node = id.unwrap_or(node);
         text += &line.replace("127.0.0.1", &address(node).to_string());
@@ -435,7 +436,8 @@ fn placed(config: &str, address: impl Fn(u64) -> Ipv4Addr) -> String {
     text
 }
 
-/// `127.x.y.z` of process and network: the whole of 127.0.0.0/8 is this machine.
+/// Returns a loopback address that is unique to this process and network. All of 127.0.0.0/8 is
+/// local.
 fn own_address() -> Ipv4Addr {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let [.., high, low] = std::process::id().to_be_bytes();

@@ -16,8 +16,8 @@ use crate::{
     wait::{PATIENCE, eventually},
 };
 
-/// Variable of the program under test (not of a released one): a file with milliseconds to add to
-/// its clock.
+/// Environment variable that names a file with the milliseconds to add to the node's clock. Release
+/// binaries ignore it.
 const CLOCK_SHIFT: &str = "PRECINTO_CLOCK_SHIFT_FILE";
 
 /// Lines of a node's log that a failed test shows.
@@ -44,12 +44,12 @@ impl Node {
         Node { directory, url, small_disk_mib: None, within: Vec::new(), process: None }
     }
 
-    /// Its directory.
+    /// Returns the node's directory.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// Where it answers.
+    /// Returns the base URL of the node's API.
     pub fn url(&self) -> &str {
         &self.url
     }
@@ -61,18 +61,18 @@ impl Node {
         Client::new(&self.url, token.trim()).expect("address and token are well-formed")
     }
 
-    /// All it has logged.
+    /// Returns the node's complete log.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.log_file()).unwrap_or_default()
     }
 
-    /// Puts its data and its vault on a disk of their own of that size, from the next start on. The
-    /// disk lasts as long as the process: what it held is gone with it.
+    /// Puts the data and the vault on a separate disk of `mib` MiB, from the next start on. The
+    /// disk's contents are lost when the process ends.
     pub(crate) fn use_small_disk(&mut self, mib: u64) {
         self.small_disk_mib = Some(mib);
     }
 
-    /// Starts it as the last arguments of this command, from the next start on.
+    /// Sets a command prefix for the node's later starts.
     pub(crate) fn run_within(&mut self, command: Vec<OsString>) {
         self.within = command;
     }
@@ -90,7 +90,7 @@ impl Node {
         root.join(data.strip_prefix("/").expect("temporary directories have absolute paths"))
     }
 
-    /// Moves its clock, also while it runs.
+    /// Shifts the node's clock by `ms`. This also affects a running node.
     pub fn shift_clock(&self, ms: i64) {
         std::fs::write(self.clock_shift_file(), ms.to_string()).expect("the directory is ours");
     }
@@ -107,7 +107,7 @@ impl Node {
         std::fs::write(file, text.replacen(from, to, 1)).expect("the directory is ours");
     }
 
-    /// What it exports now.
+    /// Fetches the node's current metrics.
     pub async fn metrics(&self) -> Figures {
         let answer = reqwest::get(format!("{}/metrics", self.url)).await.expect("the node answers");
         Figures::parse(&answer.text().await.expect("metrics are text"))
@@ -156,16 +156,16 @@ impl Node {
         self.process = Some(process.expect("the program can be started"));
     }
 
-    /// Kills it (SIGKILL) and waits until it is gone.
+    /// Kills the process (SIGKILL), and waits until it has exited.
     pub(crate) fn kill(&mut self) {
         if let Some(mut process) = self.process.take() {
-            // It may be gone already.
+            // The process may have exited already.
             let _ = process.kill();
             process.wait().expect("a child of ours can be waited for");
         }
     }
 
-    /// Sends it a signal, without waiting for what it does about it.
+    /// Sends a signal to the process, without waiting for the effect.
     pub(crate) fn signal(&self, signal: Signal) {
         let process = self.process.as_ref().expect("only a running node can be signalled");
         let pid = i32::try_from(process.id()).ok().and_then(Pid::from_raw);
@@ -173,7 +173,7 @@ impl Node {
         kill_process(pid, signal).expect("a child of ours can be signalled");
     }
 
-    /// Waits until it has ended by itself.
+    /// Waits until the process exits.
     pub(crate) async fn ended(&mut self) -> ExitStatus {
         let mut process = self.process.take().expect("only a running node can end");
         let what = format!("the node in {} ends", self.directory.display());
@@ -184,8 +184,8 @@ impl Node {
     }
 }
 
-/// `node run` in a name space where data and vault are on a new file system, with copies of what
-/// was in them.
+/// Returns a `node run` command in a mount namespace, where the data and the vault are copied to a
+/// new file system of `mib` MiB.
 fn on_small_disk(program: &Program, mib: u64) -> Command {
     const SCRIPT: &str = r#"set -e
         rm -rf "$3/data.before" && cp -a "$3/data" "$3/data.before"
@@ -201,7 +201,7 @@ fn on_small_disk(program: &Program, mib: u64) -> Command {
     command
 }
 
-/// Whether this machine lets a user make name spaces and mount file systems in them.
+/// Whether this machine lets a user create namespaces and mount file systems in them.
 pub fn can_make_small_disks() -> bool {
     let mount = "mount -t tmpfs small /mnt";
     let tried = Command::new("unshare")

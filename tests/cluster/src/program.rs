@@ -1,4 +1,4 @@
-//! The program under test and the contracts it runs.
+//! Locates the binary under test and the built contracts.
 
 use std::{
     ffi::{OsStr, OsString},
@@ -17,13 +17,13 @@ static CHOSEN_CONTRACTS: OnceLock<PathBuf> = OnceLock::new();
 /// The directory that [`Program::choose_network_configs`] selected.
 static CHOSEN_NETWORK_CONFIGS: OnceLock<PathBuf> = OnceLock::new();
 
-/// The networks that ship.
+/// The directory of the shipped network configurations.
 const NETWORK_CONFIGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../network-configs");
 
 /// The variable from which a development build takes its directory of compiled contracts.
 pub(crate) const SHARED_MODULES: &str = "PRECINTO_TEST_MODULES";
 
-/// The built `precinto`.
+/// The built `precinto` binary.
 #[derive(Debug)]
 pub struct Program {
     path: PathBuf,
@@ -67,17 +67,16 @@ impl Program {
         Program { path }
     }
 
-    /// Where it is.
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
-    /// A command of it, with plain logs.
+    /// Returns a command that runs the binary with `args` and uncoloured logs.
     pub fn command<S: AsRef<OsStr>>(&self, args: impl IntoIterator<Item = S>) -> Command {
         self.command_within(&[], args)
     }
 
-    /// The same as the last arguments of another command.
+    /// Like [`Program::command`], with `within` as a command prefix.
     pub(crate) fn command_within<S: AsRef<OsStr>>(
         &self,
         within: &[OsString],
@@ -107,7 +106,7 @@ pub fn network_configs() -> &'static Path {
     CHOSEN_NETWORK_CONFIGS.get().map_or(Path::new(NETWORK_CONFIGS), PathBuf::as_path)
 }
 
-/// A command of another program of the same build: a bench, or `examples/<name>`.
+/// Returns a command for another binary of the same build: a benchmark, or `examples/<name>`.
 pub fn built(name: &str) -> Command {
     let path = build_directory().join(name);
     assert!(
@@ -137,7 +136,8 @@ pub(crate) fn shared_modules() -> PathBuf {
     build_directory().with_file_name("test-modules")
 }
 
-/// `target/debug`: programs are in it, tests in its `deps`.
+/// Returns the directory of the binaries, such as `target/debug`. Test executables are in its
+/// `deps`.
 fn build_directory() -> PathBuf {
     let own = std::env::current_exe().expect("a running program has a path");
     let directory = own.parent().expect("a program is in a directory");

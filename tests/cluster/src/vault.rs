@@ -1,4 +1,4 @@
-//! A node's vault, as somebody who holds the disk sees it.
+//! Inspects and corrupts the files of a node's vault directly.
 
 use std::{
     fs,
@@ -8,8 +8,8 @@ use std::{
 use memchr::memmem;
 use rocksdb::{DB, IteratorMode, Options};
 
-/// Byte strings that betray a record: its wrapped key, and the end that all its search tokens
-/// share.
+/// Byte strings that reveal a record's presence: its wrapped key, and the common suffix of its
+/// search tokens.
 #[derive(Debug)]
 pub struct Traces {
     vault: PathBuf,

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 /// cores.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
-/// How long a request waits for its commit: the longest `timeout_ms` that the API accepts.
+/// Time for which a request waits for its commit: the longest `timeout_ms` that the API accepts.
 pub const WAIT: Duration = Duration::from_secs(30);
 
 /// The first pause between two probes. Later pauses grow, because a probe takes processor time from
@@ -17,7 +17,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(20);
 
 const LONGEST_PAUSE: Duration = Duration::from_millis(200);
 
-/// Asks `probe` until it answers; panics with `what` when it has not within `within`.
+/// Polls `probe` until it returns a value. Panics with the description `what` after `within`.
 pub async fn eventually<T>(
     what: &str,
     within: Duration,

@@ -1,4 +1,4 @@
-//! Network namespaces, each with one cable whose other end is a file of this process.
+//! Network namespaces, each with one TUN device that this process reads and writes.
 
 #![allow(unsafe_code, reason = "two calls of the kernel that the standard library does not have")]
 
@@ -22,13 +22,13 @@ use rustix::{
 };
 use tokio::io::unix::AsyncFd;
 
-/// Name of the cable's device within a namespace.
+/// Name of the TUN device within a namespace.
 const DEVICE: &str = "cable";
 
-/// Bits of the network that all cables are in.
+/// Prefix length of the subnet that all devices share.
 const PREFIX: u8 = 24;
 
-/// `TUNSETIFF` of linux/if_tun.h: makes a file of /dev/net/tun the device of this name.
+/// `TUNSETIFF` of linux/if_tun.h, which attaches an open /dev/net/tun to a named device.
 const TUNSETIFF: ioctl::Opcode = opcode::write::<i32>(b'T', 202);
 
 /// IP packets (`IFF_TUN`) without a header before them (`IFF_NO_PI`).
@@ -42,20 +42,22 @@ struct Request {
     rest: [u8; 22],
 }
 
-/// A namespace of the network, as long as this value lives or a process runs in it.
+/// A network namespace, which exists while this value lives or a process runs in the namespace.
 #[derive(Debug)]
 pub(super) struct Namespace(File);
 
 impl Namespace {
-    /// A new namespace, with a cable at this address.
+    /// Creates a namespace with a TUN device at `address`.
     pub(super) fn new(address: Ipv4Addr) -> io::Result<(Namespace, File)> {
         let make = move || {
-            // SAFETY: the thread leaves its network namespace; its files stay those of the process.
+            // SAFETY: only the network namespace is unshared. The thread still shares the process's
+            // file descriptors.
             unsafe { unshare_unsafe(UnshareFlags::NEWNET) }?;
             let cable = plug_in(address)?;
             Ok((Namespace(File::open("/proc/thread-self/ns/net")?), cable))
         };
-        // Namespaces are of threads, and this one would never find back.
+        // A namespace applies to a thread. Use a new thread, so that the caller keeps its
+        // namespace.
         thread::spawn(make).join().expect("making a namespace does not panic")
     }
 
@@ -69,7 +71,7 @@ impl Namespace {
         thread::scope(|scope| scope.spawn(bind).join()).expect("binding a socket does not panic")
     }
 
-    /// The command whose last arguments are run in it.
+    /// Returns the command prefix that runs a program in the namespace.
     pub(super) fn command(&self) -> Vec<OsString> {
         let process = std::process::id();
         let file = self.0.as_raw_fd();
@@ -77,14 +79,14 @@ impl Namespace {
     }
 }
 
-/// Makes the cable of the calling thread's namespace.
+/// Creates the TUN device in the calling thread's namespace.
 pub(super) fn plug_in(address: Ipv4Addr) -> io::Result<File> {
     let nonblocking = OFlags::NONBLOCK.bits().cast_signed();
     let mut options = File::options();
     let file = options.read(true).write(true).custom_flags(nonblocking).open("/dev/net/tun")?;
     let mut request = Request { name: [0; 16], flags: PACKETS, rest: [0; 22] };
     request.name[..DEVICE.len()].copy_from_slice(DEVICE.as_bytes());
-    // SAFETY: `TUNSETIFF` reads one `ifreq`, which `Request` is.
+    // SAFETY: `TUNSETIFF` reads one `ifreq`, and `Request` has that layout.
     unsafe { ioctl::ioctl(file.as_fd(), Setter::<TUNSETIFF, Request>::new(request)) }?;
     ip(&["link", "set", "lo", "up"])?;
     ip(&["address", "add", &format!("{address}/{PREFIX}"), "dev", DEVICE])?;
@@ -98,17 +100,18 @@ fn ip(args: &[&str]) -> io::Result<()> {
     if output.status.success() { Ok(()) } else { Err(said()) }
 }
 
-/// This process's end of a cable.
+/// This process's end of a TUN device.
 pub(super) struct Cable(AsyncFd<File>);
 
 impl Cable {
     pub(super) fn new(file: File) -> io::Result<Cable> {
-        // SAFETY: a file keeps its descriptor until it is dropped, and nothing takes it out.
+        // SAFETY: a `File` keeps its descriptor open until it is dropped, and the file is never
+        // replaced.
         let registered = unsafe { AsyncFd::register(file) };
         Ok(Cable(registered?))
     }
 
-    /// The next packet that is sent over it; its length.
+    /// Reads the next packet into `buffer`, and returns its length.
     pub(super) async fn receive(&self, buffer: &mut [u8]) -> io::Result<usize> {
         loop {
             let mut ready = self.0.readable().await?;
@@ -118,7 +121,7 @@ impl Cable {
         }
     }
 
-    /// Sends a packet over it. What it does not take is lost, as packets are.
+    /// Sends a packet. If the device refuses the packet, it is dropped, as on a real network.
     pub(super) fn send(&self, packet: &[u8]) {
         let _ = self.0.get_ref().write(packet);
     }

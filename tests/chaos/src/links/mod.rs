@@ -31,7 +31,7 @@ pub const ECHO_BYTES: usize = 1_400;
 /// Longest wait for a packet of [`Links::echo`].
 const ECHO_WITHIN: Duration = Duration::from_secs(10);
 
-/// Number of the clients' own cable, which no rule is about.
+/// Host number of the clients' TUN device, to which no rule applies.
 const CLIENTS: u64 = 254;
 
 /// The address of a node in its namespace.
@@ -51,10 +51,11 @@ pub struct Links {
 }
 
 impl Links {
-    /// Makes a namespace for each node, and a cable for the clients in that of this process.
+    /// Creates a namespace for each node, and a TUN device for the clients in this process's
+    /// namespace.
     ///
     /// # Errors
-    /// If the kernel does not let it: see [`crate::inside`].
+    /// If the kernel forbids these operations; see [`crate::inside`].
     pub fn make(nodes: &[u64], dice: Dice) -> io::Result<Links> {
         let mut namespaces = BTreeMap::new();
         let mut cables = BTreeMap::new();
@@ -68,7 +69,7 @@ impl Links {
         Ok(Links { namespaces, switch: Switch::start(cables, number, dice) })
     }
 
-    /// The command whose last arguments are run where a node is.
+    /// Returns the command prefix that runs a program in a node's namespace.
     pub fn command(&self, node: u64) -> Vec<OsString> {
         self.namespaces[&node].command()
     }
@@ -98,13 +99,12 @@ impl Links {
         Ok(began.elapsed())
     }
 
-    /// Packets that were sent so far, and those of them that a rule or a full queue lost.
+    /// Returns the number of packets sent, and the number that a rule or a full queue dropped.
     pub fn packets(&self) -> (u64, u64) {
         self.switch.packets()
     }
 
-    /// Puts these rules in force, instead of all others; none: the links are as good as they can
-    /// be.
+    /// Replaces all rules. With no rules, the links have no faults.
     pub fn set(&self, rules: Vec<Rule>) {
         self.switch.set(rules);
     }

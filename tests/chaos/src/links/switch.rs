@@ -1,4 +1,4 @@
-//! What becomes of packets between nodes.
+//! Forwards packets between nodes, and drops, delays or duplicates them according to rules.
 
 use std::{
     collections::BTreeMap,
@@ -23,41 +23,41 @@ use super::{
 };
 use crate::dice::Dice;
 
-/// More than a packet of a cable, which is of 1500 bytes.
+/// Size of the receive buffer, which exceeds the devices' MTU of 1,500 bytes.
 const PACKET_BYTES: usize = 2048;
 
-/// Packets on their way at once; more are lost, as where a queue is full. Some seconds of all there
-/// is.
+/// Maximum number of delayed packets, enough for some seconds of traffic. Further packets are
+/// dropped.
 const ON_THE_WAY: usize = 20_000;
 
-/// What a rule does to packets.
+/// The effect of a rule on packets.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fate {
-    /// None arrives.
+    /// All packets are dropped.
     Cut,
-    /// They arrive late, in another order, twice or not at all.
+    /// Packets are delayed, reordered, duplicated or dropped.
     Poor {
-        /// How late, at least.
+        /// Minimum delay.
         delay: Duration,
-        /// How much later still, at most.
+        /// Maximum random addition to the delay.
         jitter: Duration,
-        /// Chance that one is lost, per mille.
+        /// Probability that a packet is dropped, per mille.
         lost: u64,
-        /// Chance that one arrives twice, per mille.
+        /// Probability that a packet is duplicated, per mille.
         twice: u64,
     },
     /// Packets pass a wide-area link, with its delay, rate and queues.
     Slow(SlowLink),
 }
 
-/// What becomes of packets from some nodes to some others.
+/// A fault on the links from one set of nodes to another.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Rule {
     /// The senders.
     pub from: Vec<u64>,
     /// The receivers.
     pub to: Vec<u64>,
-    /// What becomes of them.
+    /// The effect on their packets.
     pub fate: Fate,
 }
 
@@ -75,7 +75,7 @@ impl fmt::Display for Rule {
     }
 }
 
-/// Joins cables, and applies rules to what passes from one to another.
+/// Connects the TUN devices, and applies the rules to each packet.
 pub(super) struct Switch {
     cables: BTreeMap<Ipv4Addr, Cable>,
     number: fn(Ipv4Addr) -> u64,
@@ -94,7 +94,7 @@ struct Rules {
 }
 
 impl Switch {
-    /// Starts to carry packets. Rules know cables by the `number` of their address.
+    /// Starts forwarding packets. `number` maps an address to the node number that rules use.
     pub(super) fn start(
         cables: BTreeMap<Ipv4Addr, Cable>,
         number: fn(Ipv4Addr) -> u64,
@@ -119,12 +119,12 @@ impl Switch {
         switch
     }
 
-    /// Puts these rules in force, instead of all others.
+    /// Replaces all rules.
     pub(super) fn set(&self, rules: Vec<Rule>) {
         self.rules().in_force = rules;
     }
 
-    /// Packets that came so far, and those of them that a rule or a full queue lost.
+    /// Returns the number of packets received, and the number that a rule or a full queue dropped.
     pub(super) fn packets(&self) -> (u64, u64) {
         let lost = self.lost.load(Ordering::Relaxed) + self.wan.lock().dropped;
         (self.packets.load(Ordering::Relaxed), lost)
@@ -146,7 +146,7 @@ impl Switch {
             }
             let due = self.wan.lock().next_due();
             match due {
-                // The timeout and a new packet both mean that the model needs another look.
+                // Poll the model again after the timeout, or when a new packet is queued.
                 Some(due) => timeout_at(due, self.queued.notified()).await.unwrap_or(()),
                 None => self.queued.notified().await,
             }
@@ -208,7 +208,7 @@ impl Rules {
         })
     }
 
-    /// After which times a packet arrives: never, once, or more often.
+    /// Returns the delay of each copy of a packet. The list is empty if the packet is dropped.
     fn arrivals(&mut self, from: u64, to: u64) -> Vec<Duration> {
         let mut arrivals = vec![Duration::ZERO];
         for rule in &self.in_force {
@@ -235,7 +235,7 @@ impl Rules {
     }
 }
 
-/// Where an IPv4 packet goes (RFC 791 section 3.1); `None` for anything else.
+/// Returns the destination of an IPv4 packet (RFC 791 section 3.1), or `None` for other packets.
 fn destination(packet: &[u8]) -> Option<Ipv4Addr> {
     let address: [u8; 4] = packet.get(16..20)?.try_into().ok()?;
     (packet[0] >> 4 == 4).then(|| address.into())

@@ -1,4 +1,5 @@
-//! A learner that was away catches up: by the log, or by a snapshot where the log is gone.
+//! A learner that was offline catches up from the Raft log, or from a snapshot if the log is
+//! compacted.
 
 use std::{fs, path::Path, time::Duration};
 
@@ -16,8 +17,7 @@ use tokio::time::timeout;
 
 use crate::commands::run;
 
-/// Transactions written in the learner's absence, in as many blocks or nearly so: there is one
-/// writer.
+/// Number of transactions that the learner misses. With one writer, nearly each has its own block.
 const MISSED: usize = 60;
 
 /// Raft entries kept for followers: far fewer than are missed.
@@ -27,7 +27,8 @@ const SNAPSHOT_FETCHED: &str = "fetching a snapshot";
 const SNAPSHOT_USED: &str = "a snapshot took over";
 const SNAPSHOT_REFUSED: &str = "refused a peer's snapshot";
 
-/// Who gave a false snapshot is not asked again for a minute, and more than one may have.
+/// Time limit for getting a valid snapshot. A node avoids the sender of an invalid snapshot for a
+/// minute, and there may be several such senders.
 const TRUTH_WITHIN: Duration = Duration::from_secs(240);
 
 async fn write(network: &Network, author: Author, count: usize) {
@@ -39,7 +40,7 @@ async fn write(network: &Network, author: Author, count: usize) {
 /// A transaction that was committed, and has expired since.
 async fn expired_by_now(network: &Network, author: &Author) -> Transaction {
     let call = author.certification(&author.operator("E1"));
-    // Long enough for a commit that meets an election.
+    // Long enough for a commit that an election delays.
     let expires_ms = now_ms() + 15_000;
     let transaction = author.signer.sign(NewCall { expires_ms, ..call });
     let answer = network.client(VOTERS[0]).submit(&transaction, Some(WAIT)).await.unwrap();
@@ -76,7 +77,7 @@ pub(crate) async fn whole_history(network: &Network, id: u64) {
     .await;
 }
 
-/// Makes a node that does not run keep a snapshot of its ledger under a root that is not its own.
+/// Stores a snapshot with a wrong root in a stopped node's directory.
 fn falsify_snapshot(data: &Path, node: u64, genesis: &Hash) {
     let channel = ChannelDirectory::new(data);
     let (_raft_log, ledger) = channel.open(node, genesis).unwrap();
@@ -110,7 +111,7 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     write(&network, author, MISSED).await;
     compacted(&network, &VOTERS, last).await;
 
-    // A file in the place of its working directory holds up the backfill.
+    // Block the backfill with a file at the path of its working directory.
     let data = network.node(LEARNER).directory().join("data");
     let obstacle = data.join("history.tmp");
     fs::write(&obstacle, "").unwrap();
@@ -123,8 +124,8 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
         network.node(LEARNER).log().contains(SNAPSHOT_USED).then_some(())
     })
     .await;
-    // It need not wait for the next block, which comes after an idle minute, to prove how things
-    // stand.
+    // The learner can prove the current state without the next block, which an idle network creates
+    // only after a minute.
     let of = ProofOf::Operator { scheme: "uy-rut", identifier: "211000010012" };
     let prove = async || network.client(LEARNER).proof(of).await.ok();
     eventually("a proof at the node that came by a snapshot", WAIT, prove).await;
@@ -152,7 +153,7 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     let filter = EventFilter { from: Some(known.to_string()), ..EventFilter::default() };
     timeout(PATIENCE, learner.events(filter).next()).await.unwrap().unwrap().unwrap();
 
-    // What came by snapshot is durable and can be built upon.
+    // The installed snapshot survives a restart, and later blocks apply to it.
     network.kill(LEARNER);
     network.boot(LEARNER);
     network.ready(&[LEARNER]).await;
@@ -191,14 +192,14 @@ async fn a_false_snapshot_is_refused_and_the_learner_goes_on_with_what_it_has() 
         network.node(LEARNER).log().contains(SNAPSHOT_REFUSED).then_some(())
     })
     .await;
-    // It may have been refused before the node listens to clients.
+    // The node may refuse the snapshot before its API is available.
     let answers = async || network.client(LEARNER).status().await.ok();
     eventually("the learner answers", PATIENCE, answers).await;
     let alarms = r#"precinto_alarms_total{kind="snapshot"}"#;
     assert!(network.node(LEARNER).metrics().await.value(alarms) >= 1.0);
     assert_eq!(network.status(LEARNER).await.as_of.height, known, "it keeps its own ledger");
 
-    // The lie grows too old to be of use, and another leader tells the truth.
+    // The invalid snapshot becomes outdated, and another leader offers a valid one.
     let last = network.status(liar).await.commit;
     write(&network, later, MISSED).await;
     let others: Vec<u64> = VOTERS.into_iter().filter(|id| *id != liar).collect();

@@ -1,4 +1,4 @@
-//! The whole life of an authorization, as its officers lead it and every node sees it.
+//! The lifecycle of an authorization, as officers change it and every node reports it.
 
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ fn decision(proposal: &TransactionAnswer) -> DecideRequest {
     DecideRequest { number: NUMBER.into(), proposal: proposal.id }
 }
 
-/// How the authorization stands at every node once all have executed `height`.
+/// Asserts the authorization's status at every node, once all have executed `height`.
 async fn everywhere(network: &Network, height: Option<u64>, expected: &str) {
     let height = height.expect("it was waited for");
     for id in NODES {
@@ -87,7 +87,7 @@ async fn an_authorization_lives_and_ends_by_two_persons() {
     let again = officer.aeo_amend(&amendment, WAIT).await.unwrap_err();
     assert_eq!(again.code(), Some("nothing-to-amend"), "{again}");
 
-    // Two officers at once: one suspends, the other is told that it is done.
+    // Two concurrent suspensions: one commits, and the other is refused as already done.
     let suspend = change("examination");
     let (one, other) =
         tokio::join!(officer.aeo_suspend(&suspend, WAIT), officer.aeo_suspend(&suspend, WAIT));
@@ -100,7 +100,7 @@ async fn an_authorization_lives_and_ends_by_two_persons() {
     let reinstated = officer.aeo_reinstate(&change("correction"), WAIT).await.unwrap();
     everywhere(&network, reinstated.height, "valid").await;
 
-    // What ends it for ever waits for another person.
+    // A revocation is permanent, so it needs four-eyes approval.
     let proposed = officer.aeo_revoke(&change("infringement"), WAIT).await.unwrap();
     everywhere(&network, proposed.height, "valid").await;
     let twice = officer.aeo_annul(&change("correction"), WAIT).await.unwrap_err();
@@ -128,7 +128,7 @@ async fn an_authorization_lives_and_ends_by_two_persons() {
     audit::assert_agreement(&network, &NODES).await;
 }
 
-/// A partner asks about what was, and about what was known.
+/// A partner queries past statuses, by effective time and by recorded time.
 async fn the_past_is_answered_as_it_was(network: &Network, suspended: &TransactionAnswer) {
     let partner = network.client(3);
     let history = partner.aeo_history(MEMBER, NUMBER, 0, None).await.unwrap().entries;
@@ -143,7 +143,8 @@ async fn the_past_is_answered_as_it_was(network: &Network, suspended: &Transacti
     assert_eq!(known(certify.recorded_ms).await.authorization.terms.types, ["AEOC"]);
     assert_eq!(known(suspend.recorded_ms).await.standing, "suspended");
     assert_eq!(known(revoke.recorded_ms - 1).await.standing, "valid");
-    // Of the time of the suspension, as it is known today, and as it was known just before.
+    // Query the time of the suspension twice: as known today, and as known just before it was
+    // recorded.
     let then = Some(suspend.transition.effective_ms);
     assert_eq!(asked(&partner, then, None).await.standing, "suspended");
     assert_eq!(asked(&partner, then, Some(suspend.recorded_ms - 1)).await.standing, "valid");

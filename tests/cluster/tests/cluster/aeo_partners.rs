@@ -1,4 +1,4 @@
-//! What partners do with each other's authorizations: other identifiers, benefits, lists.
+//! Partners use each other's authorizations: aliases, benefits and lists.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -15,7 +15,7 @@ const WAIT: Option<Duration> = Some(precinto_cluster_tests::WAIT);
 const RUT: (&str, &str) = ("uy-rut", "214033020011");
 const DUNS: (&str, &str) = ("duns", "150483782");
 
-/// Several pages of ten.
+/// Number of authorizations, enough for several pages of ten.
 const LISTED: usize = 25;
 
 fn certification(identifier: (&str, &str), number: String) -> CertifyRequest {
@@ -78,7 +78,8 @@ async fn a_benefit_follows_arrangement_alias_and_suspension() {
     let stranger = network.node(3).client("supervisor").aeo_accept_mra("uy-br", WAIT).await;
     assert_eq!(stranger.unwrap_err().code(), Some("not-a-party"));
 
-    // Brazil knows the operator by another identifier. Peru's translation would be its own alone.
+    // Brazil knows the operator by another identifier. An alias that Peru declares applies only to
+    // Peru.
     assert_eq!(benefit(&brazil, None).await.reason, "unknown-operator");
     let alias = |mode: &str| AliasRequest {
         alias: written(DUNS),
@@ -109,7 +110,7 @@ async fn a_benefit_follows_arrangement_alias_and_suspension() {
     let refused = benefit(&brazil, None).await;
     assert_eq!((refused.due, refused.reason.as_str()), (false, "suspended"));
     assert!(refused.explanation.contains("UY-1"), "{}", refused.explanation);
-    // A consignment of before the suspension had its benefit lawfully.
+    // The benefit was still due for a consignment before the suspension.
     let before = (refused.since_ms.unwrap() - 1).to_string();
     let then = benefit(&brazil, Some(&before)).await;
     assert!(then.due, "{then:?}");

@@ -1,4 +1,4 @@
-//! How agreements are concluded, and how it is seen what they come to.
+//! Concluding agreements, and observing their effect on deliveries.
 
 use precinto_cluster_tests::{LEARNER, Network, PATIENCE, WAIT, eventually, now_ms};
 use serde_json::{Value, json};
@@ -74,10 +74,10 @@ async fn what_is_outstanding_is_shown_by_agreement_and_in_the_metrics() {
     assert_eq!(given_and_owed().await, [(2, 0), (1, 0)]);
 }
 
-/// Waits until the metrics of node 1 say that it owes so many records to the learner's member.
+/// Waits until node 1's metrics report `records` pending deliveries to the learner's member.
 async fn owes(network: &Network, records: u32) {
-    // Counting rests a hundred times as long as it took, also when it was a busy machine that made
-    // it slow.
+    // After each count, the node pauses a hundred times as long as the count took, so a busy
+    // machine needs a long deadline.
     eventually("the metrics tell what is owed", 3 * PATIENCE, async || {
         let figures = network.node(1).metrics().await;
         let of = |name| {
@@ -134,7 +134,7 @@ async fn partners_have_only_the_details_of_holders_who_consent() {
     };
     assert!(holders(&network, &second)[0]["destroyed_ms"].is_u64());
 
-    // Details wait for their authorization.
+    // Details are not delivered until their authorization exists.
     let [_, fourth] = [3, 4].map(|n| describe(&network, n));
     holds(&network, &["NC-1"]).await;
     certify(&network, 4, "");
@@ -161,7 +161,7 @@ async fn partners_have_only_the_details_of_holders_who_consent() {
     assert!(numbers(&network) == ["NC-1", "NC-3"] || now_ms() >= at_ms);
     holds(&network, &["NC-1", "NC-2"]).await;
 
-    // The end of the arrangements discloses nobody.
+    // Leaving the arrangements discloses no further operator.
     cli(&network, "--account supervisor aeo mra leave open");
     cli(&network, "--account supervisor aeo mra leave south");
     holds(&network, &["NC-1", "NC-2"]).await;

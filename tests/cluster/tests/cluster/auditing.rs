@@ -1,4 +1,4 @@
-//! An auditor who trusts no node: a whole ledger is executed again, and what differs is found.
+//! An auditor who trusts no node replays the whole ledger, and detects any difference.
 
 use std::{
     collections::BTreeMap,
@@ -24,10 +24,10 @@ use crate::fsck::damage;
 
 const BLOCKS: &str = "/v1/ledger/blocks";
 
-/// Height of a block that is altered on its way.
+/// Height of the block that the proxy alters.
 const ALTERED: usize = 5;
 
-/// `precinto audit` of what is at `from`, as the auditor's account of node `id`.
+/// Returns a `precinto audit` command for the source `from`, with the auditor account of node `id`.
 fn audit(network: &Network, id: u64, from: &str, to: &str) -> Command {
     let mut command = network.program().command(["--json", "audit", "--from", from, "--to"]);
     command.arg(network.root().join(to));
@@ -36,7 +36,7 @@ fn audit(network: &Network, id: u64, from: &str, to: &str) -> Command {
     command
 }
 
-/// Runs it beside the tasks of the test.
+/// Runs a command without blocking the test's other tasks.
 async fn output(mut command: Command) -> Output {
     tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap()
 }
@@ -79,7 +79,7 @@ async fn write(network: &Network, by: u64, count: usize) {
     network.reached(LEARNER, newest).await;
 }
 
-/// Stands between an auditor and a node, and alters what the node says.
+/// A proxy between the auditor and a node, which alters the node's responses.
 struct Liar {
     url: String,
     /// Paths that were asked for.
@@ -109,7 +109,7 @@ impl Liar {
     }
 }
 
-/// One request and its answer, on a connection each.
+/// Proxies one request. Each request has its own connection.
 async fn serve(mut client: TcpStream, node: String, paths: Arc<Mutex<Vec<String>>>, lie: Lie) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
@@ -136,7 +136,7 @@ async fn serve(mut client: TcpStream, node: String, paths: Arc<Mutex<Vec<String>
         .into();
         answer.extend(body);
     }
-    // The auditor may have gone.
+    // The auditor may have disconnected.
     let _ = client.write_all(&answer).await;
 }
 
@@ -191,7 +191,7 @@ fn leaders(network: &Network) -> BTreeMap<KeyId, SigningKey> {
     VOTERS.map(key).into()
 }
 
-/// The same block without its last transaction, signed by its leader as if it had ordered that.
+/// Returns the block without its last transaction, validly signed by its leader.
 fn shortened(block: &[u8], leaders: &BTreeMap<KeyId, SigningKey>) -> Vec<u8> {
     let block = Block::decode(block).unwrap();
     let header = &block.header;
@@ -231,10 +231,11 @@ async fn an_altered_block_is_found_and_named() {
     let evidence: Value = serde_json::from_slice(&std::fs::read(evidence.path()).unwrap()).unwrap();
     assert_eq!((&evidence["finding"], evidence["block"].is_string()), (finding, true));
 
-    // The last transaction of the newest block is what will be missing.
+    // The proxy will remove this transaction from the newest block.
     write(&network, VOTERS[1], 1).await;
     everybody_signed(&network.client(LEARNER)).await;
-    // What a leader signed anew is good in itself: only the other members' checkpoints tell.
+    // The re-signed block is valid by itself. Only the other members' checkpoints reveal the
+    // change.
     let leaders = leaders(&network);
     let lying = Liar::start(&network, LEARNER, move |range| {
         if let Some(newest) = range.blocks.last_mut() {

@@ -1,4 +1,4 @@
-//! Nodes that must not run as they are: each says why and what to do.
+//! Nodes with wrong storage or configuration report the cause and the remedy.
 
 use std::{
     fs::{self, Permissions},
@@ -15,7 +15,7 @@ use precinto_storage::{ChannelDirectory, StorageIdentity};
 /// Includes the refused node's start, which may compile the contracts: minutes on a busy machine.
 const REFUSED_WITHIN: Duration = Duration::from_secs(300);
 
-/// Starts a node, which must end by itself in good order, and gives all that it said.
+/// Starts a node, which must exit without a crash, and returns its log.
 async fn refusal(network: &mut Network, id: u64) -> String {
     network.boot(id);
     let status = network.ended(id).await;
@@ -51,7 +51,7 @@ async fn a_node_without_its_storage_or_with_anothers_does_not_start() {
     let says = refusal(&mut network, 1).await;
     assert!(says.contains("belongs to another node: expected 1, found 2"), "{says}");
 
-    // Half a disk: the ledger is there, the Raft log is not.
+    // The ledger exists, but the Raft log is missing.
     fs::rename(&away, data(2)).unwrap();
     fs::remove_dir_all(data(3).join("raft")).unwrap();
     let says = refusal(&mut network, 3).await;
@@ -87,7 +87,7 @@ async fn a_node_that_cannot_be_what_its_files_say_names_every_mistake() {
     assert!(says.contains("cannot listen on 127."), "{says}");
 }
 
-/// The learner's keys and address are right, its ledger is another one.
+/// The learner has the right keys and address, but a different genesis.
 #[tokio::test]
 async fn a_node_with_another_genesis_is_refused_by_its_peers() {
     let mut network = Network::make().await;
@@ -117,13 +117,13 @@ async fn a_node_with_another_genesis_is_refused_by_its_peers() {
         .await;
         assert!(refused.contains(&other.hash().to_string()), "node {id}: {refused}");
     }
-    // It refuses them just as well, and says so.
+    // The learner also refuses its peers, and logs the reason.
     eventually("the learner tells why it is alone", REFUSED_WITHIN, async || {
         let log = network.node(LEARNER).log();
         (log.contains("peer refused") && log.contains(&ours)).then_some(())
     })
     .await;
-    // Peers are heard before clients are served.
+    // A node connects to its peers before its API is available.
     let client = network.client(LEARNER);
     let status =
         eventually("the learner answers", REFUSED_WITHIN, async || client.status().await.ok());

@@ -1,4 +1,4 @@
-//! Transactions that nobody should have sent.
+//! Invalid, expired and repeated transactions.
 
 use precinto_client::{Client, ClientError, NewCall, Signer, types::Status};
 use precinto_cluster_tests::{Author, NODES, Network, PATIENCE, WAIT, audit, eventually, now_ms};
@@ -13,7 +13,7 @@ use precinto_protocol::{
 /// The largest body that a node reads.
 const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
 
-/// What an encoded transaction becomes at the node, waited for.
+/// Submits an encoded transaction, and waits for its status.
 async fn fate(client: &Client, bytes: Vec<u8>) -> Result<Status, ClientError> {
     let answer = client.submit_encoded(bytes, Some(WAIT)).await?;
     Ok(answer.status)
@@ -26,8 +26,8 @@ async fn assert_refused(client: &Client, bytes: Vec<u8>, code: &str) {
     assert!(!problem.retryable && !problem.hint.is_empty(), "{problem:?}");
 }
 
-/// The last byte of an encoded transaction without endorsements is the empty array of these; the
-/// byte before is the statement's last, which is its signature's last.
+/// Corrupts the signature. The encoding ends with the signature and then one byte for the empty
+/// list of endorsements.
 fn with_broken_signature(transaction: &Transaction) -> Vec<u8> {
     let mut bytes = transaction.encode();
     let last = bytes.len() - 2;
@@ -93,21 +93,20 @@ async fn each_bad_transaction_is_refused_with_its_code_and_leaves_nothing(
     let blocks = audit::blocks(&client, before + 1, after).await;
     assert!(blocks.iter().all(|block| block.transactions.is_empty()), "{blocks:?}");
 
-    // What the contract refuses is executed: on the ledger, as rejected.
+    // A call that the contract refuses is recorded on the ledger as rejected.
     let arguments = NewCall { args: vec![0x80], ..call() };
     let rejected = client.submit_encoded(sign(arguments), Some(WAIT)).await.unwrap();
     assert_eq!(rejected.status, Status::Rejected, "{rejected:?}");
     assert_eq!(rejected.code.as_deref(), Some("bad-arguments"), "{rejected:?}");
 }
 
-/// A client that heard nothing asks again after the expiry: it must not be told that nothing
-/// happened.
+/// A client that got no response resubmits after the expiry, and must get the original outcome.
 async fn a_repetition_after_the_expiry_is_answered_with_what_became_of_it(
     network: &Network,
     author: &Author,
 ) {
     let call = author.certification(&author.operator("E1"));
-    // Long enough for a commit that meets an election.
+    // Long enough for a commit that an election delays.
     let expires_ms = now_ms() + 15_000;
     let transaction = author.signer.sign(NewCall { expires_ms, ..call });
     let first = network.client(1).submit(&transaction, Some(WAIT)).await.unwrap();
@@ -132,7 +131,8 @@ async fn a_revoked_key_signs_no_more(network: &Network) {
     for id in NODES {
         let client = network.client(id);
         assert_refused(&client, author.certify("Z2").encode(), "identity-revoked").await;
-        // What was committed stays so, and asking again is no new signature.
+        // Resubmitting a committed transaction still returns its outcome, because it needs no new
+        // signature.
         let again = client.submit(&last, Some(WAIT)).await.unwrap();
         assert_eq!((again.status, again.height), (Status::Committed, committed.height));
     }
@@ -147,7 +147,7 @@ async fn a_repetition_is_the_same_transaction_and_nobody_burns_anothers(
     let call = author.certification(&operator);
     let mine = author.signer.sign(call.clone());
 
-    // Before mine arrives: the same call under another's key, and mine with a broken signature.
+    // Before `mine`, submit the same call under another key, and `mine` with a corrupt signature.
     let theirs = other.signer.sign(call);
     assert_ne!(theirs.id(), mine.id());
     let client = network.client(2);

@@ -1,4 +1,5 @@
-//! Members' shares: a flood is cut to its member's share, and other members' transactions commit.
+//! Per-member rate limits: one member's flood is throttled, and other members' transactions still
+//! commit.
 
 use std::{
     sync::{
@@ -17,7 +18,7 @@ const SHARE: u64 = 20;
 /// Transactions of the flood in one request.
 const BATCH: usize = 100;
 
-/// What became of a flood.
+/// The result of a flood.
 #[derive(Default)]
 struct Flooded {
     taken: usize,
@@ -62,7 +63,7 @@ async fn a_member_that_floods_through_every_node_gets_only_its_share() {
     for n in 0..30 {
         let answer = client.submit(&author.certify(&format!("Q{n}")), Some(WAIT)).await.unwrap();
         assert_eq!(answer.status, Status::Committed, "{answer:?}");
-        // Below its own share.
+        // Stay below this member's rate limit.
         tokio::time::sleep(Duration::from_millis(60)).await;
     }
     stop.store(true, Ordering::Relaxed);
@@ -73,7 +74,7 @@ async fn a_member_that_floods_through_every_node_gets_only_its_share() {
         taken += flooded.taken;
     }
 
-    // Each node took no more than the member's share, and the leader no more than that of all.
+    // Each node enforced the member's rate limit, and the leader also enforced it across all nodes.
     let seconds = began.elapsed().as_secs() + 3;
     assert!(taken as u64 <= 4 * SHARE * (seconds + 2), "{taken} in {seconds} s");
     let head = network.status(1).await.as_of.height;

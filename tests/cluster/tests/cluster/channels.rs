@@ -17,18 +17,18 @@ use crate::{
     training,
 };
 
-/// The channel. No other file has this word by chance.
+/// The channel's name, which occurs in no file by accident.
 const NAME: &str = "cuarzo-uy-br";
-/// Its nodes.
+/// The channel's nodes.
 const PAIR: [u64; 2] = [1, 2];
-/// An authorization in it.
+/// The number of an authorization in the channel.
 const NUMBER: &str = "CUARZO-0001";
 const RUT: &str = "214033020011";
 const TYPE: &str = "control-result";
 const COCAINE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
 
-/// The channel's interface at a node.
+/// Returns a client for the channel's API at a node.
 fn client(network: &Network, node: u64, account: &str) -> Client {
     let token = fs::read_to_string(network.node(node).directory().join("tokens").join(account));
     let url = format!("{}/channels/{NAME}", network.node(node).url());
@@ -67,7 +67,7 @@ fn draft(network: &Network, more: &[&str]) {
     assert!(run(network, &[&draft[..], &members, more].concat()).status.success());
 }
 
-/// Lets the members of nodes 1 and 2 make the channel, while these run; returns its genesis hash.
+/// Creates the channel on the running nodes 1 and 2, and returns its genesis hash.
 async fn found(network: &Network) -> Hash {
     draft(network, &[]);
     let stranger = join(network, 3);
@@ -170,7 +170,7 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     let elsewhere = json(&network, &["aeo", "show", "uy-rut", RUT, "--linearizable"]);
     assert!(!elsewhere.to_string().contains(NUMBER), "main knows nothing of it: {elsewhere}");
 
-    // Without its quorum the channel stands still, and `main` goes on.
+    // Without its quorum the channel stalls, but `main` continues.
     network.kill(2);
     let stuck = async || {
         let readiness = client(&network, 1, "officer").readiness().await;
@@ -310,7 +310,7 @@ async fn a_lost_key_is_revoked_in_every_channel_and_mistakes_are_told() {
     let elsewhere = ["--at", "pe-sunat", "--channel", NAME, "status"];
     assert_fails(&network, &elsewhere, 1, &["[unknown-channel]"]);
 
-    // A directory of another's is of no use: the node says so, and goes on.
+    // A node cannot use another node's channel directory. It reports the problem and continues.
     let [from, to] = [1, 3].map(|node| network.node(node).directory().join("channels"));
     fs::create_dir(&to).unwrap();
     fs::create_dir(to.join("copy.joining")).unwrap();
@@ -345,7 +345,7 @@ async fn a_node_leaves_a_channel_while_it_runs_and_comes_back_or_forgets_it() {
         Value::Array(Vec::new())
     );
     assert_fails(&network, &leave, 1, &["is not in an additional channel named"]);
-    // `main` does not notice, and the channel goes on where it was.
+    // `main` is unaffected, and the channel resumes once its directory is back.
     json(&network, &["--at", "br-rfb", "aeo", "show", "uy-rut", RUT, "--linearizable"]);
     fs::rename(place.join(format!("{NAME}.left")), place.join(NAME)).unwrap();
     ready(&network, &PAIR).await;
@@ -353,7 +353,8 @@ async fn a_node_leaves_a_channel_while_it_runs_and_comes_back_or_forgets_it() {
     json(&network, &in_channel(&["aeo", "amend", "uy-rut", RUT, NUMBER, "--until", &last_day]));
     assert_eq!((network.runs(2), network.node(2).pid()), (true, process));
 
-    // A directory that is lost without leaving is a problem.
+    // The node reports a problem if the directory disappears although the node never left the
+    // channel.
     network.kill(2);
     fs::rename(place.join(NAME), place.join("un.mounted")).unwrap();
     let node = network.node(2).directory();
@@ -398,7 +399,7 @@ async fn with_two_nodes_of_each_member_a_channel_goes_on_when_one_is_lost() {
     }
     ready(&network, &NODES).await;
     share_a_finding(&network).await;
-    // Its owner's second node takes it in its own time, and only from the first.
+    // The owner's second node fetches the finding asynchronously, and only from the first node.
     finding_arrives(&network, 3).await;
 
     network.kill(1);
@@ -406,7 +407,7 @@ async fn with_two_nodes_of_each_member_a_channel_goes_on_when_one_is_lost() {
     let through =
         |node, args: &[&str]| json(&network, &in_channel(&[&["--at", node], args].concat()));
     through("4", &certify(NUMBER));
-    // The finding is not lost to its owner.
+    // The owner still has the finding.
     let found = through("3", &["record", "find", TYPE]);
     assert_eq!(found["records"].as_array().unwrap().len(), 1, "{found}");
 }

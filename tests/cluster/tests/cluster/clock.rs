@@ -6,8 +6,8 @@ use precinto_cluster_tests::{
 
 const HOUR_MS: i64 = 3_600_000;
 
-/// How far ledger time may be from the true time while somebody's clock is wrong: voters refuse
-/// blocks 30 seconds ahead, and a leader that is behind hands over in some seconds.
+/// Maximum error of ledger time while a node's clock is wrong. Voters refuse blocks that are 30
+/// seconds ahead, and a leader with a slow clock transfers its leadership within seconds.
 const SANE_MS: u64 = 40_000;
 
 async fn assert_sane_time(network: &Network, id: u64) {
@@ -48,7 +48,7 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
         );
         assert!(network.node(wrong).log().contains("this node's clock is wrong"));
         assert_eq!(network.node(wrong).metrics().await.value("precinto_clock_off"), 1.0);
-        // It is there while that node answers.
+        // The metric exists only while the peer replies.
         let offset = format!("precinto_clock_offset_seconds{{node=\"{}\"}}", others[0]);
         let offset = async || network.node(wrong).metrics().await.get(&offset);
         let offset = eventually("how far it is off", PATIENCE, offset).await;

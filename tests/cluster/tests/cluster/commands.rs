@@ -1,4 +1,4 @@
-//! The command line as people and scripts meet it.
+//! The CLI's output and exit codes, for people and for scripts.
 
 use std::process::Output;
 
@@ -35,7 +35,7 @@ fn errors(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-/// Runs a command that succeeds: the JSON that it prints.
+/// Runs a command that must succeed, and returns its JSON output.
 pub(crate) fn json(network: &Network, args: &[&str]) -> Value {
     let output = run(network, &[&["--json"], args].concat());
     assert!(output.status.success(), "{args:?}: {}", errors(&output));
@@ -172,7 +172,7 @@ async fn arrangements_aliases_and_benefits_by_commands() {
     let aliases = json(&network, &["aeo", "alias", "list", "uy-rut", RUT]);
     assert_eq!(aliases["aliases"][0]["in_force"], true);
 
-    // The file repeats the question offline.
+    // The proof file contains the query, so it can be checked offline.
     let proof = network.root().join("benefit.precinto");
     let proof = proof.to_str().unwrap();
     for (role, exit, says) in [("importer", 0, "AEOS as importer"), ("carrier", 5, "NOT ELIGIBLE")]

@@ -1,5 +1,5 @@
-//! The states of a partner's copy, by the routes that return records; and a person's request from
-//! search to erasure.
+//! Checks each state of a partner's copy on every route that returns records. Also follows a
+//! person's request from search to erasure.
 
 use std::{collections::BTreeSet, fs};
 
@@ -19,10 +19,15 @@ use crate::{
 const SCAN: &str = "reference-data";
 const STATES: [&str; 6] = ["current", "uncovered", "withdrawn", "replaced", "expired", "erased"];
 
-/// Operation, request, the text by which a copy shows, and for each of [`STATES`] whether it does.
-/// `{word}` is only in version 1 of a result and of a scan; a route that is probed by an id or a
-/// file sees the correction of a replaced version. A response that shows another state than
-/// `current` must name the state, unless the cell is `f`, for a file.
+/// The routes that return records. Each row has the operation, the request, the text that reveals a
+/// copy in the response, and one character per entry of [`STATES`]:
+///
+/// * `y`: the copy is visible, and the response must name any state other than `current`.
+/// * `f`: the copy is visible as a file, which names no state.
+/// * `-`: the copy is hidden.
+///
+/// `{word}` occurs only in version 1 of a result or scan. A request by id or by file finds the
+/// correction of a replaced version.
 #[rustfmt::skip]
 const ROUTES: [(&str, &str, &str, &str); 17] = [
     ("find_records", "records/control-result?text={word}", "{word}", "yyy---"),
@@ -52,7 +57,7 @@ const COUNTS: [(&str, &str, &str); 3] = [
     ("library_report", "library/report", "/scans"),
 ];
 
-/// The other operations about records, by the reason for which the table has no row.
+/// The other operations on records, grouped by the reason why [`ROUTES`] omits them.
 #[rustfmt::skip]
 const WITHOUT_ROW: [(&str, &str); 5] = [
     ("is the handler of list_mentions", "find_mentions"),
@@ -103,7 +108,7 @@ fn every_route_that_returns_records_has_a_row() {
     assert!(missing.is_empty(), "add rows for {missing:?}");
 }
 
-/// A control result and a scan of Uruguay that share their fate.
+/// A control result and a scan from Uruguay, which go through the same states.
 #[derive(Clone)]
 struct Case {
     word: String,
@@ -325,7 +330,7 @@ async fn a_search_for_a_word_is_a_read(network: &Network, case: &Case) {
     let unread = get(network, "records/control-result?outline=true&total=true").await;
     assert!(unread.contains(&case.result) && !unread.contains("subject"), "{unread}");
     get(network, &case.fill("records/control-result?outline=true&total=true&text={word}")).await;
-    // Peru files what lets ledger time pass, and shares it with nobody.
+    // Peru files unshared records, only to advance ledger time.
     let reported = async || {
         network.client(1).holders(TYPE, &case.result).await.ok()?.holders.pop()?.readers.pop()
     };

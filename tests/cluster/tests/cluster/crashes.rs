@@ -35,7 +35,7 @@ async fn lose_and_restart(network: &mut Network, load: &mut Load, lost: u64) {
     load.goes_on(SOME).await;
 }
 
-/// What must be true in the end, whatever happened since `began`.
+/// Checks the pauses in service since `began`, and that no acknowledged transaction is lost.
 async fn assert_unharmed(network: &Network, load: Load, began: Instant) {
     let acknowledged = load.finish().await;
     let pause = longest_pause(&acknowledged, began);

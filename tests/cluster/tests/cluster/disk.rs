@@ -1,4 +1,4 @@
-//! A disk without room.
+//! A node whose disk is full.
 
 use std::{
     fs::File,
@@ -15,12 +15,12 @@ use precinto_cluster_tests::{
 /// Holds three databases with their preallocated logs, and the reserve.
 pub(crate) const DISK_MIB: u64 = 400;
 
-/// The least that may be configured.
+/// Configures the smallest allowed reserve of disk space.
 pub(crate) const RESERVE: (&str, &str) = ("# reserve_mib = 256", "reserve_mib = 64");
 
 const SOME: usize = 20;
 
-/// Writes until there is no room at all.
+/// Writes to `file` until the disk is full.
 pub(crate) fn fill(file: &Path) {
     let mut file = File::create(file).unwrap();
     let bytes = vec![7; 1024 * 1024];
@@ -70,7 +70,7 @@ async fn a_leader_whose_disk_fills_up_reads_on_gives_way_and_recovers() {
     assert_ne!(network.leader_among(&others).await, full);
     load.goes_on(SOME).await;
 
-    // It answers what it knows, takes nothing and acknowledges nothing.
+    // The node still serves reads, but accepts no transactions and acknowledges no entries.
     let refused = client.submit(&own, None).await.unwrap_err();
     let ClientError::Problem(problem) = &refused else { panic!("{refused:?}") };
     assert_eq!((&problem.code[..], problem.status, problem.retryable), ("disk-full", 503, true));

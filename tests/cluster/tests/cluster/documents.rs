@@ -1,4 +1,4 @@
-//! Documents from their issue to the border, by the commands of those who have them.
+//! Follows trade documents from their issue to the border, using the CLI.
 
 use std::fs;
 
@@ -11,14 +11,14 @@ use crate::commands::{assert_fails, json, run};
 const CERTIFICATE: &str =
     include_str!("../../../../schemas/records/document/examples/good/certificate-of-origin.json");
 
-/// Writes a file beside the network; its path.
+/// Writes a file in the test's directory, and returns its path.
 pub(crate) fn file(network: &Network, name: &str, content: &str) -> String {
     let path = network.root().join(name);
     fs::write(&path, content).unwrap();
     path.to_str().unwrap().into()
 }
 
-/// Makes a trader's key: its file, and the public key.
+/// Creates a trader's key. Returns the key file's path and the public key.
 fn key(network: &Network, name: &str) -> (String, String) {
     let path = network.root().join(name).to_str().unwrap().to_owned();
     let made = json(network, &["document", "key", "new", &path]);
@@ -40,7 +40,8 @@ async fn a_bill_of_lading_has_one_holder_and_is_proven_without_any_node() {
     json(&network, &[&issue[..], &["--holder-key", &shipper]].concat());
     assert_fails(&network, &issue, 1, &["[document-exists]"]);
 
-    // To the bank, both keys in one place; to the buyer by an offer, at another member's node.
+    // Transfer to the bank with both keys in one command. Then transfer to the buyer with an offer,
+    // at another member's node.
     let to_bank = ["document", "transfer", &bill, "--key", &shipper, "--to-key", &bank];
     json(&network, &to_bank);
     let offer =
@@ -200,7 +201,7 @@ async fn what_a_document_says_goes_to_partners_as_agreed() {
     let says = file(&network, "certificate.json", &says.to_string());
     let filed = json(&network, &["record", "file", "document", &says]);
     let id = filed["record"]["id"].as_str().unwrap();
-    // The same file again is the same record, whatever number other bodies give to theirs.
+    // Filing the same file again changes nothing, even if other issuers use the same number.
     assert_eq!(json(&network, &["record", "file", "document", &says])["unchanged"], 1);
 
     let listed = json(&network, &["document", "list", "arroz", "--standing", "valid"]);

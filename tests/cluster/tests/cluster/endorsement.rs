@@ -1,4 +1,4 @@
-//! What needs a second administration's signature, on the network of bConnect.
+//! Calls that need a second member's endorsement, on the bConnect network.
 
 use futures::future::join_all;
 use precinto_client::{
@@ -53,7 +53,7 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
     let endorsers = answer.call.expect("the node has it at hand").endorsers;
     assert_ne!(endorser(&network, &endorsers), "uy-dna");
 
-    // What fails already is not asked around for, and leaves nothing on the ledger.
+    // A call that fails locally is not sent to endorsers, and leaves nothing on the ledger.
     let before = audit::assert_agreement(&network, &network.ids()).await;
     let again = uruguay.aeo_certify(&certification("A1"), Some(WAIT)).await.unwrap_err();
     assert_eq!(code(&again), "number-taken", "{again}");
@@ -61,7 +61,7 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
     let blocks = audit::blocks(&uruguay, before + 1, after).await;
     assert!(blocks.iter().all(|block| block.transactions.is_empty()), "{blocks:?}");
 
-    // A statement that is signed elsewhere gets them on request.
+    // On request, the node also collects endorsements for a statement that a client signed.
     let author = Author::enrol(&network, PARAGUAY).await;
     let transaction = author.certify("A2");
     let paraguay = network.client(PARAGUAY);
@@ -110,14 +110,14 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         won
     };
     assert_eq!(join_all(network.ids().into_iter().map(racer)).await.iter().sum::<usize>(), 20);
-    // Again, also elsewhere, it is the same transaction.
+    // Resubmission at any node returns the same transaction.
     for id in [PARAGUAY, ARGENTINA] {
         network.reached(id, first.height.unwrap()).await;
         let again = network.client(id).endorse_and_submit(&transaction, Some(WAIT)).await.unwrap();
         assert_eq!((again.status, again.height), (Status::Committed, first.height));
     }
 
-    // A list: more than one request to an endorser carries.
+    // A bulk import that exceeds one request to an endorser.
     let rows: Vec<_> =
         (0..150).map(|n| BatchRow::Certify(certification(&format!("L{n}")))).collect();
     let imported = uruguay.aeo_batch(&rows, BatchMode::Strict, Some(WAIT)).await.unwrap();
@@ -137,7 +137,7 @@ async fn members_that_refuse_or_are_away_are_named() {
     network.leader_among(&[ARGENTINA, URUGUAY]).await;
 
     let uruguay = network.client(URUGUAY);
-    // A member may be slow once.
+    // Retry, because an endorser may time out.
     let refused = eventually("all three refuse", PATIENCE, async || {
         let refused = uruguay.aeo_certify(&certification("B1"), Some(WAIT)).await.unwrap_err();
         let text = refused.to_string();
@@ -156,7 +156,7 @@ async fn members_that_refuse_or_are_away_are_named() {
     let paraguay = network.client(PARAGUAY);
     paraguay.aeo_certify(&certification("B2"), Some(WAIT)).await.unwrap();
 
-    // One node of a member that endorses is enough, a learner as good as a voter.
+    // One node of an endorsing member is enough, even a learner.
     network.boot(BRAZILS_SECOND);
     network.ready(&[BRAZILS_SECOND]).await;
     network.connected(URUGUAY, &[BRAZILS_SECOND]).await;

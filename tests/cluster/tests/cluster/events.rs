@@ -1,4 +1,4 @@
-//! Following events across a restart of the node that gives them.
+//! An event stream resumes after its node restarts.
 
 use futures::StreamExt;
 use precinto_client::{EventFilter, EventStream};
@@ -6,7 +6,7 @@ use precinto_cluster_tests::{Author, Network, PATIENCE, WAIT};
 use precinto_protocol::{aeo, transaction::TransactionId};
 use tokio::time::timeout;
 
-/// The followed node; another one is written to.
+/// The node that serves the stream. Writes go to another node.
 const FOLLOWED: u64 = 2;
 
 async fn commit(network: &Network, author: &Author, identifiers: [&str; 3]) -> Vec<TransactionId> {
@@ -40,7 +40,7 @@ async fn events_go_on_after_a_restart_without_gap_or_repetition() {
     };
     let mut events = network.client(FOLLOWED).events(filter.clone());
     let mut written = commit(&network, &author, ["A1", "A2", "A3"]).await;
-    // One is left unread when the node goes: it must come all the same.
+    // One event is unread when the node is killed, and must still arrive.
     let mut seen = next(&mut events, 2).await;
 
     network.kill(FOLLOWED);
@@ -51,7 +51,7 @@ async fn events_go_on_after_a_restart_without_gap_or_repetition() {
     seen.extend(next(&mut events, written.len() - 2).await);
     assert_eq!(seen, written);
 
-    // A stop in good order ends streams with the place to resume at.
+    // A graceful stop ends each stream with a cursor for resuming.
     network.terminate(FOLLOWED);
     assert_eq!(network.ended(FOLLOWED).await.code(), Some(0));
     written.extend(commit(&network, &author, ["D1", "D2", "D3"]).await);
@@ -60,7 +60,7 @@ async fn events_go_on_after_a_restart_without_gap_or_repetition() {
     seen.extend(next(&mut events, 3).await);
     assert_eq!(seen, written);
 
-    // Whoever comes later sees the same.
+    // A later subscriber receives the same events.
     let mut again = network.client(FOLLOWED).events(filter);
     assert_eq!(next(&mut again, written.len()).await, written);
 }

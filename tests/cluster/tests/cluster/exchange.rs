@@ -1,4 +1,4 @@
-//! Records that travel to partners, and come to an end there.
+//! Records are delivered to partners, and later erased there.
 
 use std::{fs, time::Duration};
 
@@ -39,7 +39,7 @@ pub(crate) fn finding(reference: &str, remarks: &str) -> Box<RawValue> {
 /// Lines of the longest declaration.
 const LINES: usize = 999;
 
-/// The same with so many goods that the fields with their proofs are larger than a message between
+/// Returns a finding with so many goods that its fields and their proofs exceed one message between
 /// nodes.
 fn long_finding(reference: &str) -> Box<RawValue> {
     let mut record: Value = serde_json::from_str(finding(reference, "Routine.").get()).unwrap();
@@ -53,7 +53,7 @@ fn long_finding(reference: &str) -> Box<RawValue> {
     RawValue::from_string(record.to_string()).unwrap()
 }
 
-/// Files it and says its id.
+/// Files a document, and returns the record's id.
 pub(crate) async fn file(client: &Client, document: Box<RawValue>) -> String {
     let filed = client.file_records(TYPE, &[document], BatchMode::Strict, Some(WAIT)).await;
     let filing = filed.unwrap().results.remove(0);
@@ -61,12 +61,12 @@ pub(crate) async fn file(client: &Client, document: Box<RawValue>) -> String {
     filing.id.unwrap()
 }
 
-/// Stores images, and files the record that lists them; says its id.
+/// Stores images, files the record that lists them, and returns the record's id.
 pub(crate) async fn file_images(owner: &Client, images: &[Vec<u8>; 2]) -> String {
     file_scan(owner, None, images).await
 }
 
-/// Does the same under another reference.
+/// Like [`file_images`], with an optional reference.
 pub(crate) async fn file_scan(
     owner: &Client,
     reference: Option<&str>,
@@ -117,7 +117,7 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     let mut network = Network::start().await;
     let owner = network.client(1);
     let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
-    // What was there before the agreement travels, too.
+    // Records from before the agreement are delivered too.
     let first = file(&owner, finding("A-1", "Told by an informant.")).await;
     chief.propose_agreement(&agreement(), Some(WAIT)).await.unwrap();
     eventually("the partner knows that it has not signed", PATIENCE, async || {
@@ -132,7 +132,8 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     assert_eq!((received.member.as_str(), received.partial), ("uy-dna", true));
     let document: Value = serde_json::from_str(received.record.unwrap().get()).unwrap();
     assert_eq!((&document["result"], &document["author"]), (&"B1".into(), &Value::Null));
-    // A correction follows, and what was given before stays, as far as it was.
+    // The correction is delivered. The partner retains the fields that it received of the earlier
+    // version.
     file(&owner, finding("A-1", "Not an informant, a dog.")).await;
     let corrected = async || {
         let newest = partner.record(TYPE, &first, Some("uy-dna")).await.unwrap();
@@ -143,25 +144,26 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     let [before, after] = &history.versions[..] else { panic!("{history:?}") };
     assert_eq!((&before.author, after.changes.as_deref()), (&None, Some(&[][..])), "{after:?}");
 
-    // A national system is told that it came.
+    // The partner's event stream reports the delivery.
     let filter = EventFilter { from: Some("0".into()), received: true, ..EventFilter::default() };
     let told = timeout(PATIENCE, partner.events(filter).next()).await.unwrap().unwrap().unwrap();
     assert_eq!((told.height, told.topic.as_str()), (1, "control-results.received"));
     assert_eq!(told.record.map(|it| it.id), Some(first.clone()));
 
-    // One that does not fit into a message without its author goes in pieces.
+    // A record that exceeds one message when its author is withheld is delivered in chunks.
     file(&owner, long_finding("A-LONG")).await;
     let long = arrived(&partner, "A-LONG").await;
     let document: Value = serde_json::from_str(long.record.unwrap().get()).unwrap();
     assert_eq!(document["lines"].as_array().map(Vec::len), Some(LINES));
     assert_eq!(document["author"], Value::Null);
 
-    // The vaults get other keys while they are in use.
+    // Rotate the vault keys while the vaults are in use.
     for node in [1, 2] {
         network.node(node).client("admin").rotate_vault_key().await.unwrap();
     }
 
-    // Suspended by either, nothing goes; what was missed comes afterwards.
+    // Either party's suspension stops deliveries. The missed records arrive after the agreement
+    // resumes.
     partners_chief.change_agreement("drugs", "suspend", Some(WAIT)).await.unwrap();
     file(&owner, finding("A-2", "Routine.")).await;
     // A delivery takes a fraction of this.
@@ -171,7 +173,7 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
     partners_chief.change_agreement("drugs", "resume", Some(WAIT)).await.unwrap();
     arrived(&partner, "A-2").await;
 
-    // So does what is filed while the partner is away.
+    // Records filed while the partner is offline also arrive later.
     network.kill(2);
     file(&owner, finding("A-3", "Routine.")).await;
     network.boot(2);
@@ -295,7 +297,7 @@ async fn records_of_partners_leave_room_for_what_a_node_itself_writes() {
     }
     let mut network = Network::make().await;
     network.use_small_disk(2, DISK_MIB);
-    // So much is free, and not twice as much.
+    // The disk has more free space than this reserve, but less than twice as much.
     network.node(2).configure(RESERVE.0, "reserve_mib = 190");
     network.boot_all().await;
     let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
@@ -343,7 +345,7 @@ async fn details_of_operators_travel_if_their_authorization_is_of_the_kind_that_
         details["number"] = number.into();
         documents.push(RawValue::from_string(details.to_string()).unwrap());
     }
-    // Both in one block, or the first one before the other.
+    // The first record commits no later than the second.
     let filed = owner.file_records("aeo", &documents, BatchMode::Strict, Some(WAIT)).await;
     let ids = filed.unwrap().results.into_iter().map(|it| it.id.unwrap()).collect::<Vec<_>>();
     let partner = network.client(2);
@@ -391,7 +393,7 @@ async fn what_was_shared_for_a_time_is_destroyed_afterwards() {
     network.node(2).shift_clock(8 * DAY_MS);
     let shifted = async || partner.readiness().await.ok()?.clock_off.then_some(());
     eventually("the node uses the shifted clock", PATIENCE, shifted).await;
-    // Agreements are looked at again when one of them changes.
+    // A change to any agreement makes the node check all agreements again.
     agreement.id = "others".into();
     chief.propose_agreement(&agreement, Some(WAIT)).await.unwrap();
     let gone = async || {

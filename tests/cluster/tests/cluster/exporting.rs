@@ -134,7 +134,7 @@ pub(crate) async fn interrupt_backups(network: &Network) {
     // The command waits for the frozen node's copy.
     network.freeze(LEARNER);
     for signal in [Signal::TERM, Signal::INT, Signal::HUP, Signal::KILL] {
-        // A test runner in the background passes on ignored signals.
+        // Reset the signal handlers, because a background test runner passes on ignored signals.
         let mut command = std::process::Command::new("env");
         command.arg("--default-signal").arg(network.program().command([""; 0]).get_program());
         command.args(["node", "backup"]).arg(from).arg("--to").arg(place.join("interrupted"));

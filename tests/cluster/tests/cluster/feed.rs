@@ -1,6 +1,6 @@
 //! Seeded property test: after each random change, a consumer of the feed equals the node.
-//! `PROPTEST_RNG_SEED` selects the changes. The same network shows a seizure's way to the issuer
-//! and to a declaration.
+//! `PROPTEST_RNG_SEED` selects the changes. The same network checks that a seizure is reported to
+//! the issuer and for a declaration.
 
 use std::{cell::Cell, collections::BTreeMap, fs};
 
@@ -21,12 +21,13 @@ use crate::{
 };
 
 const STEPS: usize = 60;
-/// Brazil's node, which has the consumer; and those of Uruguay and Chile.
+/// Brazil's node, which serves the consumer. The issuers are Uruguay and Chile.
 const READER: u64 = 2;
 const ISSUERS: [u64; 2] = [1, 4];
 const TRAINING: &str = "risk-model-training";
 
-/// Sends a request, which has a body if it is a write. `None` if the node is away or refuses it.
+/// Sends a request, which has a body if it is a write. Returns `None` if the node is down or
+/// refuses the request.
 async fn call(
     network: &Network,
     (node, account): (u64, &str),
@@ -157,7 +158,7 @@ impl History {
         values[usize::from(first) % values.len()].clone()
     }
 
-    /// The rules refuse some random changes.
+    /// Sends a write. Returns `None` if the contract refuses the random change.
     async fn write(&self, by: (u64, &str), path: &str, body: Value) -> Option<Value> {
         call(&self.network, by, &format!("{path}?wait=committed"), Some(body)).await
     }
@@ -293,8 +294,8 @@ impl History {
     }
 }
 
-/// A seizure late on the day before yesterday, which is yesterday in UTC, from an exporter, which
-/// differs for each `variant`.
+/// Returns a seizure from `exporter` whose details depend on `variant`. Its local date is two days
+/// ago, but its UTC date is yesterday.
 fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
     let mut result: Value = serde_json::from_str(COCAINE).unwrap();
     let time = format!("{}T23:30:00-03:00", Date::of_ms(now_ms() - 2 * DAY_MS));

@@ -1,5 +1,5 @@
-//! Three members found a network from separate directories. The stories of governance and recovery
-//! start from it.
+//! Three members found a network from separate directories. The governance and recovery tests start
+//! from that network.
 
 use std::{
     fs,
@@ -237,7 +237,7 @@ pub(crate) async fn found(installed: &[&str]) -> Network {
     found_with(installed, false).await
 }
 
-/// Does the same. If `is_protected`, Brazil has no key in a plaintext file.
+/// Like [`found`]. If `is_protected`, Brazil has no key in a plaintext file.
 pub(crate) async fn found_with(installed: &[&str], is_protected: bool) -> Network {
     let mut network = Network::founded_by(|program, root, address| {
         ceremony(Shell { program, root }, address, installed, is_protected);
@@ -268,7 +268,8 @@ pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
 /// may run.
 pub(crate) fn assert_keys_stay_with_their_members(root: &Path, members: &[&str]) {
     let all = files(root);
-    // Each form of each key, with the key's file and its member's directory, under its first byte.
+    // Every encoding of every key, with the key's file and its member's directory, indexed by the
+    // first byte.
     let mut secrets: Vec<Vec<(Vec<u8>, &PathBuf, PathBuf)>> = vec![Vec::new(); 256];
     for member in members {
         let own = root.join(member);

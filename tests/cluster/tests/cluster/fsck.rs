@@ -1,4 +1,4 @@
-//! A node whose ledger was damaged on disk: it is found, named, repaired, and the node goes on.
+//! `fsck` finds, reports and repairs damage to a ledger, and the node then resumes.
 
 use std::{fs, path::Path, process::Output};
 
@@ -7,10 +7,11 @@ use serde_json::Value;
 
 use crate::setbacks::copy;
 
-/// Enough that blocks are in files of their own kind, and nothing is compacted.
+/// Number of transactions: enough to flush blocks to their own table files, but too few for a
+/// compaction.
 const WRITTEN: usize = 30;
 
-/// Within the first values of a file.
+/// Offset of the damaged byte, within the first values of a file.
 const AT: usize = 16;
 
 pub(crate) fn fsck(network: &Network, id: u64, options: &[&str]) -> Output {
@@ -24,7 +25,7 @@ pub(crate) fn report(output: &Output) -> Value {
     serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}\n{errors}"))
 }
 
-/// Flips a bit at the beginning of every file of a table, which names the table near its end.
+/// Flips a bit near the start of each of a table's files. A file names its table near its end.
 pub(crate) fn damage(ledger: &Path, table: &str) -> usize {
     let files = fs::read_dir(ledger).unwrap().map(|file| file.unwrap().path());
     let named = ["name", table].concat();
@@ -116,7 +117,7 @@ async fn a_ledger_that_is_behind_its_raft_log_is_executed_as_far_as_it_came() {
     assert!(checked["height"].as_u64().unwrap() < newest, "{checked}");
     assert_eq!((&checked["clean"], &replay["unchecked"]), (&Value::Bool(true), &Value::Null));
 
-    // So far it is made anew, too. The rest is for the node to apply.
+    // The repair rebuilds the ledger up to the same height. The node applies the remaining entries.
     assert!(damage(&ledger, "blocks") > 0);
     let repaired = report(&fsck(&network, voter, &["--json", "--repair", "--yes"]));
     assert_eq!((&repaired["clean"], &repaired["height"]), (&Value::Bool(true), &checked["height"]));

@@ -1,5 +1,5 @@
-//! A partner that wants more than it may have, and one that gives something else than it has
-//! notarized: the learner, played by the test.
+//! The test acts as a malicious partner, with the learner's keys. It requests records without
+//! permission, and delivers documents that differ from the notarized ones.
 
 use precinto_client::types::{BatchMode, NewAgreement, RecordFilter, Share, Status};
 use precinto_cluster_tests::{Author, LEARNER, Network, PATIENCE, VOTERS, WAIT, eventually, terms};
@@ -25,7 +25,7 @@ const TYPE: &str = "control-result";
 const COCAINE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
 
-/// What nodes ask each other, as far as it is about records: `[3, [ask]]`, `[4, [chunk]]`.
+/// Type tags of the peer requests for records, `[3, [request]]`, and for chunks, `[4, [request]]`.
 const RECORDS: u8 = 3;
 const CHUNK: u8 = 4;
 
@@ -65,7 +65,7 @@ impl Exchange {
         chief.propose_agreement(&agreement, Some(WAIT)).await.unwrap();
     }
 
-    /// Lets the partner's member do something.
+    /// Commits a call that the partner's member signs.
     async fn do_as_partner(&self, contract: &str, method: &str, args: Vec<u8>) {
         let transaction = self.people.call(contract, method, args);
         let answer = self.network.client(1).submit(&transaction, Some(WAIT)).await.unwrap();
@@ -77,7 +77,7 @@ impl Exchange {
         self.do_as_partner(agreements::CONTRACT, "sign", args).await;
     }
 
-    /// Asks node 1; `None` if it does not answer.
+    /// Requests records from node 1. Returns `None` if there is no reply.
     async fn ask(&self, ask: Ask) -> Option<Vec<Given>> {
         self.request(cbor::encode(&(RECORDS, (ask,))))
             .await
@@ -89,7 +89,7 @@ impl Exchange {
         answer.ok().map(|bytes| bytes.to_vec())
     }
 
-    /// The next question of node 1 about records, with what it says of earlier ones.
+    /// Waits for node 1's next request for records, which also acknowledges earlier deliveries.
     async fn asked(&mut self) -> (Ask, Request) {
         loop {
             let request =
@@ -103,7 +103,7 @@ impl Exchange {
         }
     }
 
-    /// The next question of node 1 about a chunk.
+    /// Waits for node 1's next request for a chunk.
     async fn asked_for_chunk(&mut self) -> (WantedChunk, Request) {
         loop {
             let request =
@@ -151,15 +151,15 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
         exchange.request(cbor::encode(&(CHUNK, (wanted,)))).await
     };
 
-    // What is on the ledger anybody can ask for.
+    // Any member can name a record that is on the ledger, but gets nothing without an agreement.
     assert_eq!(refusal(ask().await), "no-agreement");
     assert_eq!(chunk().await, None);
     exchange.propose("drugs").await;
     assert_eq!(refusal(ask().await), "not-signed");
     exchange.sign("drugs").await;
 
-    // The same question again and again has the same answer, and is one delivery. Who never says
-    // what became of it is still owed the record; what it says of others has no effect.
+    // A repeated request gets the same reply, and counts as one delivery. The delivery stays
+    // pending until the partner acknowledges it. Acknowledgements of other records have no effect.
     for _ in 0..3 {
         let other = Wanted { id: RecordId([7; 16]), ..wanted };
         let receipts = vec![Receipt { record: other, fault: None }];
@@ -179,13 +179,13 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     let partner = partners.iter().find(|it| it.member == exchange.people.member).unwrap();
     assert_eq!((partner.total.given, partner.total.owed, partner.total.sent), (0, 1, 1));
 
-    // Another one's record, one that was never there, too many at once.
+    // Invalid requests: an unknown version, too many records, and malformed bytes.
     let older = Wanted { commitment: sha256(&[b"older"]), ..wanted };
     assert_eq!(refusal(exchange.ask(question(vec![older])).await), "superseded");
     assert_eq!(exchange.ask(question(vec![wanted; MAX_WANTED + 1])).await, None);
     assert_eq!(exchange.request(b"nonsense".to_vec()).await, None);
 
-    // A record that it was to get, had the agreement not been suspended in between.
+    // The partner was entitled to this record until the agreement was suspended.
     let chief = exchange.network.node(1).client("supervisor");
     chief.change_agreement("drugs", "suspend", Some(WAIT)).await.unwrap();
     assert_eq!(refusal(ask().await), "agreement-suspended");
@@ -234,11 +234,11 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     let of =
         |wanted: &Wanted| records.iter().find(|it| it.wanted == *wanted).unwrap().given.clone();
 
-    // What cannot be read counts as no answer: it asks again.
+    // The node treats a malformed reply as no reply, and retries.
     let (ask, request) = exchange.asked().await;
     assert_eq!(ask.records.len(), 2);
     request.respond.respond(b"nonsense".to_vec()).unwrap();
-    // In another order, each is the other one's.
+    // Swap the two documents, so that neither matches its commitment.
     let (ask, request) = exchange.asked().await;
     let swapped: Vec<Given> = ask.records.iter().rev().map(of).collect();
     request.respond.respond(cbor::encode(&swapped)).unwrap();
@@ -250,8 +250,8 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     let figures = exchange.network.node(1).metrics().await;
     assert_eq!(figures.value("precinto_alarms_total{kind=\"record\"}"), 2.0);
 
-    // Everything is looked through again when an agreement changes. One comes in chunks, of which
-    // the first is damaged.
+    // A changed agreement triggers a full scan. One record now comes in chunks, and its first chunk
+    // is corrupt.
     exchange.propose("more").await;
     let (ask, request) = exchange.asked().await;
     let answer = [Given::InChunks, of(&ask.records[1])];
@@ -270,7 +270,7 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     assert!(!ask.receipts.contains(&Receipt { record: refused, fault: None }), "{ask:?}");
     request.respond.respond(cbor::encode(&Vec::<Given>::new())).unwrap();
 
-    // The right one is taken in the end.
+    // The node finally accepts the correct document.
     exchange.propose("most").await;
     let (ask, request) = exchange.asked().await;
     assert_eq!(ask.records, [refused]);

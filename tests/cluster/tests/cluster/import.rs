@@ -17,7 +17,7 @@ use crate::commands::run;
 
 const HEADER: &str =
     "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish\n";
-/// No such day, an unknown type, a field too few.
+/// Invalid rows: an impossible date, an unknown type, and a missing field.
 const BAD: &str = "uy-rut,214033020011,UY-3,AEOC,importer,2026-02-30,2028-12-31,yes,yes\n\
                    uy-rut,214033020011,UY-4,AEOX,importer,2026-01-01,2028-12-31,yes,yes\n\
                    uy-rut,214033020011,UY-5,AEOC,importer,2026-01-01,2028-12-31,yes\n";
@@ -43,7 +43,7 @@ fn export(network: &Network, file: &Path, format: &str) {
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
 }
 
-/// What a successful import prints.
+/// Runs an import that must succeed, and returns its output.
 fn imported(network: &Network, file: &Path, options: &[&str]) -> String {
     let output = import(network, file, options);
     let text = String::from_utf8(output.stdout).unwrap();
@@ -103,7 +103,7 @@ async fn a_list_with_bad_rows_is_imported_only_without_them() {
     assert!(text.contains("Imported 2 of 2 rows"), "{text}");
     assert_eq!(granted(&network).await, 2);
 
-    // Once more: what is on the ledger stays as it is.
+    // Repeating the import changes nothing.
     let text = imported(&network, &file, &["--skip-bad"]);
     assert!(text.contains("2 rows: 0 new, 0 to amend, 2 unchanged, 0 in conflict"), "{text}");
     assert_eq!(granted(&network).await, 2);
@@ -246,7 +246,7 @@ async fn only_the_difference_to_the_ledger_is_written() {
     std::fs::write(&file, [HEADER, &good(last_day), &also_good(last_day)].concat()).unwrap();
     imported(&network, &file, &[]);
 
-    // What an export writes is no difference.
+    // Importing an export changes nothing.
     for format in ["csv", "jsonl", "xlsx"] {
         let exported = network.root().join(format!("export.{format}"));
         export(&network, &exported, format);
@@ -254,7 +254,8 @@ async fn only_the_difference_to_the_ledger_is_written() {
         assert!(text.contains("2 rows: 0 new, 0 to amend, 2 unchanged, 0 in conflict"), "{text}");
     }
 
-    // Another validity, another operator under a known number, a new one; one is missing.
+    // The list changes a validity, reuses a number for another operator, adds one row, and omits
+    // one.
     let later_day = in_days(1_400);
     let longer = good(later_day);
     let taken = "duns,150483782,UY-2,AEOS,exporter,2026-01-01,,no,no\n";
@@ -299,12 +300,12 @@ async fn an_import_that_was_killed_is_started_again_and_nothing_is_lost_or_doubl
 
     imported(&network, &file, &[]);
     audit::assert_agreement(&network, &NODES).await;
-    // A grant for every row, none twice: rows in flight when it was killed are among them.
+    // Every row is granted exactly once, including the rows in flight when the import was killed.
     assert_eq!(granted(&network).await, MANY as u64);
     let filter = ListFilter { member: Some("uy-dna".into()), ..ListFilter::default() };
     let page = network.client(2).aeo_list(&filter, None, Some(100)).await.unwrap();
     assert_eq!((page.authorizations.len(), page.next.is_some()), (100, true));
-    // What is exported has lookup tags alone, and is still no difference.
+    // The export has only lookup tags, and importing it still changes nothing.
     let exported = network.root().join("export.csv");
     export(&network, &exported, "csv");
     for list in [file, exported] {

@@ -1,5 +1,4 @@
-//! What the command line takes from files, the environment and its user, and what it prints for
-//! programs.
+//! The CLI's input from files, the environment and the user, and its machine-readable output.
 
 use std::{fs, net::TcpListener};
 

@@ -1,5 +1,5 @@
-//! A node that signs what is not true, among honest ones: the learner, which everybody hears and
-//! nobody needs.
+//! A Byzantine node signs false histories. The test acts as the learner, whose checkpoints all
+//! nodes receive but no quorum needs.
 
 use std::{fs, net::SocketAddr, path::Path};
 
@@ -24,7 +24,7 @@ use tokio::time::timeout;
 
 use crate::tlog::Stranger;
 
-/// What nodes gossip of checkpoints: `[0, [signed checkpoint]]`.
+/// A gossiped checkpoint: `[0, [signed checkpoint]]`.
 type Gossip = (u8, (SignedCheckpoint,));
 
 /// The learner, played by the test with the node's own keys.
@@ -67,7 +67,7 @@ impl Liar {
         Liar { handle, inbox, attestation_key: key(&keys, "attestation") }
     }
 
-    /// The next checkpoint that a voter tells, of a log with at least so many leaves.
+    /// Waits for a voter's next checkpoint with at least `size` leaves.
     async fn hear(&mut self, size: u64) -> Checkpoint {
         loop {
             let frame = timeout(PATIENCE, self.inbox.gossip.recv()).await.unwrap().unwrap();
@@ -106,7 +106,7 @@ impl Liar {
     }
 }
 
-/// The voters, who are honest, and a liar in the learner's place.
+/// Honest voters and a Byzantine learner.
 struct Court {
     network: Network,
     liar: Liar,
@@ -128,7 +128,8 @@ impl Court {
         Court { network, liar, author }
     }
 
-    /// Until the ledger names the liar. Then everybody has a file to show, and the others go on.
+    /// Waits until the ledger records the misconduct. Then checks that the evidence is available
+    /// and that the voters continue.
     async fn convicts(&self, misconduct: &str) {
         let network = &self.network;
         let filter = EventFilter {
@@ -176,7 +177,7 @@ impl Court {
         }
     }
 
-    /// Tells everybody one and the same false history: what `lie` makes of the true log's entries.
+    /// Sends the same false history to all voters. `lie` alters the entries of the true log.
     async fn hears(&mut self, lie: impl FnOnce(&mut Vec<Vec<u8>>)) {
         let before = self.liar.hear(0).await.size;
         for operator in ["A1", "A2", "A3"] {
@@ -208,7 +209,7 @@ async fn who_tells_different_histories_is_convicted_and_the_others_go_on() {
 #[tokio::test]
 async fn who_drops_a_transaction_is_convicted() {
     let mut court = Court::open().await;
-    // Its statement and its outcome.
+    // Remove one transaction's statement and outcome.
     court.hears(|entries| drop(entries.drain(entries.len() - 6..entries.len() - 4))).await;
     court.convicts("outvoted").await;
 }
@@ -232,7 +233,7 @@ async fn who_alters_a_record_is_convicted() {
 #[tokio::test]
 async fn who_forks_history_is_convicted() {
     let mut court = Court::open().await;
-    // It goes on from a history that it signed, with entries of its own.
+    // The learner extends a correctly signed history with entries of its own.
     let truth = court.liar.hear(0).await;
     VOTERS.iter().for_each(|id| court.liar.tell(*id, truth));
     court

@@ -155,7 +155,7 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
         .await;
     }
 
-    // What is lost blocks neither the owner nor a partner.
+    // The lost record blocks neither the owner nor a partner.
     let chief = network.node(NEW).client("supervisor");
     chief.change_agreement("uy-dna", "resume", Some(WAIT)).await.unwrap();
     await_losses(&partner, &lost).await;
@@ -168,7 +168,8 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     }
     assert_eq!(owner.exchange_report().await.unwrap().lost_files.unwrap().records[0].id, scan);
 
-    // The backups of this vault say what they lack, and keep the predecessor's.
+    // Backups of this vault report the missing records, and do not delete the predecessor's
+    // backups.
     let place = network.root().join("backups");
     fs::create_dir(&place).unwrap();
     fs::write(place.join("node-4-20200101T000000Z.backup"), "").unwrap();

@@ -1,4 +1,4 @@
-//! The network as real processes: what its users rely on, and what happens to machines.
+//! End-to-end tests on networks of real processes: user workflows and machine failures.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 #![allow(deprecated, reason = "deprecated methods keep their tests")]
 

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 #[tokio::test]
 async fn a_workload_is_measured_on_a_network_made_for_it() {
-    // Not started: it holds the place of the one that is.
+    // This network never starts. It reserves a concurrency slot for the generator's own network.
     let place = Network::make().await;
     let out = place.root().join("point.json");
     let mut load = built("precinto-load");
@@ -18,7 +18,7 @@ async fn a_workload_is_measured_on_a_network_made_for_it() {
 
     let point: Value = serde_json::from_slice(&std::fs::read(out).unwrap()).unwrap();
     let done = |index: usize| point["done"][index]["done"].as_u64().unwrap();
-    // Every request that was due, and no other.
+    // Exactly the scheduled number of requests was sent.
     assert_eq!(done(0) + done(1), 50, "{point}");
     assert!(done(0) > 5 && done(1) > 5, "{point}");
     let nodes = point["nodes"].as_array().unwrap();

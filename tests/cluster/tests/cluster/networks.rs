@@ -19,14 +19,14 @@ fn certification(number: &str) -> CertifyRequest {
     }
 }
 
-/// Nodes of the network of this name, and voters among them.
+/// Starts a shipped network, and checks its numbers of nodes and voters, and that it commits.
 async fn serves(name: &str, nodes: usize, voters: usize) -> Network {
     let mut network = Network::make_of(name).await;
     assert_eq!(network.ids().len(), nodes);
     let voters_there = network.genesis().nodes.iter().filter(|it| it.role == NodeRole::Voter);
     assert_eq!(voters_there.count(), voters);
     network.boot_all().await;
-    // At the first and the last node: a voter, and where there is one a learner.
+    // The first node is a voter. The last is a learner, if the network has one.
     let ids = network.ids();
     for (id, number) in [(ids[0], "N-1"), (ids[nodes - 1], "N-2")] {
         let answer = network.client(id).aeo_certify(&certification(number), Some(WAIT)).await;

@@ -1,4 +1,4 @@
-//! News of a suspension: by the program that measures it, and by the example that takes it in.
+//! Propagation of suspensions, tested with the benchmark `precinto-news` and the example client.
 
 use std::{
     io::{BufRead, BufReader},
@@ -7,16 +7,15 @@ use std::{
 
 use precinto_cluster_tests::{NODES, Network, built};
 
-/// Enough to show that it works; the figure that is reported comes of many more, on a quiet
-/// machine.
+/// Enough for a smoke test. The published result uses many more, on an idle machine.
 const SUSPENSIONS: &str = "10";
 
-/// Ends with the test, whatever becomes of it.
+/// A child process that is killed when the test ends or fails.
 struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // It may be gone already.
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -44,7 +43,7 @@ async fn a_suspension_is_news_at_every_node() {
         assert!(text.contains(way), "{text}");
     }
 
-    // Everything happened before: the lines are there, or on their way.
+    // All suspensions are committed, so these reads cannot block for long.
     let lines = BufReader::new(example.0.stdout.take().unwrap()).lines();
     let lines: Vec<_> = lines.take(10).map(Result::unwrap).collect();
     let told = lines.iter().filter(|line| line.contains(" uy-dna suspended NEWS-"));

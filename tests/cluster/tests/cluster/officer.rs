@@ -23,7 +23,8 @@ const OPERATORS: [[&str; 4]; 6] = [
     ["duns,150000016", "UY-TWIN-2", "exporter", "Gemelos S.A."],
 ];
 
-/// An entry of each kind: its match and its reason at the node, and its reason and its tie offline.
+/// One entry of each kind, with the node's `match` and `reason`, and the offline verifier's
+/// `reason` and `tie`.
 const KINDS: [(&str, &str, &str, &str, Option<&str>); 10] = [
     ("RUT 217770250014", "identifier", "due", "due", Some("lookup-key")),
     ("uy-ns-1", "number", "due", "due", Some("number")),

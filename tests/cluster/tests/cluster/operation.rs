@@ -1,4 +1,4 @@
-//! What those who run a node see of it.
+//! The logs and metrics that a node's operators see.
 
 use std::{collections::BTreeSet, env, fs, path::Path, process::Command};
 
@@ -7,7 +7,7 @@ use precinto_cluster_tests::{
 };
 use serde_json::{Value, json};
 
-/// Every crate of ours says all it has to say.
+/// A log filter that enables every message of Precinto's crates.
 const EVERYTHING: &str = "debug,libp2p=info,precinto_cli=trace,precinto_admin=trace,\
     precinto_server=trace,precinto_api=trace,\
                           precinto_network=trace,precinto_consensus=trace,\
@@ -31,7 +31,7 @@ fn secrets(directory: &Path) -> Vec<String> {
     secrets
 }
 
-/// Makes an account with this password, and logs in as it: the session's token.
+/// Creates an account with this password, logs in, and returns the session token.
 async fn log_in(node: &Node, password: &str) -> String {
     let http = reqwest::Client::new();
     let admin = fs::read_to_string(node.directory().join("tokens/admin")).unwrap();
@@ -124,11 +124,11 @@ async fn nodes_export_what_the_table_of_metrics_says_and_nothing_else() {
     let mut documented = documented();
     // These nodes serve plain HTTP.
     documented.retain(|name| !name.starts_with("precinto_tls_"));
-    // They have scored nothing; `evaluation.rs` reads this metric.
+    // These nodes have scored nothing; `evaluation.rs` tests this metric.
     documented.remove("precinto_model_input_share");
     eventually("every documented metric is exported", PATIENCE, async || {
         let mut exported = BTreeSet::new();
-        // Some are the leader's alone, and any voter may lead by now.
+        // Only the leader exports some metrics, and any voter may lead by now.
         for id in NODES {
             exported.extend(network.node(id).metrics().await.families());
         }

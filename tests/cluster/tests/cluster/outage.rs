@@ -119,7 +119,7 @@ async fn a_node_that_is_cut_off_keeps_answering_on_time_and_says_so() {
         "cannot reach node 1 of uy-dna, node 2 of br-rfb [cut-off]",
     )
     .await;
-    // Only now, because a leader would still stamp blocks with that time.
+    // Shift the clock only now, because a leader would stamp blocks with the shifted time.
     network.node(3).shift_clock(60_000);
     expect(&network, 3, &format!("aeo certify aeo ANDES PE-1 {TERMS}"), 3, "node 1 of uy-dna");
     expect(&network, 3, "--json record find control-result --member uy-dna", 0, &reference());

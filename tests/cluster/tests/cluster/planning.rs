@@ -1,4 +1,4 @@
-//! A dry run is a promise: the command's dry run, the preview and the import agree on every row.
+//! The CLI's dry run, the API's preview and the real import agree on every row.
 
 use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
 
@@ -28,7 +28,7 @@ const ROUNDS: [&[&str]; 5] = [
     &["--statuses", "criteria"],
 ];
 
-/// What an import does with each line that is not unchanged, and with the names.
+/// The actions of an import, for each changed line and for the names.
 #[derive(Debug, Default, PartialEq)]
 struct Outcome {
     rows: BTreeMap<u64, Vec<String>>,
@@ -162,7 +162,7 @@ async fn the_dry_run_the_preview_and_the_import_agree() {
             "round {round}"
         );
 
-        // Nothing that was promised is left to do.
+        // The import has performed every planned action.
         for row in preview().await {
             let has_name =
                 row.comparison.as_ref().is_some_and(|it| it.follows(options.restore).is_some());

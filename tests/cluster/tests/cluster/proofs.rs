@@ -32,7 +32,7 @@ async fn prove(network: &Network, member: &str, args: &[&str]) {
     .await;
 }
 
-/// What `precinto verify` says of a file.
+/// Returns the JSON output of `precinto verify` for a file.
 #[track_caller]
 fn verified(network: &Network, file: &Path, more: &[&str]) -> Value {
     json(network, "uy-dna", &[&["verify", file.to_str().unwrap()], more].concat())
@@ -52,8 +52,8 @@ fn file(network: &Network, name: &str) -> (PathBuf, String) {
     (path, text)
 }
 
-/// Uruguay certifies an operator and withdraws it again; returns when it was still valid,
-/// milliseconds since 1970, and the last transaction.
+/// Uruguay certifies an operator, and then withdraws the authorization. Returns a Unix time in
+/// milliseconds at which it was valid, and the last transaction.
 fn withdrawn(network: &Network) -> (String, String) {
     let uruguay = |args: &str| {
         let args: Vec<&str> = args.split_whitespace().collect();
@@ -73,7 +73,7 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
     let attested = json(&network, "uy-dna", &["tx", "wait", &id, "--attested"]);
     assert_eq!(attested["attested"], true);
     let (transaction, path) = file(&network, "transaction");
-    // Each node learns of the signatures by itself; what it can prove afterwards includes the
+    // Each node receives the signatures separately. After this wait, its proofs include the
     // withdrawal.
     for member in ["uy-dna", "br-rfb", "cl-sna", "pe-sunat"] {
         prove(&network, member, &["tx", "show", &id, "--proof", &path]).await;
@@ -143,8 +143,8 @@ async fn an_older_state_is_proven_only_if_it_gives_the_same_answer() {
     assert_eq!(said["proves"][0]["authorizations"], serde_json::json!([]));
 }
 
-/// A member's node is replaced: its signature counts once the others have sealed it, and old
-/// keys cannot show another history to who remembers.
+/// A replacement node's signature counts once the other members have sealed it. A verifier that
+/// remembers the new signers refuses another history from the old keys.
 #[tokio::test]
 async fn new_signers_are_sealed_and_remembered() {
     let mut network = Network::start().await;
@@ -197,8 +197,8 @@ async fn new_signers_are_sealed_and_remembered() {
     assert_eq!(trusted["pin"]["version"], 2, "a pin never moves back");
 }
 
-/// Brazil translates an identifier into that of an operator whom Uruguay certified. The proof shows
-/// both, and says yes to who asks about that operator alone.
+/// Brazil declares an alias of an operator that Uruguay certified. The proof shows both
+/// identifiers, but `--operator` succeeds only for the certified one.
 #[tokio::test]
 async fn an_alias_does_not_lend_an_operator_the_authorizations_of_another() {
     let network = Network::start_voters().await;

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 const SHIPPED: &str = include_str!("../../../../ops/nginx/precinto.conf");
 
-/// What Debian's `nginx.conf` would supply, for one unprivileged process.
+/// A minimal replacement for Debian's `nginx.conf`, for one unprivileged process.
 const MAIN: &str = "daemon off; master_process off; pid nginx.pid; error_log error.log info; events {} http { \
     access_log error.log; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; \
     uwsgi_temp_path t; scgi_temp_path t; include precinto.conf; }";

@@ -1,4 +1,5 @@
-//! Who reads records that were shared: notarized where it happens, and told to their owner.
+//! Access reports: a partner's node notarizes the reads of shared records, and reports them to the
+//! owner.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -30,10 +31,10 @@ use crate::{
 const TYPE: &str = "control-result";
 const PERIOD_MS: u64 = 2_000;
 
-/// What nodes ask each other about their reading: `[5, [end of the period]]`.
+/// Type tag of the peer request for an access report: `[5, [end of the period]]`.
 const READING: u8 = 5;
 
-/// Lets ledger time go on, until there is something.
+/// Advances ledger time until a condition yields a value.
 pub(crate) async fn in_time<T>(
     what: &str,
     client: &Client,
@@ -47,14 +48,14 @@ pub(crate) async fn in_time<T>(
     .await
 }
 
-/// What the ledger has of it.
+/// Decodes the notarized access report from its transaction.
 fn notarized(answer: TransactionAnswer) -> Reading {
     let call = answer.call.unwrap();
     assert_eq!((&*call.contract, &*call.method), (agreements::CONTRACT, "reading"));
     cbor::decode(&hex::decode(call.args).unwrap()).unwrap()
 }
 
-/// One owner's list of one record that was read so often.
+/// Returns a report for one owner, with one record that was read `count` times.
 fn list(count: u32) -> BTreeMap<String, ReadingList> {
     let read = Reads {
         record_type: RecordType::ControlResult,
@@ -94,7 +95,8 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
         ("officer".into(), "risk-model-training".into())
     );
 
-    // The proof holds for whoever has the ledger. The others know that nothing of theirs was read.
+    // Any holder of the ledger can verify the report. The other members learn that none of their
+    // records was read.
     let told = owner.told_reading(&read.transaction).await.unwrap();
     let transaction = other.wait(read.transaction.parse().unwrap(), WAIT).await.unwrap();
     let Reading { node, until_ms, root } = notarized(transaction);
@@ -107,8 +109,8 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
     let others = eventually("what the others are told", PATIENCE, others).await;
     assert!(others.reads.is_empty(), "{others:?}");
 
-    // A partner that notarizes one thing and tells another one; then it tells the truth about the
-    // next period.
+    // The partner first sends a report that differs from the notarized one, and then a correct
+    // report for the next period.
     let node = Author::of_node(&network, LEARNER);
     for honest in [false, true] {
         let until_ms = (now_ms() / PERIOD_MS + 1) * PERIOD_MS;
@@ -137,7 +139,7 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
     assert_eq!(figures.value("precinto_alarms_total{kind=\"reading\"}"), 1.0);
 }
 
-/// The question of node 1 about a period.
+/// Waits for node 1's request for a period's report.
 async fn asked(liar: &mut Liar, until_ms: u64) -> Request {
     loop {
         let request = timeout(PATIENCE, liar.inbox.requests.recv()).await.unwrap().unwrap();

@@ -1,4 +1,4 @@
-//! Fresh reads: never older than the question.
+//! Linearizable reads, which are never stale.
 
 use precinto_client::Consistency;
 use precinto_cluster_tests::{
@@ -16,7 +16,7 @@ async fn without_a_quorum_a_fresh_read_is_refused_and_a_local_one_says_its_age()
     }
     for id in [leader, LEARNER] {
         let client = network.client(id);
-        // Also at the old leader, which may believe for a moment that it still leads.
+        // The old leader must refuse too, although it may briefly still consider itself the leader.
         let refused = client.aeo_find("aeo", "1", Consistency::Linearizable).await.unwrap_err();
         assert_eq!(refused.code(), Some("no-leader"), "node {id}: {refused}");
         assert!(refused.retryable(), "node {id}: {refused}");
@@ -36,7 +36,7 @@ async fn without_a_quorum_a_fresh_read_is_refused_and_a_local_one_says_its_age()
     network.ready(&[lost[0]]).await;
     for id in [leader, lost[0], LEARNER] {
         let client = network.client(id);
-        // A leader must commit in its term first: until then it refuses.
+        // A new leader refuses reads until it has committed an entry in its term.
         eventually(&format!("node {id} reads afresh"), PATIENCE, async || {
             client.aeo_find("aeo", "1", Consistency::Linearizable).await.ok()
         })
@@ -44,7 +44,7 @@ async fn without_a_quorum_a_fresh_read_is_refused_and_a_local_one_says_its_age()
     }
 }
 
-/// Its machine paused: it still believes to lead, and what it knows is old.
+/// After a pause, the old leader still considers itself the leader, but its state is stale.
 #[tokio::test]
 async fn a_leader_that_was_frozen_gives_no_stale_answer() {
     let network = Network::start().await;
@@ -57,7 +57,7 @@ async fn a_leader_that_was_frozen_gives_no_stale_answer() {
     let written = network.client(others[0]).submit(&transaction, Some(WAIT)).await.unwrap();
     let height = written.height.expect("it was waited for");
 
-    // Asked before it wakes: the question waits at its door.
+    // Send the query before the node resumes, so that it waits in the socket.
     let operator = author.operator("F1");
     let client = network.client(leader);
     let asked = tokio::spawn(async move {

@@ -51,7 +51,7 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
     assert_eq!((first.outcome.as_str(), first.version), ("filed", Some(1)), "{first:?}");
     assert_eq!(file(&client, COCAINE).await.outcome, "unchanged");
 
-    // It goes on where it was, and another version takes the first one's place.
+    // The record survives a restart, and a new version supersedes the first.
     network.kill(1);
     network.boot(1);
     network.ready(&NODES).await;
@@ -64,7 +64,7 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
     let old = client.find_records(TYPE, &words("third depot"), None, None).await.unwrap();
     assert!(old.records.is_empty(), "that was corrected");
 
-    // Others know that it is there, and have nothing of it.
+    // Other members see that the record exists, but have no document.
     let id = second.id.unwrap();
     let another = network.client(2);
     let all = RecordFilter::default();
@@ -108,7 +108,7 @@ async fn a_schema_that_nobody_knows_stops_no_filing() {
         source: String::new(),
         common: true,
     };
-    // Another member endorses it, and cannot while its node lags behind.
+    // Retry, because the endorsing member's node may lag behind.
     eventually("the schema is published", PATIENCE, async || {
         supervisor.publish_table(&request, Some(WAIT)).await.ok()
     })
@@ -125,7 +125,7 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     let mut network = Network::make().await;
     network.node(1).configure("# approval = []", "approval = [\"control-result\"]");
     network.boot_all().await;
-    // What the program that sends the list does not know.
+    // Publish a code list that the importing client does not know.
     let countries = documents::file(&network, "countries.csv", "code\nBE\nEC\nPA\n");
     tables::publish(&network, &countries, "countries", "codes", ["1", "2026-01-01"]);
 
@@ -163,7 +163,7 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     assert!(record.public.approved_by.is_some_and(|it| it != author.pseudonym));
     assert!(chief.pending_records(TYPE, None).await.unwrap().pending.is_empty());
 
-    // A supervisor asks for a withdrawal, and cannot approve it himself.
+    // A supervisor cannot approve their own withdrawal.
     let proposed = chief.withdraw_record(TYPE, id, "mistake", Some(WAIT)).await.unwrap();
     let own = (id, proposed.proposal.as_deref().unwrap());
     let alone = chief.approve_records(TYPE, &[own], Some(WAIT)).await.unwrap();
@@ -172,8 +172,8 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     chief.decline_record(TYPE, own).await.unwrap();
     assert_eq!(officer.record(TYPE, id, None).await.unwrap().withdrawn, None);
 
-    // What is approved and on its way keeps its document, whoever declines or replaces it
-    // meanwhile.
+    // An approved record keeps its document while it awaits the commit, even if it is declined or
+    // replaced meanwhile.
     let mut other = good;
     other["reference"] = "BE/ANR/2026-004713".into();
     let filed = file(&officer, &other.to_string()).await;

@@ -25,7 +25,7 @@ const CHANNEL: &str = "trio";
 /// The new node's number.
 const NEW: u64 = 5;
 
-/// A command of the program at this network, through the node of br-rfb; must succeed.
+/// Runs a command through the node of br-rfb. The command must succeed.
 fn precinto(network: &Network, args: &[OsString]) {
     let mut command = network.program().command(["--at", "br-rfb", "--dir"]);
     let output = command.arg(network.directory()).args(args).output().unwrap();
@@ -214,7 +214,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     );
     register(&network, "uy-dna", CHANNEL);
     replace(&mut network, "uy-dna", &erased).await;
-    // Programs keep their tokens.
+    // Clients' tokens stay valid.
     let restored = Client::new(network.node(NEW).url(), old_token.trim()).unwrap();
     for image in &images {
         let digest = sha256(&[image]);
@@ -263,7 +263,7 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
         (newest.signer_set_version == 2).then_some(())
     })
     .await;
-    // Also for who has nothing but the blocks: the group's changes are in none.
+    // The audit must also pass from the blocks alone, which contain no Raft membership changes.
     auditing::assert_clean(&network, second).await;
     for id in [second, third, LEARNER, NEW] {
         assert!(!network.node(id).log().contains("signed a different history"), "node {id}");

@@ -42,7 +42,7 @@ async fn a_restored_voter_stops_or_is_named_for_the_fork() {
     network.boot(voter);
     assert!(!network.ended(voter).await.success(), "it does not vote after a restart either");
 
-    // Another restore, while no running node knows better: the second voter and the learner miss a
+    // Restore again while no running node can detect it: the second voter and the learner miss a
     // block.
     let lagging = VOTERS.into_iter().find(|it| ![leader, voter].contains(it)).unwrap();
     fs::remove_dir_all(&data).unwrap();

@@ -1,6 +1,6 @@
-//! Seeded property test: Uruguay files, corrects, clears and withdraws results. Whoever was told of
-//! a finding is told of its end, and a partner's rates equal the owner's or are absent.
-//! `PROPTEST_RNG_SEED` selects the changes.
+//! Seeded property test: Uruguay files, corrects, clears and withdraws results. Every subscriber
+//! that was notified of a finding is notified of its retraction, and a partner's rates equal the
+//! owner's or are absent. `PROPTEST_RNG_SEED` selects the changes.
 
 use std::{cell::Cell, collections::BTreeMap};
 
@@ -83,7 +83,7 @@ impl Filed {
     }
 }
 
-/// A person or a system that knows only what its node has told it.
+/// A person or a system that knows only the notifications from its node.
 #[derive(Debug, Default)]
 struct Reader {
     node: u64,
@@ -91,9 +91,9 @@ struct Reader {
     account: Option<&'static str>,
     /// The query that continues the feed.
     after: String,
-    /// The version of each result that the reader takes for a finding.
+    /// The version of each result that the subscriber considers a finding.
     believed: BTreeMap<String, u64>,
-    /// The ends of findings that the reader was told of.
+    /// The retractions that the subscriber has received.
     ends: Vec<String>,
 }
 
@@ -146,7 +146,7 @@ impl Reader {
         self.after = format!("&after={}", page["next"].as_str().unwrap());
     }
 
-    /// Waits until the reader's beliefs are right.
+    /// Waits until the subscriber's findings match the current results.
     async fn catch_up(
         &mut self,
         network: &Network,

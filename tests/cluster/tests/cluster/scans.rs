@@ -1,5 +1,5 @@
-//! What a partner gets of a scan: no file name and no withheld annotator, but a proof of the
-//! images.
+//! A partner's copy of a scan has a proof of the images, but no file name and no withheld
+//! annotator.
 
 use std::fs;
 
@@ -69,7 +69,7 @@ async fn a_partner_proves_an_image_and_never_learns_its_file_name() {
     };
     eventually("the partner's node fetches the table of labels", PATIENCE, described).await;
 
-    // An agreement is a new version with the same document.
+    // An annotator's agreement creates a new version with the same document.
     let agree = ["--account", "annotator", "record", "agree", &id, "--member", "uy-dna"];
     json(&network, &[&AT_PARTNER[..], &agree].concat());
     outline(&network, 3).await;

@@ -11,7 +11,7 @@ use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, in_days};
 
 const PASSWORD: &str = "four random words here";
 
-/// Where an operator is read, as the audit trail names it.
+/// The route for reading an operator, as the audit trail records it.
 const READ: &str = "/v1/aeo/operators/";
 
 /// Runs a command line at node 1 with `input` and a state directory of its own.
@@ -67,7 +67,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
     .await;
     assert!(!reads.contains("214033020011"), "{reads}");
 
-    // Her sessions end with the process; account and trail do not.
+    // A restart ends the sessions, but the account and the audit trail persist.
     network.kill(1);
     network.boot(1);
     network.ready(&[1]).await;
@@ -86,7 +86,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
     let list = as_admin(&network, &["list"], "");
     assert!(list.contains("ana.perez") && list.contains("disabled"), "{list}");
 
-    // What was written before and after the crash is one chain; a change of it is found.
+    // The entries before and after the crash form one hash chain, which reveals any tampering.
     let auditor = network.node(1).client("auditor");
     eventually("her reads are written", PATIENCE, async || {
         let filter = AuditFilter { account: Some("ana.perez".into()), ..Default::default() };
@@ -110,7 +110,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
     assert!(!log.contains(PASSWORD), "no password in the log");
 }
 
-/// Object level authorization: an officer acts for her own member alone, whatever she asks.
+/// Object-level authorization: an officer can act only for their own member.
 #[tokio::test]
 async fn an_officer_cannot_act_on_another_members_authorizations() {
     let network = Network::start_voters().await;
@@ -145,7 +145,7 @@ async fn an_officer_cannot_act_on_another_members_authorizations() {
         };
         assert_eq!(answer.unwrap_err().code(), Some(code), "{method}");
     }
-    // A token of one node is nobody's at another.
+    // One node's token is invalid at another node.
     let token = std::fs::read_to_string(network.node(1).directory().join("tokens/admin")).unwrap();
     let elsewhere = Client::new(network.node(2).url(), token.trim()).unwrap();
     assert_eq!(elsewhere.users().await.unwrap_err().code(), Some("unauthorized"));

@@ -1,4 +1,4 @@
-//! A seizure's way to a partner's officer, the partner's answer, and the retraction.
+//! A partner's officer is notified of a seizure, responds to it, and is notified of its retraction.
 
 use std::fs;
 

@@ -1,5 +1,4 @@
-//! Private records at nodes that have a bad day: a disk that fills up, a machine that is set back
-//! to an old copy.
+//! Private records on a node whose disk fills up, or that is restored from an old copy.
 
 use std::{fs, path::Path, process::Command};
 
@@ -17,16 +16,16 @@ use crate::{
 /// Chunks of an image.
 const CHUNKS: u32 = 40;
 
-/// Chunks of it that a partner has when its disk fills up.
+/// Number of chunks that the partner has when its disk fills up.
 const FETCHED: u32 = 10;
 
-/// How the exchange with br-rfb stands, as its partner sees it.
+/// Returns the owner's delivery counts for br-rfb.
 async fn with_brazil(owner: &Client) -> Deliveries {
     let partners = owner.exchange().await.unwrap().partners;
     partners.into_iter().find(|it| it.member == "br-rfb").unwrap().total
 }
 
-/// Waits until br-rfb has said that it has so many records, and lacks none.
+/// Waits until br-rfb has acknowledged `records` records, and none is pending.
 async fn all_given(owner: &Client, records: u64) {
     eventually("nothing is outstanding", PATIENCE, async || {
         let partner = with_brazil(owner).await;
@@ -64,7 +63,8 @@ async fn what_a_full_disk_interrupts_at_the_receiver_is_outstanding_until_there_
 
     let digest = sha256(&[&images[0]]);
     let chunk = |index| partner.chunk("reference-data", &id, "uy-dna", (&digest, index));
-    // During an election none is given: nobody can say whether the partner may still have them.
+    // Retry, because during an election the owner cannot confirm the agreement and delivers no
+    // chunk.
     let next = async |index| {
         eventually("the next chunk", PATIENCE, async || chunk(index).await.ok()).await
     };
@@ -131,12 +131,12 @@ async fn a_node_that_is_set_back_shows_nothing_that_was_taken_back_since_and_des
     };
     let mut declared_ms = declared_after(0).await;
 
-    // First the whole machine is set back, then its private records alone.
+    // First restore the whole node, and then only its vault.
     for part in ["", "vault"] {
         network.kill(LEARNER);
         fs::remove_dir_all(place.join(part)).unwrap();
         copy(&backup.join(part), &place.join(part));
-        // Nobody is there to tell it what happened since.
+        // Stop the voters, so that the learner cannot catch up.
         VOTERS.iter().for_each(|id| network.kill(*id));
         network.boot(LEARNER);
         let asked = async || match partner.record(TYPE, &id, Some("uy-dna")).await {
@@ -155,7 +155,7 @@ async fn a_node_that_is_set_back_shows_nothing_that_was_taken_back_since_and_des
         declared_ms = declared_after(declared_ms).await;
     }
 
-    // With the key of another vault it says so, and does not start.
+    // With another vault's key, the node reports the mismatch and does not start.
     network.kill(LEARNER);
     let key = place.join("keys/vault.key");
     fs::write(&key, "07".repeat(32)).unwrap();

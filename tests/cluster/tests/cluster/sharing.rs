@@ -1,4 +1,4 @@
-//! What one administration asserts, all others see.
+//! One member's authorizations are visible to all other members.
 
 use precinto_client::{
     Client, Consistency,
@@ -73,7 +73,7 @@ async fn what_one_member_certifies_all_others_see_and_cannot_change() {
     assert_eq!(refused.code(), Some("role-required"), "{refused}");
 
     let suspended = uruguay.aeo_suspend(&suspension(), Some(WAIT)).await.unwrap();
-    // Not older than the question, wherever it is asked: no waiting for the height here.
+    // A linearizable read is current at every node, so the test need not wait for the height.
     let peru = network.client(3);
     let found = peru.aeo_find(RUT.0, RUT.1, Consistency::Linearizable).await.unwrap();
     assert_eq!(found.authorizations().next().unwrap().standing, "suspended");

@@ -1,17 +1,17 @@
-//! Stopping a node in good order.
+//! Graceful shutdown of a node.
 
 use std::time::{Duration, Instant};
 
 use precinto_cluster_tests::{Author, LEARNER, Load, NODES, Network, VOTERS, audit};
 
-/// A hand-over takes a round trip, not an election; the rest is for a busy machine.
+/// Time limit for a leadership transfer. It needs only a round trip, but the machine may be busy.
 const HANDED_OVER_WITHIN: Duration = Duration::from_secs(8);
 
 /// Longer than [`HANDED_OVER_WITHIN`], so that an election cannot pass for a hand-over.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Leaders that are stopped, at most: on a busy machine it may take the others longer to take over
-/// from one, but not from each.
+/// Maximum number of leaders to stop. On a busy machine, one transfer may be slow, but not all of
+/// them.
 const LEADERS: usize = 3;
 
 #[tokio::test]
@@ -30,7 +30,7 @@ async fn a_leader_that_is_stopped_hands_over() {
         let asked = Instant::now();
         network.terminate(leader);
         network.leader_among(&others).await;
-        // More than the old leader may have committed without an answer yet.
+        // Wait for more commits than could have been in flight at the old leader.
         load.goes_on(2 * NODES.len()).await;
         pauses.push(asked.elapsed());
         let status = network.ended(leader).await;

@@ -1,4 +1,4 @@
-//! Reference tables as their keepers publish them, and records that are checked by them.
+//! Publishing reference tables, and validating records against them.
 
 use std::{env, fs, path::PathBuf};
 
@@ -67,7 +67,7 @@ async fn a_nomenclature_changes_on_a_day_and_records_are_checked_by_it() {
     assert_eq!(changed["difference"]["removed"].as_array().unwrap().len(), 2);
     assert_fails(&network, &["table", "diff", "uy-dna/hs", "2016-12-31"], 1, &["[unknown-table]"]);
 
-    // Rice of 2022 has another code now: what is filed must have it.
+    // The 2022 code for rice has changed, and new records must use the new code.
     let rice = ["record", "file", "control-result", RICE];
     assert_fails(&network, &rice, 1, &["/lines/0/hs", "[unknown-code]"]);
     let right = fs::read_to_string(RICE).unwrap().replace("100630", "100640");

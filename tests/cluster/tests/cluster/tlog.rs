@@ -1,5 +1,4 @@
-//! The log as strangers read it: without an account, and by an implementation of C2SP's formats
-//! that is not ours.
+//! Reads the log without an account, using an independent implementation of the C2SP formats.
 
 use precinto_client::types::Status;
 use precinto_cluster_tests::{Author, NODES, Network, PATIENCE, WAIT, eventually};
@@ -11,12 +10,12 @@ use tlog_tiles::{
 };
 use tokio::{runtime::Handle, task::block_in_place};
 
-/// Each leaves two entries: enough for a full tile and the beginning of another.
+/// Each transaction adds two entries, so this many fill one tile and begin a second.
 const TRANSACTIONS: usize = 140;
 
 const TILE: u64 = 256;
 
-/// What anybody can ask for.
+/// An unauthenticated client of the log.
 pub(crate) struct Stranger {
     url: String,
 }
@@ -43,7 +42,7 @@ impl Stranger {
         let width = TILE.min(size - first);
         let partial = if width < TILE { format!(".p/{width}") } else { String::new() };
         let path = format!("tile/entries/{:03}{partial}", first / TILE);
-        // Another node's checkpoint may have told of them before this one has signed its own.
+        // Another node's checkpoint may cover the entries before this node has signed its own.
         let answer = eventually("a checkpoint covers the entries", PATIENCE, async || {
             self.get(&path).await.error_for_status().ok()
         });
@@ -65,7 +64,7 @@ impl TileReader for Stranger {
     }
 
     fn read_tiles(&self, tiles: &[Tile]) -> Result<Vec<Vec<u8>>, Error> {
-        // The crate still writes the tiles' height in front.
+        // The library still puts the tile height into the path.
         let path = |tile: &Tile| tile.path().replacen("tile/8/", "tile/", 1);
         let read = |tile| block_in_place(|| Handle::current().block_on(self.bytes(&path(tile))));
         Ok(tiles.iter().map(read).collect())
@@ -74,7 +73,7 @@ impl TileReader for Stranger {
     fn save_tiles(&self, _: &[Tile], _: &[Vec<u8>]) {}
 }
 
-/// Checks cosignatures (C2SP tlog-cosignature), which the crate does not know.
+/// Checks cosignatures (C2SP tlog-cosignature), which the library does not support.
 struct Cosigner {
     name: String,
     /// Type and public key.
@@ -115,7 +114,7 @@ fn base64(text: &str) -> Vec<u8> {
     Base64::decode_vec(text).unwrap()
 }
 
-/// Everybody whom the trust policy names.
+/// Returns a verifier for every key in the trust policy.
 fn verifiers(policy: &str) -> VerifierList {
     let verifier = |line: &str| -> Option<Box<dyn Verifier>> {
         match line.split(' ').collect::<Vec<_>>()[..] {
@@ -127,7 +126,7 @@ fn verifiers(policy: &str) -> VerifierList {
     VerifierList::new(policy.lines().filter_map(verifier).collect())
 }
 
-/// Certifies operators; the last transaction.
+/// Certifies operators, and returns the last transaction's id.
 async fn write(network: &Network) -> TransactionId {
     let author = Author::enrol(network, 1).await;
     let client = network.client(1);
@@ -153,14 +152,14 @@ async fn strangers_verify_the_whole_log_with_tools_of_their_own() {
     let known = verifiers(&stranger.text("policy").await);
     let checkpoint =
         eventually("a checkpoint of all nodes over all entries", PATIENCE, async || {
-            // The node may not have signed its first one yet.
+            // The node may not have signed a checkpoint yet.
             let note =
                 stranger.get("checkpoint").await.error_for_status().ok()?.text().await.unwrap();
             let note = Note::from_bytes(note.as_bytes()).unwrap();
             let checkpoint = Checkpoint::from_bytes(note.text()).unwrap();
             let (verified, unknown) = note.verify(&known).unwrap();
             assert!(unknown.is_empty());
-            // The log's own signature is the one in front.
+            // The note has the log's own signature, and then one cosignature per node.
             let all = verified.len() == 1 + NODES.len();
             (all && checkpoint.size() >= 2 * TRANSACTIONS as u64).then_some(checkpoint)
         })

@@ -1,4 +1,4 @@
-//! A national system is told what happens, by the receiver that the documentation shows.
+//! Delivers webhooks to the example receiver from the documentation.
 
 use std::{
     path::{Path, PathBuf},
@@ -13,11 +13,11 @@ use crate::founding::localhost_port;
 
 const WAIT: Option<Duration> = Some(precinto_cluster_tests::WAIT);
 
-/// Where the receiver is told: Brazil's node; and who acts: Uruguay's.
+/// Brazil's node sends the webhooks, and Uruguay's node makes the changes.
 const TOLD: u64 = 2;
 const ACTS: u64 = 1;
 
-/// An event may take the longest pause between two deliveries, and then some.
+/// Time limit for a delivery. It exceeds the longest pause between two attempts.
 const WITHIN: Duration = Duration::from_secs(90);
 
 const RECEIVER: &str =
@@ -40,7 +40,7 @@ impl Receiver {
         Receiver { process, output: output.into() }
     }
 
-    /// Topic and number of every event it took.
+    /// Returns the topic and number of every accepted event.
     fn events(&self) -> Vec<(String, String)> {
         let text = std::fs::read_to_string(&self.output).unwrap_or_default();
         let event = |line: &str| {
@@ -54,7 +54,7 @@ impl Receiver {
 
 impl Drop for Receiver {
     fn drop(&mut self) {
-        // It may be gone already.
+        // The process may have exited already.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
@@ -116,7 +116,7 @@ async fn a_national_system_is_told_what_happened_while_it_and_the_node_were_down
     .await;
     drop(receiver);
 
-    // A receiver that knows another secret takes nothing.
+    // A receiver with the wrong secret accepts nothing.
     let stranger = network.root().join("stranger");
     let wrong = Receiver::start(port, "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", &stranger);
     change(&network, true).await;
