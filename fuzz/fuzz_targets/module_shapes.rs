@@ -1,12 +1,12 @@
-//! The target `module` on generated modules with the interface's exports: valid more often than
-//! changed bytes are. What it finds belongs into the corpus of `module`.
+//! Runs the target `module` on generated modules, which are valid more often than mutated bytes.
+//! Add any failing module to the corpus of `module`.
 #![no_main]
 
 use std::sync::LazyLock;
 
 use wasm_smith::{Config, MemoryOffsetChoices, Module};
 
-/// What a generated module exports.
+/// The exports of every generated module.
 const EXPORTS: &str = r#"(module
     (memory (export "memory") 1 8)
     (func (export "precinto_interface_1") unreachable)
@@ -15,7 +15,7 @@ const EXPORTS: &str = r#"(module
     (func (export "query") (param i32 i32) (result i64) unreachable)
     (func (export "migrate") (param i32 i32) (result i64) unreachable))"#;
 
-/// The host interface, of which a generated module imports what it likes.
+/// The host interface. A generated module imports any subset.
 const IMPORTS: &str = r#"(module
     (import "precinto" "state_get" (func (param i32 i32) (result i32)))
     (import "precinto" "state_set" (func (param i32 i32 i32 i32)))
@@ -34,7 +34,7 @@ const IMPORTS: &str = r#"(module
 static TEMPLATES: LazyLock<[Vec<u8>; 2]> =
     LazyLock::new(|| [EXPORTS, IMPORTS].map(|text| wat::parse_str(text).expect("a module's text")));
 
-/// Modules of the allowed features, and a little more than the allowed sizes.
+/// Configures modules with the allowed features, and sizes up to slightly beyond the limits.
 fn shapes() -> Config {
     let [exports, imports] = TEMPLATES.clone();
     Config {

@@ -1,4 +1,4 @@
-//! Proof bundles, which anybody may hand to anybody.
+//! Proof bundles, which come from untrusted sources.
 
 use std::sync::LazyLock;
 
@@ -10,7 +10,7 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-/// What the seeds are made for.
+/// The trust anchor that the seed inputs verify against.
 pub(crate) static TRUST: LazyLock<Trust> = LazyLock::new(|| {
     let vectors = include_str!("../../../schemas/vectors/proof.json");
     let vectors: Value = serde_json::from_str(vectors).expect("the vectors are JSON");
@@ -33,8 +33,9 @@ pub(crate) static TRUST: LazyLock<Trust> = LazyLock::new(|| {
     }
 });
 
-/// A file is refused or verified, whatever is in it. So that the bytes get beyond its hash and the
-/// first signature, they are taken as what a file wraps, too, and every signature is believed.
+/// Checks that any file is either refused or verified. To reach the code behind the checksum and
+/// the signature checks, the input is also decoded as a file's content, with all signatures
+/// accepted.
 pub(crate) fn proof(bytes: &[u8]) {
     if let Ok(bundle) = ProofBundle::decode(bytes) {
         assert_eq!(bundle.encode(), bytes, "one encoding per bundle");

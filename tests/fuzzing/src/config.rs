@@ -4,11 +4,11 @@ use std::fs;
 
 use precinto_server::{network_config::NetworkConfig, node_config::NodeConfig};
 
-/// The one contract that is installed: others are unknown ones.
+/// The manifest of the only installed contract.
 const AEO: &str = include_str!("../../../contracts/aeo/manifest.toml");
 
-/// Whatever a `node.toml` or a network file says, it is read, or refused with a problem that names
-/// the file.
+/// Checks that any `node.toml` or network file is either accepted, or refused with an error that
+/// names the file.
 pub(crate) fn config(bytes: &[u8]) {
     let folder = tempfile::tempdir().expect("a temporary directory");
     let file = folder.path().join("written.toml");

@@ -1,5 +1,6 @@
-//! Contracts, compiled natively and as built modules: the same calls give the same answers, events
-//! and state. The engine, the guest side of the interface and the compilers are what differs.
+//! Differential fuzzing of contracts: the native code and the built module must give the same
+//! results, events and state. This tests the engine, the guest side of the host interface, and the
+//! compilers.
 
 mod aeo;
 mod governance;
@@ -21,10 +22,10 @@ use crate::take::Take;
 
 pub(crate) use self::{aeo::aeo, governance::governance, probe::probe, records::records};
 
-/// Calls and queries of one run at most.
+/// Maximum number of calls and queries in one run.
 const MOST_STEPS: usize = 16;
 
-/// Members that call, few, so that they meet.
+/// The calling members. They are few, so that their calls interact.
 const MEMBERS: [&str; 3] = ["br-rfb", "pe-sunat", "uy-dna"];
 
 /// One call or query.
@@ -47,7 +48,8 @@ impl<C> Encode<C> for Raw<'_> {
     }
 }
 
-/// Runs the steps that `step` reads on both forms of a contract, from the state that `begin` makes.
+/// Runs the steps that `step` generates, natively and on the module. `begin` creates the initial
+/// state.
 fn compare<C: Contract + 'static>(
     name: &'static str,
     bytes: &[u8],
@@ -64,7 +66,7 @@ fn compare<C: Contract + 'static>(
         }
         let signers = signers(&mut take);
         let Step { method, args, query } = step(&mut take, &native);
-        // Once in a while, something else than the method takes.
+        // Sometimes pass arbitrary bytes as the arguments.
         let args = if take.below(16) == 15 { take.bytes(64) } else { args };
         let run = |ledger: &mut MockLedger| match query {
             true => ledger.query(method, &Raw(&args)),
@@ -73,7 +75,7 @@ fn compare<C: Contract + 'static>(
         let expected = run(&mut native);
         let found = run(&mut wasm);
         if found.as_ref().is_err_and(|failure| failure.code == code::OUT_OF_FUEL) {
-            // Natively there is no fuel.
+            // Native execution has no fuel limit, so the results cannot be compared.
             return;
         }
         assert_eq!(found, expected, "{method} with {args:02x?} by {signers:?}");

@@ -84,8 +84,8 @@ pub(crate) fn workbook(bytes: &[u8]) {
     rows(zip.finish().expect("writing to memory cannot fail").get_ref());
 }
 
-/// Applies a mapping, in TOML or JSON, to the table that follows it. Rows survive their way out of
-/// a decoder process.
+/// Applies a mapping, in TOML or JSON, to the table that follows it. Rows must survive the
+/// serialization that the decoder process uses.
 pub(crate) fn mapping(bytes: &[u8]) {
     let Some(end) = bytes.iter().position(|it| *it == BREAK) else { return };
     let text = String::from_utf8_lossy(&bytes[..end]);

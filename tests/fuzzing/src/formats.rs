@@ -1,4 +1,4 @@
-//! Decoders of what is signed, ordered and stored.
+//! Decoders of the signed, ordered and stored formats.
 
 use minicbor::{Decode, Encode};
 use precinto_exchange::{Ask, Given, GivenChunk, WantedChunk};
@@ -26,7 +26,7 @@ use precinto_protocol::{
     transaction::Transaction,
 };
 
-/// The value in `bytes`, if they are the one encoding of it.
+/// Decodes `bytes` if they are a canonical encoding.
 pub(crate) fn decoded<T>(bytes: &[u8]) -> Option<T>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
@@ -36,7 +36,7 @@ where
     Some(value)
 }
 
-/// What is accepted has one encoding and one id, whatever its signatures are worth.
+/// An accepted transaction has exactly one encoding and one id, even if its signatures are invalid.
 pub(crate) fn transaction(bytes: &[u8]) {
     let key = SigningKey::from_seed(&[1; 32]).public();
     if let Ok(statement) = Statement::decode(bytes) {
@@ -56,7 +56,7 @@ pub(crate) fn transaction(bytes: &[u8]) {
     precheck(bytes, &KeyCache::new());
 }
 
-/// A block is what its header says, and its items can be looked at whatever they are.
+/// An accepted block matches its header, and reading its items never panics.
 pub(crate) fn block(bytes: &[u8]) {
     let Ok(block) = Block::decode(bytes) else { return };
     assert_eq!(block.encode(), bytes);
@@ -66,7 +66,7 @@ pub(crate) fn block(bytes: &[u8]) {
     for item in &items {
         precheck(item, &keys);
     }
-    // A valid signature is not found by chance, and none is valid under another key.
+    // No input is signed with this key, and the fuzzer cannot guess a signature.
     assert!(block.verify(&SigningKey::from_seed(&[255; 32]).public()).is_err());
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn leaf(bytes: &[u8]) {
     decoded::<OutcomeRecord>(bytes);
 }
 
-/// Genesis and what the registry holds: what has no problems has a state.
+/// Decodes a genesis and registry entries. Every valid genesis must yield a state.
 pub(crate) fn registry(bytes: &[u8]) {
     if let Some(genesis) = decoded::<Genesis>(bytes)
         && genesis.problems().is_empty()
@@ -118,7 +118,7 @@ pub(crate) fn checkpoint(bytes: &[u8]) {
         let note = Note { text: signed.checkpoint.body(), signatures }.to_string();
         let read = Note::parse(&note).expect("a note of ours");
         let again = SignedCheckpoint::from_note(&read, signed.node, &key.to_bytes());
-        // A time beyond what a note can say is refused, by `verify` too.
+        // A time that a signed note cannot represent is refused, also by `verify`.
         assert!(again.is_err() || again == Ok(Some(signed)));
     }
     let Ok(text) = core::str::from_utf8(bytes) else { return };
@@ -133,8 +133,8 @@ pub(crate) fn checkpoint(bytes: &[u8]) {
     }
 }
 
-/// What nodes say to each other about private records. Nothing that was not committed to is proven
-/// by it.
+/// Decodes peer messages about private records. No input may verify against a commitment to other
+/// data.
 pub(crate) fn exchange_messages(bytes: &[u8]) {
     decoded::<Ask>(bytes);
     decoded::<WantedChunk>(bytes);
@@ -153,7 +153,7 @@ pub(crate) fn exchange_messages(bytes: &[u8]) {
     }
 }
 
-/// Arguments and answers of contracts, as nodes and clients read them.
+/// Arguments and results of contracts, as nodes and clients decode them.
 pub(crate) fn contract_messages(bytes: &[u8]) {
     decoded::<call::ContractInput>(bytes);
     decoded::<call::ContractOutput>(bytes);

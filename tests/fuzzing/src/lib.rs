@@ -26,7 +26,7 @@ mod take;
 /// A fuzz target.
 pub type Target = fn(&[u8]);
 
-/// Every target with its name: that of its program in `fuzz/fuzz_targets` and of its corpus.
+/// All targets by name. A target's file in `fuzz/fuzz_targets` and its corpus have the same name.
 pub const TARGETS: &[(&str, Target)] = &[
     ("transaction", formats::transaction),
     ("block", formats::block),

@@ -1,5 +1,5 @@
-//! WASM modules. What is admitted compiles, runs with fuel to the same
-//! end every time, compiled just now or read from a file, and never stops the process.
+//! WASM modules. An admitted module must compile, and must never stop the process. With limited
+//! fuel, it must give the same result every time, whether newly compiled or loaded from the cache.
 
 use std::sync::{Arc, LazyLock};
 
@@ -17,7 +17,7 @@ const FUEL: u64 = 500_000;
 static ENGINE: LazyLock<Arc<Engine>> =
     LazyLock::new(|| Arc::new(Engine::new().expect("the machine runs the engine")));
 
-/// Runs what is admitted.
+/// Runs the module if it passes admission.
 pub(crate) fn module(wasm: &[u8]) {
     let Ok(module) = admit(wasm) else { return };
     assert_eq!(admit(wasm).as_ref(), Ok(&module), "admission is a function of the bytes");

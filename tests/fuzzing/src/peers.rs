@@ -1,4 +1,4 @@
-//! What other nodes send: Raft messages to a live replica, streams of frames, requests, gossip and
+//! Input from peers: Raft messages to a live replica, streams of frames, requests, gossip and
 //! introductions.
 
 mod replica;
@@ -20,7 +20,8 @@ use crate::{bundles::TRUST, formats::decoded, snapshot::ledger_with};
 
 pub(crate) use replica::raft_message;
 
-/// A stream of each lane: what is delivered was in it, and nothing stops the reader but its end.
+/// Reads frames from a lane's stream. Every delivered frame must come from the stream, and the
+/// reader must not hang.
 pub(crate) fn frames(bytes: &[u8]) {
     let Some((lane, stream)) = bytes.split_first() else { return };
     let lane = Lane::ALL[usize::from(*lane) % Lane::ALL.len()];

@@ -1,4 +1,5 @@
-//! Endorsement policies: the parser, and its decisions against all subsets tried one by one.
+//! Endorsement policies: fuzzes the parser, and compares decisions with a brute-force search over
+//! all subsets of signers.
 
 use precinto_protocol::{
     call::Signer,
@@ -9,10 +10,11 @@ use precinto_protocol::{
 
 use crate::take::Take;
 
-/// Signers and candidates at most: every subset of the candidates is tried.
+/// Maximum number of signers and of candidates. It is small, because every subset of the candidates
+/// is tried.
 const MOST: usize = 5;
 
-/// Words of which a policy that parses is likely.
+/// Tokens of the policy language, which make valid policies likely.
 const WORDS: &[&str] = &[
     "owner",
     "others",
@@ -31,7 +33,7 @@ const WORDS: &[&str] = &[
     ")",
 ];
 
-/// A text as it comes, or made of words, is parsed; what parses decides about signers.
+/// Parses raw text or a sequence of tokens, and evaluates a valid policy on random signers.
 pub(crate) fn policy(bytes: &[u8]) {
     let mut take = Take::new(bytes);
     let made = take.any::<bool>();
@@ -48,7 +50,7 @@ pub(crate) fn policy(bytes: &[u8]) {
     decide(&policy, &signers, &candidates);
 }
 
-/// At least `least`, each with another key.
+/// Returns at least `least` signers with distinct keys.
 fn people(least: usize, take: &mut Take<'_>) -> Vec<Signer> {
     let mut people: Vec<Signer> = Vec::new();
     for _ in 0..least + take.below(MOST) {
@@ -60,7 +62,7 @@ fn people(least: usize, take: &mut Take<'_>) -> Vec<Signer> {
     people
 }
 
-/// Few members, roles and keys, so that they coincide.
+/// Returns a signer. Members, roles and keys come from small sets, so that they often repeat.
 fn signer(take: &mut Take<'_>) -> Signer {
     let member = take.one(&["uy", "pe", "cl"]);
     let roles = take.list(2, |take| take.one(&[Role::Node, Role::Officer, Role::Supervisor]));

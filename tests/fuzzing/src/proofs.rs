@@ -1,4 +1,4 @@
-//! Proofs: those of a real tree hold, and no changed one proves anything else.
+//! Merkle proofs: a real proof verifies, and no altered proof verifies a false claim.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use precinto_protocol::{
 
 use crate::take::Take;
 
-/// Leaves of a log at most: every shape of path occurs.
+/// Maximum number of leaves, enough for every shape of path.
 const MOST_LEAVES: usize = 40;
 
-/// Keys of a state at most.
+/// Maximum number of keys in a state.
 const MOST_KEYS: usize = 24;
 
 /// A log of distinct leaves with all its complete nodes.
@@ -47,7 +47,8 @@ impl Log {
     }
 }
 
-/// Inclusion and consistency: the made proof holds, a changed one does not, any other does no harm.
+/// Checks inclusion and consistency proofs. A real proof verifies, an altered proof fails, and
+/// arbitrary input never panics.
 pub(crate) fn log_proof(bytes: &[u8]) {
     let mut take = Take::new(bytes);
     let log = Log::new(1 + take.below(MOST_LEAVES));
@@ -102,7 +103,7 @@ fn consistency(log: &Log, take: &mut Take<'_>) {
     }
 }
 
-/// A proof after at most three changes; possibly the same.
+/// Returns the proof with zero to three random changes.
 fn changed(proof: &[Hash], take: &mut Take<'_>) -> Vec<Hash> {
     let mut changed = proof.to_vec();
     for _ in 0..take.below(4) {
@@ -118,7 +119,7 @@ fn changed(proof: &[Hash], take: &mut Take<'_>) -> Vec<Hash> {
     changed
 }
 
-/// State proofs: whatever verifies against the root says what the state says.
+/// Checks that every state proof that verifies against the root agrees with the state.
 pub(crate) fn state_proof(bytes: &[u8]) {
     let mut take = Take::new(bytes);
     let state: BTreeMap<StateKey, Entry> =

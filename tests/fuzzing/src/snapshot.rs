@@ -1,4 +1,4 @@
-//! Snapshots: manifests as they come, and loading chunks that a manifest lists.
+//! Snapshots: decoding manifests, and loading the chunks that a manifest lists.
 
 use minicbor::bytes::ByteVec;
 use precinto_protocol::{
@@ -15,10 +15,10 @@ use precinto_storage::{
 
 use crate::take::Take;
 
-/// Items of a snapshot at most.
+/// Maximum number of items in a snapshot.
 const MOST_ITEMS: usize = 12;
 
-/// Items of one chunk: few, so that there are several.
+/// Items per chunk. The number is small, so that a snapshot has several chunks.
 const CHUNK_ITEMS: usize = 4;
 
 const IDENTITY: StorageIdentity =
@@ -27,8 +27,8 @@ const IDENTITY: StorageIdentity =
 /// An item of a chunk as it is encoded: kind, key, value.
 type Item = (u8, ByteVec, ByteVec);
 
-/// A manifest is decoded, or one is made that lists the chunks the bytes describe; who lies in a
-/// chunk is found out, and what is found good is a ledger.
+/// Decodes the input as a manifest, or generates chunks and their manifest from it. An invalid
+/// chunk must be refused, and an accepted snapshot must be a usable ledger.
 pub(crate) fn snapshot(bytes: &[u8]) {
     if let Ok(manifest) = Manifest::decode(bytes) {
         assert_eq!(manifest.encode(), bytes);
@@ -75,7 +75,7 @@ fn load(manifest: Manifest, chunks: &[Vec<u8>]) -> Result<MemoryDisk, StorageErr
     Ok(new)
 }
 
-/// What a node does before it uses a loaded ledger: the tree of the state.
+/// Builds the state tree, as a node does before it uses a loaded ledger.
 fn check(view: &LedgerView) -> Result<(), StorageError> {
     let bad = |reason: &str| StorageError::BadSnapshot(reason.into());
     let mut entries = Vec::new();
@@ -94,7 +94,7 @@ fn check(view: &LedgerView) -> Result<(), StorageError> {
     Trie::from_sorted(sorted).map(drop).map_err(|_| bad("a key twice"))
 }
 
-/// Items as a snapshot holds them, or in another order, or other bytes.
+/// Generates chunks with sorted items, unsorted items or arbitrary bytes.
 fn chunks(take: &mut Take<'_>) -> Vec<Vec<u8>> {
     let mut items = take.list(MOST_ITEMS, item);
     if take.below(4) != 3 {

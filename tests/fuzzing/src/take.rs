@@ -1,4 +1,5 @@
-//! Reading a model's choices out of bytes. When the bytes run out, every choice is the first.
+//! Derives random choices from the fuzzer's input. Once the input is exhausted, every choice takes
+//! the first option.
 
 use arbitrary::{Arbitrary, Unstructured};
 

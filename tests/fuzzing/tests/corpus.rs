@@ -1,4 +1,4 @@
-//! The corpus as tests: what was found once stays found.
+//! Runs the fuzzing corpus as regression tests.
 #![allow(clippy::print_stderr, reason = "a failure names the file")]
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -10,7 +10,7 @@ use std::{
 
 use precinto_fuzzing::{TARGETS, run};
 
-/// Bytes of all files together: a clone stays small, and the tests quick.
+/// Maximum total size of the corpus, which keeps the repository small and the tests fast.
 const MOST_BYTES: u64 = 1024 * 1024;
 
 fn fuzz() -> PathBuf {
@@ -45,7 +45,7 @@ macro_rules! each_target {
             let targets: BTreeSet<String> =
                 TARGETS.iter().map(|(name, _)| (*name).to_owned()).collect();
             let mut programs = names(&fuzz().join("fuzz_targets"));
-            // Feeds another target with what it generates.
+            // This target only generates inputs for `module`, so it has no corpus.
             programs.remove("module_shapes");
             assert_eq!(targets, programs);
             assert_eq!(targets, names(&fuzz().join("corpus")));

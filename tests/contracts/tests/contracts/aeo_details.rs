@@ -1,5 +1,4 @@
-//! What is special about operators' details; all else is tested with the contract
-//! `control-results`.
+//! Rules specific to operators' details. The shared rules are tested with `control-results`.
 
 use aeo_details::AeoDetails;
 use precinto_contract::testing::{MockLedger, signer};

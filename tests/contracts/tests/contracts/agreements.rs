@@ -1,4 +1,4 @@
-//! How agreements come into force and end, natively and as the built module.
+//! The lifecycle of agreements. Each test runs natively and on the built module.
 
 use agreements::{Agreements, MAX_PARTIES, code};
 use precinto_contract::testing::{Failure, MockLedger, signer};

@@ -1,5 +1,4 @@
-//! What is special about the details of documents; all else is tested with the contract
-//! `control-results`.
+//! Rules specific to documents' details. The shared rules are tested with `control-results`.
 
 use document_details::DocumentDetails;
 use precinto_contract::testing::{MockLedger, signer};

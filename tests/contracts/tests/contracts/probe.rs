@@ -176,7 +176,7 @@ fn what_the_host_refuses_has_the_same_code_natively_and_in_the_engine() {
         let too_large = [1; MAX_STATE_VALUE_BYTES + 1];
         assert_eq!(code(set(&mut ledger, b"key", &too_large)), "value-too-large");
         assert_eq!(code(set(&mut ledger, &[1; 123], &too_large)), "value-too-large");
-        // With the contract's id and the end of the component, 128 bytes.
+        // With the contract's id and the component's terminator, the key has 128 bytes.
         set(&mut ledger, &[1; 122], b"").expect("the longest key");
         assert_eq!(code(set(&mut ledger, &[1; 123], b"")), "key-invalid");
         assert_eq!(code(ledger.query("get", &(bytes([1; 123]),))), "key-invalid");
@@ -223,7 +223,7 @@ fn memory_is_there_for_more_than_the_arena() {
 
 #[test]
 fn the_output_of_a_call_is_limited_to_the_byte() {
-    // The heads of the output, of its result and of the echoed bytes.
+    // The CBOR headers of the output, of its result and of the echoed bytes.
     const HEADS: usize = 3 + 3 + 3;
     on_both::<Probe>("probe", |mut ledger| {
         let data = |beyond| (bytes(vec![7; MAX_CALL_OUTPUT_BYTES - HEADS + beyond]),);

@@ -1,6 +1,5 @@
-//! Tests of what the contract `reference-data` has of its own: each runs on the contract compiled
-//! into it and on the built module. What all notarized records share is tested with
-//! `control-results`.
+//! Rules specific to the contract `reference-data`. Each test runs natively and on the built
+//! module. The shared rules of notarized records are tested with `control-results`.
 
 use notary::code;
 use precinto_contract::{

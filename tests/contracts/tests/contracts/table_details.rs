@@ -1,5 +1,4 @@
-//! What is special about the details of reference tables; all else is tested with the contract
-//! `control-results`.
+//! Rules specific to reference tables' details. The shared rules are tested with `control-results`.
 
 use precinto_contract::testing::{MockLedger, signer};
 use precinto_contract_testing::{Built, native_and_wasm};

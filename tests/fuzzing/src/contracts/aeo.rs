@@ -27,7 +27,7 @@ pub(crate) fn aeo(bytes: &[u8]) {
 
 fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
     let now_ms = ledger.time_ms;
-    // Half of all steps make something there is to ask about.
+    // Half of all steps create data for later queries.
     match take.below(4) {
         0 => granting(take, now_ms),
         1 => changing(take, now_ms, ledger.height()),
@@ -63,7 +63,7 @@ fn granting(take: &mut Take<'_>, now_ms: u64) -> Step {
 fn changing(take: &mut Take<'_>, now_ms: u64, height: u64) -> Step {
     let number = number(take);
     if take.below(4) == 3 {
-        // Proposals are named by their transaction: the mock's is made of the height.
+        // A proposal's id is its transaction's id, which the mock derives from the height.
         let height = height.saturating_sub(take.below(4) as u64);
         let id = tagged("precinto/test-transaction", &[&height.to_be_bytes()]);
         let decision = Decide { number, proposal: TransactionId(id) };
@@ -173,7 +173,7 @@ fn date(take: &mut Take<'_>, now_ms: u64) -> Date {
     }
 }
 
-/// Absent, ledger time, or more or less.
+/// Returns no time, or a time at or around ledger time.
 fn effective(take: &mut Take<'_>, now_ms: u64) -> Option<u64> {
     match take.below(6) {
         0 => None,
@@ -198,7 +198,7 @@ fn terms(take: &mut Take<'_>, now_ms: u64) -> Terms {
 
 fn mra_terms(take: &mut Take<'_>, now_ms: u64) -> MraTerms {
     let mut parties = take.list(3, member);
-    // Sorted and unique is what is asked for, most of the time.
+    // Usually sort and deduplicate the list, as the contract requires.
     if take.below(4) != 3 {
         parties.sort();
         parties.dedup();

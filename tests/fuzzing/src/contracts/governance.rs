@@ -103,7 +103,7 @@ fn any_key(take: &mut Take<'_>) -> SigningKey {
     secret(take.below(KEYS))
 }
 
-/// Ledger time, more or less.
+/// Returns a time at or around ledger time.
 fn time(take: &mut Take<'_>, now_ms: u64) -> u64 {
     match take.below(6) {
         0 => now_ms,

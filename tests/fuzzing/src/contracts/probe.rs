@@ -1,5 +1,5 @@
-//! The contract `probe`: every function of the host interface. Left out are the methods that end
-//! in a panic or never: natively the process would.
+//! The contract `probe`, which calls every function of the host interface. Methods that panic or
+//! never return are omitted, because natively they would stop the fuzzer.
 
 use minicbor::bytes::ByteVec;
 use precinto_protocol::cbor;
@@ -35,7 +35,7 @@ fn step(take: &mut Take<'_>) -> Step {
     Step { method, args, query: take.any() }
 }
 
-/// Few keys, some of which are none.
+/// Returns one of a few keys, some of which are invalid.
 fn key(take: &mut Take<'_>) -> ByteVec {
     let long = [7; 130];
     take.one(&[&b"a"[..], b"b", b"ab", b"", b"\0", b"\0\xff", &long]).to_vec().into()

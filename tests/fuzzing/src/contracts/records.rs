@@ -61,7 +61,7 @@ fn step<F: Encode<()>>(take: &mut Take<'_>, facts: impl Fn(&mut Take<'_>) -> F) 
 
 fn stated<F>(take: &mut Take<'_>, id: RecordId, facts: impl Fn(&mut Take<'_>) -> F) -> Notarize<F> {
     let mut tags = take.list(9, tag);
-    // Sorted and unique is what is asked for, most of the time.
+    // Usually sort and deduplicate the list, as the contract requires.
     if take.below(8) != 7 {
         tags.sort();
         tags.dedup();

@@ -1,4 +1,4 @@
-//! A voter whose peers lie: nothing they send stops it or makes it take back what is committed.
+//! A voter with Byzantine peers. No message may stop the voter or roll back a committed entry.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ use raft::eraftpb::{
 
 use crate::take::Take;
 
-/// Steps of one run at most.
+/// Maximum number of steps in one run.
 const MOST_STEPS: usize = 60;
 
 const START_MS: u64 = 1_000_000;
@@ -34,7 +34,7 @@ struct World {
     now_ms: u64,
 }
 
-/// Ticks, reads, transactions and messages in any order, the messages by a careful liar.
+/// Feeds ticks, reads, transactions and plausible Byzantine messages to a replica, in any order.
 pub(crate) fn raft_message(bytes: &[u8]) {
     let mut take = Take::new(bytes);
     let mut world = World::new();
@@ -94,7 +94,7 @@ impl World {
         assert!(self.replica.status().commit >= before, "a commit was taken back");
     }
 
-    /// Does what the owner of a replica does, until there is nothing more.
+    /// Processes the replica's outputs, as a node would, until none remain.
     fn settle(&mut self) {
         loop {
             let Output { writes, committed, snapshot_offer, compact, .. } =
@@ -109,7 +109,7 @@ impl World {
                 self.replica.feed(self.now_ms, input);
             }
             if let Some(offer) = snapshot_offer {
-                // Nothing that a liar offers can be verified.
+                // A Byzantine peer's snapshot always fails verification.
                 self.replica.feed(self.now_ms, Input::SnapshotFailed(offer.mark.index));
             }
             if let Some(mark) = compact {
@@ -141,7 +141,7 @@ impl World {
         }
     }
 
-    /// A message that could be honest in its place, but for what the bytes change.
+    /// Returns a message that fits the replica's state, with changes that the input selects.
     fn message(&self, take: &mut Take<'_>) -> Message {
         let status = self.replica.status();
         let kinds = [
@@ -190,7 +190,7 @@ impl World {
         let mut previous = self.content_at(message.index);
         let mut entries = Vec::new();
         for number in 0..take.below(4) as u64 {
-            // A peer may name any index, also the last there is.
+            // A peer may name any index, including `u64::MAX`.
             let index = message.index.wrapping_add(1 + number);
             let mut entry = Entry { index, term: message.term, ..Entry::default() };
             match take.below(4) {
@@ -224,7 +224,7 @@ impl World {
         Block::sign(&BlockContent::new(time_ms, items), place, &key(signer))
     }
 
-    /// Content of the newest block at or below this index, as far as the log tells.
+    /// Returns the content hash of the log's newest block at or below this index.
     fn content_at(&self, index: u64) -> Hash {
         let last = index.min(self.log.last_index());
         let first = self.log.first_index();
@@ -255,12 +255,12 @@ fn key(id: NodeId) -> SigningKey {
     SigningKey::from_seed(&[id as u8; 32])
 }
 
-/// A voter, the learner, or a stranger.
+/// Returns a voter, the learner, or an unknown peer.
 fn peer(take: &mut Take<'_>) -> NodeId {
     take.one(&[2, 3, 4, 9])
 }
 
-/// A number about as large, or one that is far off.
+/// Returns a value that is usually close to `number`, and sometimes far from it.
 fn near(number: u64, take: &mut Take<'_>) -> u64 {
     match take.below(8) {
         0..=3 => number,

@@ -1,4 +1,4 @@
-//! Identifier equivalence: who may say that an identifier means an operator, and whom that leads.
+//! Aliases of operators: the members that may declare one, and the look-ups that follow it.
 
 use aeo::{MAX_ALIASES_PER_OPERATOR, MAX_OPERATORS_PER_ALIAS, MAX_PERIODS, code};
 use precinto_contract::{
@@ -59,7 +59,7 @@ fn granted(mut ledger: MockLedger) -> MockLedger {
     ledger
 }
 
-/// Who granted what an identifier leads to.
+/// Returns the members that granted the found authorizations.
 fn granting(found: &[FoundOperator]) -> Vec<&str> {
     let all = found.iter().flat_map(|found| &found.authorizations);
     all.map(|it| it.authorization.member.as_str()).collect()
@@ -99,11 +99,12 @@ fn nobody_borrows_the_name_of_anothers_operator(ledger: MockLedger) {
         let result = declare(&mut ledger, "cl-sna", operator(1), mode);
         assert_eq!(code_of(result), code::NOT_YOUR_OPERATOR, "{mode}");
     }
-    // Even an authorization of its own leads to nothing but that.
+    // Even if the declaring member certified the operator, the alias finds only that member's
+    // authorization.
     ledger.call(&officer("cl-sna"), "certify", &certify(operator(1), "CL-1")).expect("granted");
     declare(&mut ledger, "cl-sna", operator(1), AliasMode::Sender).expect("its operator, too");
     assert_eq!(granting(&find(&ledger, ALIAS, Some("pe-sunat"), None)), ["cl-sna"]);
-    // Nor does it take anything away from the operator's own identifier.
+    // The operator's own identifier still finds all authorizations.
     assert_eq!(granting(&find(&ledger, operator(1), None, None)), ["br-rfb", "cl-sna", "uy-dna"]);
 }
 

@@ -1,4 +1,4 @@
-//! Is a benefit due? Each reason, and the two times.
+//! The benefit query: each reason, and the effective and recorded times.
 
 use precinto_contract::testing::MockLedger;
 use precinto_protocol::aeo::{

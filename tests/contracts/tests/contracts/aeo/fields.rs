@@ -1,4 +1,4 @@
-//! What is refused because of a field, at its limits.
+//! Validation of each field at its limits.
 
 use aeo::{MAX_EFFECTIVE_DISTANCE_MS, MAX_PER_OPERATOR, code};
 use precinto_contract::testing::MockLedger;
@@ -119,7 +119,7 @@ fn arguments_are_deterministic_cbor(mut ledger: MockLedger) {
     let good = cbor::encode(&certify(operator(1), "UY-1"));
     let mut trailing = good.clone();
     trailing.push(0);
-    // The array of four, its length in two bytes instead of one.
+    // A non-canonical encoding: the array's length takes two bytes instead of one.
     assert_eq!(good[0], 0x84);
     let longer = [&[0x98, 0x04], &good[1..]].concat();
     for args in [vec![], vec![0xff], trailing, longer, good[..good.len() - 1].to_vec()] {

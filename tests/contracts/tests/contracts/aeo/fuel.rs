@@ -1,5 +1,5 @@
-//! What the largest questions cost the built module. Cost is linear in what is read, so it is
-//! measured on small ledgers and multiplied.
+//! The fuel that the built module uses for the largest queries. Fuel is linear in the data read, so
+//! the tests measure small ledgers and extrapolate.
 
 use aeo::{
     MAX_ALIASES_PER_OPERATOR, MAX_MRA_PAGE, MAX_OPERATORS_PER_ALIAS, MAX_PER_OPERATOR, MAX_PERIODS,
@@ -48,7 +48,8 @@ fn granted(count: u32) -> MockLedger {
     ledger
 }
 
-/// Changes an authorization as often as possible; returns a time of which it is not settled.
+/// Changes an authorization as often as possible. Returns a time for which a query must read the
+/// history.
 fn churn(ledger: &mut MockLedger, number: &str) -> AsOf {
     for round in 1..MAX_TRANSITIONS {
         let method = if round % 2 == 1 { "suspend" } else { "reinstate" };
@@ -58,7 +59,7 @@ fn churn(ledger: &mut MockLedger, number: &str) -> AsOf {
     AsOf { effective_ms: ledger.time_ms - 10_000, recorded_ms: ledger.time_ms }
 }
 
-/// Declares an alias, and again as often as possible.
+/// Declares an alias as often as the contract allows.
 fn declare(ledger: &mut MockLedger, alias: Hash) {
     let declared =
         DeclareAlias { alias, operator: operator(1), mode: AliasMode::Common, identifier: None };
@@ -72,11 +73,11 @@ fn declare(ledger: &mut MockLedger, alias: Hash) {
 }
 
 struct Costs {
-    /// An authorization that stands as recorded.
+    /// Fuel for an authorization whose stored status applies.
     settled: u64,
-    /// One with a full history that does not.
+    /// Fuel for an authorization whose status must be computed from a full history.
     unsettled: u64,
-    /// A declaration with as many periods as possible, and the scan behind it.
+    /// Fuel for an alias with the most periods, including the scan of its operator.
     declaration: u64,
 }
 
@@ -98,7 +99,7 @@ fn a_look_up_is_answered_whatever_a_few_members_do_to_an_identifier() {
     let Costs { settled, unsettled, declaration } = costs();
     let authorizations = u64::from(MAX_PER_OPERATOR * (1 + MAX_OPERATORS_PER_ALIAS));
     let declarations = u64::from(MAX_OPERATORS_PER_ALIAS) * declaration;
-    // The others grant one and declare one each.
+    // Each other member grants one authorization and declares one alias.
     let usual = |members: u64| (MEMBERS - members) * (2 * settled + declaration);
     let present = |members: u64| members * (authorizations * settled + declarations);
     assert!(present(5) + usual(5) < CALL_FUEL, "{settled} {declaration}");

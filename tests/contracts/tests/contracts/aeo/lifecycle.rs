@@ -1,4 +1,4 @@
-//! From grant to end, and who may do what.
+//! The transitions of an authorization, and the permissions for each.
 
 use aeo::{MAX_TRANSITIONS, code};
 use precinto_contract::{
@@ -123,7 +123,8 @@ fn a_whole_life(mut ledger: MockLedger) {
     assert_eq!(revoked.by, Person::of(&supervisor("uy-dna")[0]));
 }
 
-/// The whole state machine as a table: what brings about the status, then what each action gives.
+/// Tests the whole state machine. Each row has the actions that reach a status, and the result of
+/// every further action.
 fn every_action_on_every_status(mut ledger: MockLedger) {
     let actions = ["certify", "amend", "suspend", "reinstate", "withdraw", "revoke", "annul"];
     let taken = code::NUMBER_TAKEN;

@@ -1,4 +1,4 @@
-//! Tests of the contract `aeo`: each runs on the contract compiled into it and on the built module.
+//! Tests of the contract `aeo`. Each test runs natively and on the built module.
 
 mod aliases;
 mod benefit;
@@ -87,7 +87,7 @@ fn certify(operator: Hash, number: &str) -> Certify {
     Certify { operator, number: number.into(), valid_from: date("2025-03-01"), terms: terms() }
 }
 
-/// Other terms from now on.
+/// Returns an amendment that withdraws the consent immediately.
 fn amend(ledger: &MockLedger, operator: Hash, number: &str) -> Amend {
     let terms = Terms { consent: false, ..terms() };
     Amend { operator, number: number.into(), effective_ms: Some(ledger.time_ms), terms }
@@ -104,7 +104,7 @@ fn change(ledger: &MockLedger, operator: Hash, number: &str) -> ChangeStatus {
     }
 }
 
-/// The decoded answer of a query that succeeds.
+/// Runs a query that must succeed, and decodes its result.
 fn ask<A: Encode<()>, R>(ledger: &MockLedger, method: &str, args: &A) -> R
 where
     R: for<'b> Decode<'b, ()> + Encode<()>,
@@ -123,7 +123,7 @@ fn find(
     ask::<_, FindAnswer>(ledger, "find", &query).operators
 }
 
-/// What stands at present under an operator's own tag.
+/// Returns the current authorizations under an operator's own tag.
 fn authorizations(ledger: &MockLedger, operator: Hash) -> Vec<StandingAuthorization> {
     let found = find(ledger, operator, None, None).into_iter();
     found.filter(|found| found.operator == operator).flat_map(|it| it.authorizations).collect()
@@ -164,7 +164,7 @@ fn code_of<T: std::fmt::Debug>(result: Result<T, Failure>) -> String {
     result.expect_err("must be refused").code
 }
 
-/// Arguments that are these bytes.
+/// Arguments that are already encoded.
 struct Raw(Vec<u8>);
 
 impl<C> Encode<C> for Raw {

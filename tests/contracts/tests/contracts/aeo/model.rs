@@ -1,5 +1,5 @@
-//! Random calls of several members against a naive model that keeps what was accepted and looks
-//! through all of it for every question.
+//! Compares random calls of several members with a naive model, which stores every accepted call
+//! and scans them for each query.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +18,8 @@ use super::{
 const MEMBERS: [&str; 2] = ["uy-dna", "br-rfb"];
 const NUMBERS: [&str; 2] = ["N-1", "N-2"];
 
-/// A day of ledger time passes between two calls: effective times lie on both sides of recorded
-/// ones.
+/// Ledger time between two calls. With a day, effective times fall both before and after recorded
+/// times.
 const STEP_MS: u64 = DAY_MS;
 
 /// (index of the member, index of the number).
@@ -30,7 +30,7 @@ struct Step {
     id: Id,
     operator: u8,
     action: Action,
-    /// Days between ledger time and when it takes effect.
+    /// Days from ledger time to the effective time.
     days: i64,
     /// Days of validity, from 2025-12-01 on.
     validity: u32,
@@ -165,7 +165,7 @@ impl Model {
         None
     }
 
-    /// How it stood, and on what terms.
+    /// Returns an authorization's status and terms at a time.
     fn standing(&self, id: Id, as_of: AsOf) -> Option<(Standing, Terms)> {
         let known = |it: &&Accepted| it.recorded_ms <= as_of.recorded_ms;
         let history = &self.0.get(&id)?.1;
@@ -192,7 +192,7 @@ impl Model {
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
     let actions = prop::sample::select(vec![
-        // Some more often, so that lives are long.
+        // Repeat some actions, so that histories grow long.
         Action::Certify,
         Action::Certify,
         Action::Amend,
@@ -211,7 +211,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 0..50)
 }
 
-/// Calls what the step says; what needs two persons is approved at once.
+/// Performs the step, and immediately approves any call that needs four-eyes approval.
 fn call(ledger: &mut MockLedger, step: &Step, effective_ms: u64) -> Option<String> {
     let tag = operator(step.operator);
     let member = MEMBERS[step.id.0];
@@ -281,7 +281,7 @@ fn check_as_of(ledger: &MockLedger, model: &Model, as_of: AsOf) -> Result<(), Te
             let Some((tag, accepted)) = model.0.get(&(m, n)) else { continue };
             let history = history(ledger, operator(*tag), member, number, 0);
             prop_assert_eq!(history.len(), accepted.len());
-            // The contract answers by its time line as the history alone does.
+            // The contract's stored timeline must give the same result as the history.
             let recorded: Vec<_> = history
                 .into_iter()
                 .map(|(entry, transition)| precinto_protocol::aeo::standing::Recorded {
@@ -324,7 +324,7 @@ proptest! {
 }
 
 proptest! {
-    // Each call is an instance of its own: fewer cases keep the test short.
+    // Each call creates a WASM instance, so use fewer cases.
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
     fn the_module_behaves_as_the_model(steps in steps(), asked in asked()) {

@@ -56,7 +56,7 @@ fn mra(ledger: &MockLedger, id: &str) -> Option<Mra> {
     ask(ledger, "mra", &MraQuery { id: id.into() })
 }
 
-/// An arrangement with as much in it as there can be, that everybody accepted and left.
+/// Adds an arrangement of maximum size, which every party has accepted and left.
 pub(crate) fn largest_mra(mut ledger: MockLedger, id: &str) -> MockLedger {
     let parties: Vec<String> = (0..MAX_PARTIES).map(|n| format!("member-of-net-{n:02}")).collect();
     let pairs = (0..MAX_PARTIES).flat_map(|a| (a + 1..MAX_PARTIES).map(move |b| (a, b)));

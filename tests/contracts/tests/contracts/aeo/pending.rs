@@ -1,4 +1,4 @@
-//! Maker and checker: what ends an authorization for ever needs two persons.
+//! Four-eyes approval, which every permanent end of an authorization needs.
 
 use aeo::code;
 use precinto_contract::testing::MockLedger;
@@ -37,7 +37,7 @@ native_and_wasm![
 
 const NUMBER: &str = "UY-1";
 
-/// What the last call proposed.
+/// Returns the id of the proposal that the last call created.
 pub(crate) fn proposal(ledger: &MockLedger) -> TransactionId {
     let (topic, payload) = &ledger.events()[0];
     assert_eq!(topic, "aeo.proposed");
@@ -99,7 +99,7 @@ fn a_revocation_without_a_stated_time_takes_effect_when_it_is_approved(mut ledge
     assert_eq!((stands.standing, stands.since_ms), (Standing::Revoked, approved_ms));
 }
 
-/// Whether each of these may approve what `maker` proposed.
+/// Checks, for each row, whether its signers may approve a proposal by `maker`.
 fn check_approvers(ledger: &mut MockLedger, maker: &[Signer], rows: &[(&[Signer], bool)]) {
     for (row, (checker, accepted)) in (1..).zip(rows) {
         let operator = operator(row);
@@ -124,7 +124,7 @@ fn who_may_approve_what_an_officer_proposed(mut ledger: MockLedger) {
 
 fn who_may_approve_what_a_node_proposed_for_an_officer(mut ledger: MockLedger) {
     let maker = on_behalf("uy-dna", 1);
-    // The node's own key might be anyone's; an officer is the same at another node.
+    // The node's key alone identifies no person. An officer has the same pseudonym at every node.
     let node_itself = [Signer { pseudonym: None, ..maker[0].clone() }];
     let at_another_node = [Signer { pseudonym: Some([1; 16]), ..officer("uy-dna")[0].clone() }];
     let rows: [(&[Signer], bool); 5] = [

@@ -1,4 +1,4 @@
-//! Changes that meet a scheduled change, or a colleague's.
+//! Changes that conflict with a scheduled change, or with a colleague's change.
 
 use aeo::{MAX_TRANSITIONS, code};
 use precinto_contract::testing::{Failure, MockLedger};

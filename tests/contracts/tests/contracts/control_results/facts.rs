@@ -1,4 +1,4 @@
-//! What a version may say.
+//! Validation of a version's public facts.
 
 use minicbor::{
     Encode, Encoder,
@@ -23,7 +23,7 @@ super::native_and_wasm!(
 
 const UY: &str = "uy-dna";
 
-/// Refused as a first version and as a correction.
+/// Asserts that a version is refused, both as a first version and as a correction.
 fn assert_refused(ledger: &mut MockLedger, stated: Notarize<ControlFacts>, field: &str) {
     let first = Notarize { id: id(9), ..stated.clone() };
     for result in [notarize(ledger, UY, &first), correct(ledger, UY, 1, stated)] {
@@ -90,7 +90,7 @@ fn whatever_there_is_can_be_stated(mut ledger: MockLedger) {
     accept(ControlFacts { finding: Finding::Minor, categories, month: Month::FIRST, ..facts() });
 }
 
-/// Arguments that are these bytes.
+/// Arguments that are already encoded.
 struct Raw(Vec<u8>);
 
 impl<C> Encode<C> for Raw {

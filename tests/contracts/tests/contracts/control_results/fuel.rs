@@ -1,4 +1,4 @@
-//! What the largest calls and questions cost the built module.
+//! The fuel that the built module uses for the largest calls and queries.
 
 use minicbor::Encode;
 use precinto_contract::{
@@ -21,7 +21,7 @@ use super::{facts, id, native, tag, version};
 
 const BUILT: Built = Built("control-results");
 
-/// The largest version there is, with tags from a number on.
+/// Returns a version of maximum size, with tags numbered from `first_tag`.
 fn largest(id: RecordId, commitment: u8, first_tag: u8) -> Notarize<ControlFacts> {
     Notarize {
         tags: (0..MAX_TAGS as u8).map(|number| tag(first_tag + number)).collect(),
@@ -30,7 +30,7 @@ fn largest(id: RecordId, commitment: u8, first_tag: u8) -> Notarize<ControlFacts
     }
 }
 
-/// As many people as a policy can ask for.
+/// Returns the most signers that a policy can require.
 fn signers() -> Vec<Signer> {
     (0..8).map(|it| signer(&format!("member-{it:09}"), &[Role::Inspector])).collect()
 }

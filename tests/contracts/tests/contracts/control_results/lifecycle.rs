@@ -1,4 +1,4 @@
-//! What a record goes through, and who may change it.
+//! The lifecycle of a record, and the permissions to change it.
 
 use notary::code;
 use precinto_contract::{
@@ -153,7 +153,8 @@ fn nothing_follows_a_withdrawal(mut ledger: MockLedger) {
     let corrected = correct(&mut ledger, UY, 2, version(id(1), 2));
     assert_eq!(code_of(corrected), code::RECORD_WITHDRAWN);
     assert_eq!(code_of(withdraw(&mut ledger, UY, id(1))), code::RECORD_WITHDRAWN);
-    // But that it is taken back, so that all destroy it.
+    // The only exception is a withdrawal for the reason `rights`, which makes all holders erase the
+    // record.
     let rights = Withdraw { id: id(1), reason: WithdrawalReason::Rights, approved_by: None };
     let mut take_back = || ledger.call(&[signer(UY, &[Role::Supervisor])], "withdraw", &rights);
     take_back().unwrap();

@@ -1,5 +1,5 @@
-//! Tests of the contract `control-results`, and with it of what all notarized records share: each
-//! runs on the contract compiled into it and on the built module.
+//! Tests of the contract `control-results`, including the rules that all notarized records share.
+//! Each test runs natively and on the built module.
 
 mod facts;
 mod fuel;
@@ -85,7 +85,7 @@ fn withdraw(ledger: &mut MockLedger, member: &str, id: RecordId) -> Result {
     ledger.call(&[signer(member, &[Role::Supervisor])], "withdraw", &args)
 }
 
-/// The decoded answer of a query that succeeds.
+/// Runs a query that must succeed, and decodes its result.
 fn ask<A: Encode<()>, R>(ledger: &MockLedger, method: &str, args: &A) -> R
 where
     R: for<'b> Decode<'b, ()> + Encode<()>,

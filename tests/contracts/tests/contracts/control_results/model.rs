@@ -1,5 +1,5 @@
-//! Random calls of several members against a naive model that keeps what was accepted and looks
-//! through all of it for every question.
+//! Compares random calls of several members with a naive model, which stores every accepted call
+//! and scans them for each query.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ const TAGS: u8 = 4;
 #[derive(Clone, Copy, Debug)]
 enum Action {
     Notarize,
-    /// Supersedes the newest version, less so many.
+    /// Supersedes the version that is this many before the newest.
     Correct(u32),
     Withdraw,
 }
@@ -40,7 +40,7 @@ impl Step {
     }
 }
 
-/// Commitment and tags of each version; a withdrawal repeats those before it.
+/// The commitment and tags of each version. A withdrawal repeats those of the previous version.
 #[derive(Default)]
 struct Record {
     versions: Vec<(u8, Vec<Hash>)>,
@@ -132,7 +132,7 @@ proptest! {
 }
 
 proptest! {
-    // Each call is an instance of its own: fewer cases keep the test short.
+    // Each call creates a WASM instance, so use fewer cases.
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
     fn the_module_behaves_as_the_model(steps in steps()) {

@@ -1,4 +1,4 @@
-//! Pages, and bad questions.
+//! Pagination and invalid queries.
 
 use precinto_contract::{MAX_PAGE, testing::MockLedger};
 use precinto_protocol::records::{

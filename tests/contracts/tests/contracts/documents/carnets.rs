@@ -1,4 +1,4 @@
-//! Goods under ATA carnets: what contradicts itself is refused, and the code says why.
+//! Movements of goods under ATA carnets. Each impossible movement is refused with its own code.
 
 use documents::code;
 use precinto_contract::{
@@ -49,7 +49,7 @@ pub(crate) fn moved(
     ledger.call(&officer(member), "move", &args).map(|_| ())
 }
 
-/// Where the goods of a carnet are: pieces of each item by place.
+/// Returns the number of pieces of each item at each location.
 pub(crate) fn places(ledger: &MockLedger, carnet: Hash) -> Vec<(String, Vec<u32>)> {
     let answer: CarnetAnswer = ask(ledger, "carnet", &CarnetQuery { carnet });
     answer.places.into_iter().map(|it| (it.place, it.stock.pieces)).collect()
@@ -104,7 +104,7 @@ fn each_contradiction_has_its_code(ledger: MockLedger) {
     one(&mut ledger, BR, Import, 8).expect("in");
     refused(&mut ledger, BR, ReExport, 9, code::RE_EXPORT_EXCEEDS_IMPORT);
     refused(&mut ledger, CL, ReExport, 1, code::RE_EXPORT_BEFORE_IMPORT);
-    // They are still in Brazil.
+    // The goods are still in Brazil.
     refused(&mut ledger, UY, ReImport, 1, code::RE_IMPORT_BEFORE_EXPORT);
     refused(&mut ledger, CL, Import, 1, code::IMPORT_BEFORE_EXPORT);
 }

@@ -1,4 +1,4 @@
-//! What the largest calls and questions cost the built module.
+//! The fuel that the built module uses for the largest calls and queries.
 
 use documents::MAX_ITEMS;
 use minicbor::Encode;
@@ -22,7 +22,7 @@ use super::{
 /// Members of the largest network that the default fuel is meant for: twice the region's.
 const MEMBERS: u32 = 16;
 
-/// The most pieces of an item that still leave the encoding at its longest.
+/// The maximum number of pieces, which has the longest encoding.
 const PIECES: u32 = u32::MAX;
 
 fn input<A: Encode<()>>(method: &str, args: &A) -> ContractInput {
@@ -37,7 +37,7 @@ fn call<A: Encode<()>>(ledger: &mut MockLedger, signers: &[Signer], method: &str
     Built("documents").call_fuel(ledger, signers, &input(method, args))
 }
 
-/// Every item moves, by as many pieces.
+/// Returns a movement of `pieces` pieces of every item.
 fn all(movement: Movement, pieces: u32) -> Move {
     let goods = (1..=MAX_ITEMS as u32).map(|item| ItemQuantity { item, pieces }).collect();
     Move { carnet: file(1), movement, day: date("2026-01-01"), goods }

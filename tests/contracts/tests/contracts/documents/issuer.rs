@@ -1,4 +1,4 @@
-//! What the issuer does, and what bad input meets.
+//! The issuer's calls, and the validation of their input.
 
 use documents::code;
 use precinto_contract::{Rejection, testing::MockLedger};
@@ -146,7 +146,7 @@ fn fields_must_fit_the_kind(mut ledger: MockLedger) {
     for (args, field) in cases {
         let failure = ledger.call(&officer(UY), "issue", &args).expect_err(field);
         assert_eq!(failure.code, "bad-arguments", "{args:?}");
-        // The engine's message has more before it.
+        // The engine adds a prefix to the message.
         assert!(failure.message.contains(&format!("{field}: ")), "{failure}");
     }
     ledger.call(&officer(UY), "issue", &ok).expect("what is right of it");

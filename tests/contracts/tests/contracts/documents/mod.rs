@@ -1,5 +1,4 @@
-//! Tests of the contract `documents`: each runs on the contract compiled into it and on the built
-//! module.
+//! Tests of the contract `documents`. Each test runs natively and on the built module.
 
 mod carnets;
 mod fuel;
@@ -86,7 +85,7 @@ fn carnet(digest: Hash, items: &[u32]) -> Issue {
     Issue { items: items.to_vec(), ..issue(digest, DocumentKind::AtaCarnet) }
 }
 
-/// The decoded answer of a query that succeeds.
+/// Runs a query that must succeed, and decodes its result.
 fn ask<A: Encode<()>, R>(ledger: &MockLedger, method: &str, args: &A) -> R
 where
     R: for<'b> Decode<'b, ()> + Encode<()>,
@@ -99,7 +98,7 @@ fn answer(ledger: &MockLedger, digest: Hash, as_of_ms: Option<u64>) -> Option<Do
     ask(ledger, "document", &DocumentQuery { digest, as_of_ms })
 }
 
-/// A document as it stands now.
+/// Returns a document's current state.
 fn document(ledger: &MockLedger, digest: Hash) -> Document {
     answer(ledger, digest, None).expect("issued").document
 }

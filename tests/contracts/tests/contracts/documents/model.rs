@@ -1,5 +1,5 @@
-//! Random calls against naive models: one remembers who was given a title last, the other where
-//! each single piece of goods is.
+//! Compares random calls with two naive models: one tracks each title's holder, and the other the
+//! location of each piece of goods.
 
 use documents::code;
 use precinto_contract::testing::MockLedger;
@@ -19,7 +19,7 @@ use super::{
 
 const TRADERS: std::ops::Range<u8> = 1..4;
 
-/// What is tried with one of two titles. Numbers are counted from the right one.
+/// An action on one of two titles. `off` is an offset from the correct transfer number.
 #[derive(Clone, Debug)]
 enum Step {
     Transfer { from: u8, to: u8, off: i32 },
@@ -38,7 +38,7 @@ fn steps() -> impl Strategy<Value = Vec<(u8, Step)>> {
     prop::collection::vec((1..3_u8, step), 0..40)
 }
 
-/// A title: every holder in turn, and what ended it.
+/// A title's holders in order, and the reason why it ended, if it has.
 struct Held {
     holders: Vec<[u8; 32]>,
     ended: Option<&'static str>,
@@ -130,7 +130,7 @@ fn crossings() -> impl Strategy<Value = Vec<Crossing>> {
     prop::collection::vec((movement, abroad, goods), 0..60)
 }
 
-/// Moves single pieces; how many there are if those are too few.
+/// Moves pieces one by one. If there are too few, reports the available number.
 fn carry(
     pieces: &mut [Vec<&'static str>],
     from: &str,
@@ -203,7 +203,7 @@ proptest! {
 }
 
 proptest! {
-    // Each call is an instance of its own: fewer cases keep the test short.
+    // Each call creates a WASM instance, so use fewer cases.
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
     fn the_module_keeps_titles_as_the_model(steps in steps()) {

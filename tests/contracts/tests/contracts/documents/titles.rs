@@ -1,4 +1,4 @@
-//! Titles change hands by the signatures of both sides, and only so.
+//! A transfer of a title needs the signatures of both the old and the new holder.
 
 use documents::code;
 use precinto_contract::testing::{Failure, MockLedger};
@@ -53,7 +53,7 @@ pub(crate) fn transfer(
     number: u32,
 ) -> Result<Vec<u8>, Failure> {
     let args = signed(&hand_over(ledger, document, from, to, number), from, to);
-    // Whoever carries it has no part in it.
+    // The submitting member is not a party to the transfer.
     ledger.call(&officer(CL), "transfer", &args)
 }
 
@@ -143,8 +143,8 @@ fn a_title_goes_only_to_a_key_that_accepts_it(ledger: MockLedger) {
     assert_eq!(code_of(ledger.call(&uy, "transfer", &unasked)), code::NOT_ACCEPTED);
     let mut one = [0; 32];
     one[0] = 1;
-    // Points of small order (2^255 - 20 and 1 among them), under which anything could be signed,
-    // and bytes that are no point.
+    // Invalid keys: points of small order (including 2^255 - 20 and 1), for which anyone can forge
+    // signatures, and bytes that encode no point.
     let mut minus_one = [0xff; 32];
     minus_one[0] = 0xec;
     minus_one[31] = 0x7f;
@@ -152,7 +152,8 @@ fn a_title_goes_only_to_a_key_that_accepts_it(ledger: MockLedger) {
     no_point[0] = 2;
     for weak in [ISSUER, one, minus_one, no_point] {
         let hand_over = HandOver { to: weak, ..hand_over(&ledger, file(1), 1, 2, 1) };
-        // R the neutral element and S zero satisfy the equation under a key of small order.
+        // With R as the neutral element and S as zero, the signature equation holds for a key of
+        // small order.
         let mut acceptance = [0; 64];
         acceptance[0] = 1;
         let args = Transfer { acceptance, ..signed(&hand_over, 1, 2) };

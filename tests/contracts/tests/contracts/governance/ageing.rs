@@ -26,7 +26,7 @@ use super::{
     council::{Council, applicant, from, genesis, request, set},
 };
 
-/// Has the members 1 to 3 accept a change that waits for its time.
+/// Members 1 to 3 accept a proposal with a future start time.
 fn scheduled(it: &mut Council) -> ProposalId {
     let terms = it.terms(&[set(TIN_MAX_LENGTH, 20)]);
     let proposal = it.open(&Propose { not_before_ms: it.ledger.time_ms + 1_000_000, ..terms });

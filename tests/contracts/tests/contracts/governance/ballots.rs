@@ -1,4 +1,4 @@
-//! The way of a proposal from open to closed.
+//! The lifecycle of a proposal.
 
 use precinto_protocol::{
     governance::{

@@ -1,4 +1,4 @@
-//! New keys.
+//! Enrolment of new keys.
 
 use governance::{MAX_START_AHEAD_MS, MAX_VALIDITY_MS, code};
 use precinto_contract::{Rejection, testing::MockLedger};
@@ -112,7 +112,8 @@ fn a_key_is_enrolled_by_its_holder_alone(mut ledger: MockLedger) {
     let elsewhere = key_possession(&Hash([1; 32]), UY, &public(KEY));
     for possession in [
         [0; 64],
-        // By another key, for another member, on another channel.
+        // Invalid proofs of possession: by another key, for another member, and for another
+        // channel.
         possession(&ledger, UY, 11),
         possession(&ledger, BR, KEY),
         secret(KEY).sign(elsewhere.as_bytes()),

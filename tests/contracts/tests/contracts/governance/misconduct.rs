@@ -1,4 +1,4 @@
-//! Evidence convicts, whoever brings it, and is kept once.
+//! Any member may submit evidence of misconduct, and the evidence is stored once.
 
 use governance::code;
 use minicbor::bytes::ByteVec;
@@ -30,7 +30,7 @@ native_and_wasm![
 /// The attestation key of node 2.
 const KEY: u8 = 32;
 
-/// Node 2 signed these two roots of one size.
+/// Returns evidence that node 2 signed two roots for one log size.
 fn two_histories(ledger: &MockLedger, roots: [u8; 2]) -> Evidence {
     let signed = |root| {
         let checkpoint =
@@ -42,7 +42,7 @@ fn two_histories(ledger: &MockLedger, roots: [u8; 2]) -> Evidence {
     Evidence { node: 2, key: public(KEY), misconduct }
 }
 
-/// Node 2 put so many bytes that are no transaction into a block.
+/// Returns evidence that node 2 ordered a malformed item of the specified size.
 fn bad_item(ledger: &MockLedger, bytes: usize) -> Evidence {
     let origin = Origin { channel: ledger.channel(), epoch: 0 };
     let place = BlockPlace { origin, term: 1, raft_index: 1, previous: Hash::ZERO };

@@ -1,5 +1,4 @@
-//! Tests of the contract `governance`: each runs on the contract compiled into it and on the built
-//! module.
+//! Tests of the contract `governance`. Each test runs natively and on the built module.
 
 mod actions;
 mod ageing;
@@ -60,7 +59,8 @@ fn after_genesis(mut ledger: MockLedger) -> MockLedger {
     ledger
 }
 
-/// Two members, each with a voter, an admin and a node's key; keys have no end.
+/// Returns a genesis with two members, each with a voter, an admin key and a node key. The keys
+/// never expire.
 fn genesis(created_ms: u64) -> Genesis {
     let identity = |key, member: &str, role| Identity {
         public_key: public(key),
@@ -132,7 +132,7 @@ fn admin(member: &str) -> [Signer; 1] {
     [signer(member, &[Role::Admin])]
 }
 
-/// The keys of all tests, by number: what is not under test needs no other randomness.
+/// Returns the deterministic test key with this number.
 fn secret(key: u8) -> SigningKey {
     SigningKey::from_seed(&[key; 32])
 }
@@ -145,7 +145,7 @@ fn key_id(key: u8) -> KeyId {
     secret(key).key_id()
 }
 
-/// The proof that whoever enrols a key for `member` holds it.
+/// Returns the proof of possession for enrolling a key for `member`.
 fn possession(ledger: &MockLedger, member: &str, key: u8) -> [u8; 64] {
     let message = key_possession(&ledger.channel(), member, &public(key));
     secret(key).sign(message.as_bytes())
@@ -187,7 +187,7 @@ fn history(ledger: &mut MockLedger, key: KeyId) -> Vec<Identity> {
     entries.map(decode).collect()
 }
 
-/// What the last call emitted: key and change.
+/// Returns the key and the change of each event that the last call emitted.
 fn changes(ledger: &MockLedger) -> Vec<(KeyId, String)> {
     let decode = |(topic, payload): &(String, Vec<u8>)| {
         assert_eq!(topic, "governance.identity");
@@ -197,7 +197,7 @@ fn changes(ledger: &MockLedger) -> Vec<(KeyId, String)> {
     ledger.events().iter().map(decode).collect()
 }
 
-/// Asserts that a call is refused with this code because of this field ("": of none).
+/// Asserts that a call is refused with `code`, and names `field` unless that is empty.
 fn assert_refused(result: Result<Vec<u8>, Failure>, code: &str, field: &str) {
     let failure = result.expect_err("must be refused");
     assert_eq!(failure.code, code, "{}", failure.message);

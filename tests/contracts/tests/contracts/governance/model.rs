@@ -1,4 +1,5 @@
-//! Whatever members do, the registry stays consistent and nobody is locked out.
+//! Property test: after any sequence of calls, the registry is consistent and no member is locked
+//! out.
 
 use precinto_contract::testing::MockLedger;
 use precinto_protocol::{
@@ -90,7 +91,7 @@ proptest! {
 }
 
 proptest! {
-    // Each call is an instance of its own: fewer cases keep the test short.
+    // Each call creates a WASM instance, so use fewer cases.
     #![proptest_config(ProptestConfig::with_cases(16))]
     #[test]
     fn the_module_stays_consistent(steps in steps()) {

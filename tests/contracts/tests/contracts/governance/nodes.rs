@@ -1,4 +1,4 @@
-//! One node after another.
+//! Replacing and promoting nodes.
 
 use governance::{MAX_ID_STEP, code};
 use precinto_contract::{decode_stored, testing::MockLedger};
@@ -24,7 +24,7 @@ native_and_wasm![
     a_voter_is_replaced_only_if_the_others_are_a_majority,
 ];
 
-/// A ledger with voters 1 (uy), 2 (br) and two more of br, as far as consensus goes; and a learner.
+/// Adds voters of Brazil until there are `voters` in total, and adds a learner.
 fn with_nodes(mut ledger: MockLedger, voters: u64) -> MockLedger {
     for id in 3..=voters {
         write(&mut ledger, &super::node(id, BR, 40 + id as u8));
@@ -39,7 +39,7 @@ fn write(ledger: &mut MockLedger, node: &Node) {
     ledger.host().state_set(key.suffix(), &cbor::encode(node)).expect("within the limits");
 }
 
-/// Consensus does what the registry wants, and execution writes it down.
+/// Records that the Raft membership matches the registry, as execution would.
 fn settle(ledger: &mut MockLedger) {
     let membership = cbor::encode(&Membership::wanted(&nodes(ledger)));
     let key = RegistryKey::membership();
@@ -67,7 +67,7 @@ fn successor(id: u64, replaces: u64) -> Successor {
     }
 }
 
-/// The call with good proofs, if the keys are those of [`successor`] `id`.
+/// Returns the call, with proofs of possession by the keys of [`successor`] `id`.
 fn replace(ledger: &MockLedger, id: u64, successor: Successor) -> ReplaceNode {
     let message = successor.possession(&ledger.channel());
     let sign = |n: u8| secret(n + 3 * id as u8).sign(message.as_bytes());
@@ -184,7 +184,7 @@ fn every_key_shows_its_possession(ledger: MockLedger) {
     let mut ledger = with_nodes(ledger, 3);
     let good = replace(&ledger, 10, successor(10, 9));
     let bad = [0; 64];
-    // Made for another registration: nobody can take the proofs over.
+    // Proofs of possession cannot be reused for another registration.
     let other = Successor { replaces: 1, ..successor(10, 9) };
     let cases = [
         (ReplaceNode { identity_possession: bad, ..good.clone() }, "identity_key"),
@@ -208,7 +208,7 @@ fn one_change_after_the_other(ledger: MockLedger) {
     assert_refused(ledger.call(&admin(UY), "promote-node", &promote), code::CHANGE_PENDING, "");
     settle(&mut ledger);
     ledger.call(&admin(UY), "promote-node", &promote).expect("promoted");
-    // A promotion that takes its time blocks nobody.
+    // A pending promotion does not block another replacement.
     ledger.call(&admin(UY), "replace-node", &next).expect("replaced");
 }
 

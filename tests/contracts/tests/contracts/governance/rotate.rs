@@ -1,4 +1,4 @@
-//! One key after another.
+//! Key rotation.
 
 use governance::code;
 use precinto_contract::testing::MockLedger;

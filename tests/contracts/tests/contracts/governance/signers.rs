@@ -1,4 +1,4 @@
-//! Other signers come into force by a seal alone.
+//! Only a seal activates a new signer set.
 
 use governance::code;
 use precinto_contract::{decode_stored, testing::MockLedger};
@@ -33,7 +33,7 @@ fn read(ledger: &mut MockLedger, key: &StateKey) -> Option<SignerSet> {
     value.map(|value| decode_stored(&value).expect("a signer set"))
 }
 
-/// The registry asks for another key of node 2, as execution writes it down.
+/// Stores a pending signer set with a new key for node 2, as execution would.
 fn asked(ledger: &mut MockLedger) -> SignerSet {
     let mut next = genesis(0).signer_set();
     next.version = 2;
@@ -43,7 +43,8 @@ fn asked(ledger: &mut MockLedger) -> SignerSet {
     next
 }
 
-/// A checkpoint by these nodes of a log of one block, whose state asks for `next`.
+/// Returns a seal that `nodes` signed, for a one-block log whose state has the pending signer set
+/// `next`.
 fn seal(ledger: &MockLedger, next: &SignerSet, nodes: &[u64]) -> Seal {
     let mut trie = Trie::new();
     let key_of_next = RegistryKey::next_signer_set();

@@ -1,4 +1,4 @@
-//! What the largest calls and questions cost the built module.
+//! The fuel that the built module uses for the largest calls and queries.
 
 use minicbor::Encode;
 use precinto_contract::{MAX_PAGE, testing::MockLedger};

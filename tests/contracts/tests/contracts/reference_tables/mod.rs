@@ -1,5 +1,4 @@
-//! Tests of the contract `reference-tables`: each runs on the contract compiled into it and on the
-//! built module.
+//! Tests of the contract `reference-tables`. Each test runs natively and on the built module.
 
 mod fuel;
 mod manifest;
@@ -39,7 +38,8 @@ fn date(text: &str) -> Date {
     Date::parse(text).expect("a date")
 }
 
-/// A version of the table `ncm` that counts from a day on; its file is made of its label.
+/// Returns a version of the table `ncm` that takes effect on a day. Its file is derived from its
+/// label.
 fn publish(label: &str, effective: &str) -> Publish {
     let edition = Edition {
         label: label.into(),
@@ -59,7 +59,7 @@ fn withdraw(number: u64) -> Withdraw {
     Withdraw { name: "ncm".into(), number, reason: "chapter 87 was missing".into() }
 }
 
-/// The decoded answer of a query that succeeds.
+/// Runs a query that must succeed, and decodes its result.
 fn ask<A: Encode<()>, R>(ledger: &MockLedger, method: &str, args: &A) -> R
 where
     R: for<'b> Decode<'b, ()> + Encode<()>,
@@ -78,7 +78,7 @@ fn version_on(
     ask(ledger, "in-force", &query)
 }
 
-/// What the version of Uruguay's table that counts on a day is called.
+/// Returns the label of the version of Uruguay's table that is in force on a day.
 fn label_on(ledger: &MockLedger, day: &str) -> Option<String> {
     version_on(ledger, UY, Some(date(day)), None).map(|version| version.edition.label)
 }

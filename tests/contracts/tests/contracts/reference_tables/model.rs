@@ -1,4 +1,4 @@
-//! Random publications and withdrawals against a naive model that looks through all of them.
+//! Compares random publications and withdrawals with a naive model.
 
 use precinto_contract::testing::MockLedger;
 use precinto_protocol::{
@@ -12,9 +12,9 @@ use super::{UY, date, native, officer, publish, version_on, wasm, withdraw};
 
 #[derive(Clone, Debug)]
 enum Step {
-    /// Which of a few files, from which of a few days on.
+    /// Publishes one of a few files, effective from one of a few days.
     Publish { file: u8, day: u32 },
-    /// The entry of the history with this index, if there is one.
+    /// Withdraws the history entry with this index, if it exists.
     Withdraw { index: u64 },
 }
 
@@ -26,7 +26,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 0..24)
 }
 
-/// A publication: index in the history, when it was recorded, and withdrawn.
+/// A publication, with its index in the history and the times of its recording and withdrawal.
 struct Published {
     number: u64,
     file: u8,
@@ -66,7 +66,7 @@ impl Model {
         None
     }
 
-    /// The number of the version that counts.
+    /// Returns the number of the version in force.
     fn version_on(&self, day: Date, known_ms: u64) -> Option<u64> {
         let counts = |it: &&Published| {
             it.day <= day
@@ -119,7 +119,7 @@ proptest! {
 }
 
 proptest! {
-    // Each call is an instance of its own: fewer cases keep the test short.
+    // Each call creates a WASM instance, so use fewer cases.
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
     fn the_module_behaves_as_the_model(steps in steps()) {

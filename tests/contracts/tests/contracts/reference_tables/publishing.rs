@@ -1,4 +1,4 @@
-//! What is published, by whom, and what counts then.
+//! Publishing tables: permissions, validation, and the version in force.
 
 use precinto_contract::{
     Rejection,
@@ -76,7 +76,7 @@ fn after_a_withdrawal_the_one_before_counts_again(mut ledger: MockLedger) {
 
 fn a_member_publishes_its_own_tables_only(mut ledger: MockLedger) {
     ledger.call(&officer(UY), "publish", &publish("of Uruguay", "2026-01-01")).expect("published");
-    // The owner is no argument: under the same name this is another table.
+    // The signer determines the owner, so Brazil's table of the same name is a separate table.
     ledger.call(&officer(BR), "publish", &publish("of Brazil", "2026-01-01")).expect("published");
     assert_eq!(label_on(&ledger, "2026-01-01").as_deref(), Some("of Uruguay"));
     let brazil = version_on(&ledger, BR, None, None).expect("its own");
@@ -156,10 +156,10 @@ fn bad_fields_are_refused(mut ledger: MockLedger) {
     for (args, field) in cases {
         let failure = ledger.call(&officer(UY), "publish", &args).expect_err(field);
         assert_eq!(failure.code, "bad-arguments", "{args:?}");
-        // The engine's message has more before it.
+        // The engine adds a prefix to the message.
         assert!(failure.message.contains(&format!("{field}: ")), "{failure}");
     }
-    // Each at its limit, under the longest member's id.
+    // Every field is at its limit, and so is the member's id.
     let member = "m".repeat(16);
     let largest = Publish {
         name: "n".repeat(32),

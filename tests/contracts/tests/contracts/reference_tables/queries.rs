@@ -1,4 +1,4 @@
-//! Lists, histories, and which version a file is.
+//! Lists, histories, and finding a version by its file.
 
 use precinto_contract::{
     decode_stored,
@@ -28,7 +28,7 @@ fn versions(owner: &str, after: Vec<u8>, limit: u32) -> VersionsQuery {
     VersionsQuery { owner: owner.into(), name: "ncm".into(), after, limit }
 }
 
-/// Days out of order, the second twice.
+/// Publishes versions whose effective days are out of order, with one day repeated.
 fn published(mut ledger: MockLedger) -> MockLedger {
     let days = ["2026-01-03", "2026-01-01", "2026-01-02", "2026-01-01"];
     for (number, day) in days.into_iter().enumerate() {
