@@ -1,5 +1,5 @@
-//! Risk models: what pooling gains, how long training and evaluation take, and how fast a node
-//! scores.
+//! Benchmarks of risk models: the gain from pooling, training and evaluation time, and scoring
+//! speed.
 
 use std::{
     fs,
@@ -92,7 +92,7 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
         single: singles(&client, &declarations[..SINGLES]).await?,
         batch_per_s: batches(&client, &declarations, 0).await?,
         explained_per_s: batches(&client, &declarations[..DECLARATIONS / 5], 3).await?,
-        // After the scoring, for which the node has loaded its rates.
+        // Evaluate after scoring, when the node has already loaded its rates.
         evaluation_s: evaluate(&network).await?,
         commit: [idle, busy],
     })
@@ -109,7 +109,8 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
     let local = mean(&cards, of_method("local"))?;
     let pooled = mean(&cards, of_method("pooled"))?;
 
-    // With 1,000 results a member, narcotics have too few findings for a head.
+    // With 1,000 results per member, there are too few narcotics findings to train a separate model
+    // head.
     fill(&network, &plain, |at| at % 5 != 0, 5_000).await?;
     let cards = train_all(&network, &plain).await?;
     let narcotics = |score: &str| {
@@ -256,7 +257,7 @@ async fn evaluate(network: &Network) -> anyhow::Result<f64> {
     train.args(["--name", "half", "--until", "2025-06-30"]);
     printed(train).await?;
     let mut evaluate = command(network, NODES[0], "analyst");
-    // With a period of its own, the request cannot get the stored result of the node's own test.
+    // An explicit period keeps the node from returning the stored result of its automatic test.
     evaluate.args(["model", "evaluate", "half/1", "--from", "2025-07-01"]);
     let began = Instant::now();
     let review = printed(evaluate).await?;
@@ -266,7 +267,7 @@ async fn evaluate(network: &Network) -> anyhow::Result<f64> {
     Ok(seconds)
 }
 
-/// Commits one certification after the other, as long as `go_on` says so for their count.
+/// Commits certifications one at a time, while `go_on` returns true for their count.
 async fn commits(
     client: &Client,
     series: &str,

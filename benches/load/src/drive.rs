@@ -1,4 +1,4 @@
-//! Clients that send requests, and the tally of what they got.
+//! Runs the clients of a workload, and counts their results.
 
 use std::{
     collections::BTreeMap,
@@ -18,37 +18,35 @@ use crate::{
     stock::Stock,
 };
 
-/// Longest latency that is told from longer ones, microseconds: more than any request takes.
+/// Upper bound of the latency histogram, in microseconds. No request takes longer.
 const LONGEST_US: u64 = 120_000_000;
 
-/// Digits of a latency that are kept.
+/// Significant digits of the latency histogram.
 const DIGITS: u8 = 3;
 
-/// Code of requests that no client was free for within [`PATIENCE`]: the network does not carry the
-/// rate.
+/// Failure code of requests for which no client was free within [`PATIENCE`], because the network
+/// cannot sustain the rate.
 const NOT_SENT: &str = "not-sent";
 
-/// What one kind of request came to.
+/// The results and latencies of one kind of request.
 #[derive(Debug)]
 struct Count {
     outcome: Outcome,
     latency: Histogram<u64>,
 }
 
-/// When a request was sent and answered.
+/// The start and end times of a request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Times {
-    /// When it was sent.
     pub(crate) sent: Instant,
-    /// When it was answered.
     pub(crate) answered: Instant,
 }
 
-/// What all requests came to.
+/// The results of all requests.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     kinds: BTreeMap<Kind, Count>,
-    /// Of those that committed something, in the order of their answers.
+    /// The times of the requests that committed transactions, in the order of their responses.
     pub(crate) commits: Vec<Times>,
 }
 
@@ -84,7 +82,7 @@ impl Tally {
         failed
     }
 
-    /// The figures of each kind, over so many seconds.
+    /// Returns the results of each kind of request, for a run that took `seconds`.
     pub(crate) fn figures(&self, seconds: f64) -> Vec<Done> {
         let figures = self.kinds.iter().map(|(kind, count)| Done {
             kind: *kind,
@@ -102,7 +100,7 @@ fn histogram() -> Histogram<u64> {
 }
 
 fn record(histogram: &mut Histogram<u64>, took: Duration, times: u64) {
-    // The histogram's maximum would count it all the same.
+    // Recording a value zero times would still update the histogram's maximum.
     if times == 0 {
         return;
     }
@@ -124,7 +122,7 @@ pub(crate) fn distribution(times: impl IntoIterator<Item = Duration>) -> Latency
     latency(&all)
 }
 
-/// What clients share.
+/// The state that all clients share.
 #[derive(Debug)]
 struct Shared {
     workload: Workload,
@@ -140,8 +138,8 @@ impl Shared {
     }
 }
 
-/// Lets the workload's clients ask these nodes in turn (a voter's id and a client of it), at this
-/// pace.
+/// Runs a workload at `pace`. The workload's clients are assigned round-robin to `nodes`, which
+/// pairs each node's id with a connection.
 ///
 /// # Errors
 /// If a client's task fails.
@@ -171,7 +169,7 @@ pub(crate) async fn drive(
     Ok(shared.tally.into_inner().expect("counting does not panic"))
 }
 
-/// A client: one request after the other.
+/// A client that sends one request at a time.
 struct Asker {
     voter: u64,
     client: Client,
@@ -189,7 +187,7 @@ impl Asker {
         }
     }
 
-    /// When it was sent or was to be sent, and what became of it.
+    /// Sends a request. Returns its send time (in an open loop, the scheduled time) and its result.
     async fn request(&mut self, shared: &Shared, kind: Kind, turn: Turn) -> (Instant, Outcome) {
         let sent = |turn| match turn {
             Turn::Now => Instant::now(),
@@ -232,7 +230,7 @@ mod tests {
         // Three digits are kept.
         assert!((10.0..10.02).contains(&certified.latency.p50), "{certified:?}");
         assert!((500.0..501.0).contains(&certified.latency.max), "{certified:?}");
-        // What failed has no latency.
+        // Failed requests have no latency.
         assert_eq!((figures[1].done, figures[1].latency.max), (0, 0.0));
     }
 }

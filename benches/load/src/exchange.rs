@@ -1,4 +1,4 @@
-//! Control results on their way to three partners.
+//! Measures the delivery of control results to three partners.
 
 use std::{
     fs,
@@ -15,31 +15,31 @@ use tokio::time::timeout;
 
 use crate::{drive, lists, say};
 
-/// The node whose member gives.
+/// The node whose member owns the records.
 const OWNER: u64 = NODES[0];
 
 const TYPE: &str = "control-result";
 
-/// Records that are given one after the other.
+/// Number of records that are delivered one at a time.
 const SINGLES: usize = 300;
 
-/// What a node exports about records that it was given.
+/// The metric that counts the records that a node received and verified.
 const VERIFIED: &str = "precinto_received_records_total{result=\"verified\"}";
 
 /// Records of one request.
 const BATCH: usize = 250;
 
-/// Requests at a time.
+/// Number of concurrent requests.
 const IN_FLIGHT: usize = 4;
 
-/// For one request, and for one record.
+/// Time limit for one request, or for the delivery of one record.
 const SOON: Duration = Duration::from_secs(20);
 
-/// For all records.
+/// Time limit for the delivery of all records.
 const PATIENCE: Duration = Duration::from_secs(1200);
 
-/// Gives partners some records singly, `records` at once, and as many again while one of them is
-/// away.
+/// Measures single deliveries, a bulk delivery of `records`, and a partner's catch-up after it
+/// missed another `records`.
 pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
     let mut network = Network::start().await;
     network.pool(TYPE, &NODES).await;
@@ -72,7 +72,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
     Ok(Exchange { records, latency, filed_s, copied_s, caught_up_s })
 }
 
-/// From the request that files a record until each partner's event stream tells of it.
+/// Measures the time from filing a record until every partner's event stream reports the record.
 async fn one_by_one(network: &Network, documents: &[&str]) -> anyhow::Result<Latency> {
     let owner = network.client(OWNER);
     let filter = EventFilter { from: Some("0".into()), received: true, ..EventFilter::default() };
@@ -93,7 +93,7 @@ async fn one_by_one(network: &Network, documents: &[&str]) -> anyhow::Result<Lat
     Ok(drive::distribution(times))
 }
 
-/// Files them as a national system does: in batches, some of them at a time.
+/// Files documents in concurrent batches, as a national system does.
 pub(crate) async fn file(owner: &Client, documents: &[&str]) -> anyhow::Result<()> {
     let file = async |batch: &[&str]| {
         let records = batch.iter().map(|it| RawValue::from_string((*it).to_owned()));
@@ -107,7 +107,7 @@ pub(crate) async fn file(owner: &Client, documents: &[&str]) -> anyhow::Result<(
     batches.buffer_unordered(IN_FLIGHT).try_collect().await
 }
 
-/// Waits until each of these nodes has verified so many records since its start.
+/// Waits until each partner has verified `records` records since its start.
 pub(crate) async fn verified(network: &Network, partners: &[u64], records: usize) {
     for partner in partners {
         let node = network.node(*partner);

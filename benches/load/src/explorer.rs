@@ -149,8 +149,8 @@ fn name(n: usize) -> String {
     format!("{} {}", TRADES[n % TRADES.len()], brand(n))
 }
 
-/// Returns that name with two additional letters in its first word, so that no other name is within
-/// two typing errors.
+/// Returns an operator's name with two additional letters in its first word, so that no other name
+/// is within two typing errors.
 fn misspelt(n: usize) -> String {
     name(n).replacen(' ', "xz ", 1)
 }

@@ -14,16 +14,16 @@ use crate::{
     pace::Pace,
 };
 
-/// Clients: enough that a pause is seen at once.
+/// Number of clients: enough to detect any pause in commits immediately.
 const CLIENTS: usize = 16;
 
-/// Load before the kill.
+/// Duration of the load before the kill.
 const BEFORE: Duration = Duration::from_secs(4);
 
-/// After it, what is sent counts as touched by it for so long.
+/// Duration of the load after the kill. Requests in this time count as affected.
 const TOUCHED: Duration = Duration::from_secs(5);
 
-/// A node may need so long to serve again after its start, whatever it holds.
+/// Time limit for a node to become ready after a start, with a ledger of any size.
 pub(crate) const READY_WITHIN: Duration = Duration::from_secs(300);
 
 /// Kills the leader, and starts it again afterwards.
@@ -68,7 +68,7 @@ pub(crate) async fn measure(bench: &mut Bench) -> anyhow::Result<Failover> {
     })
 }
 
-/// Starts a node; milliseconds until it is ready.
+/// Starts a node, and returns the milliseconds until it is ready.
 pub(crate) async fn start(bench: &mut Bench, id: u64) -> f64 {
     let began = Instant::now();
     bench.network.boot(id);
@@ -80,7 +80,7 @@ pub(crate) async fn start(bench: &mut Bench, id: u64) -> f64 {
     began.elapsed().as_secs_f64() * 1e3
 }
 
-/// The longest time without an answer from `from` on.
+/// Returns the longest time without a commit after `from`.
 fn longest_pause(commits: &[Times], from: std::time::Instant) -> Option<Duration> {
     let answers: Vec<_> = commits.iter().map(|it| it.answered).filter(|at| *at >= from).collect();
     let first = *answers.first()? - from;

@@ -1,4 +1,4 @@
-//! A network with many records: what it needs, and how fast it still is.
+//! Measures the resource use and speed of a network with many records.
 
 use std::time::Duration;
 
@@ -23,35 +23,36 @@ use crate::{
     stock::EXPIRES_AFTER_MS,
 };
 
-/// Variable of the program: how many Raft entries a node keeps below what is safe on disk.
+/// Environment variable with the number of Raft entries that a node retains below its synced
+/// ledger.
 const KEEP_ENTRIES: &str = "PRECINTO_KEEP_ENTRIES";
 
-/// What a node logs when a snapshot has taken its ledger's place.
+/// The message that a node logs after it has installed a snapshot.
 const SNAPSHOT_TAKEN: &str = "a snapshot took over";
 
-/// How long a line may take into the log.
+/// Time limit for a message to appear in a node's log.
 const TOLD_WITHIN: Duration = Duration::from_secs(10);
 
 /// Metric of the first entry that a node keeps.
 const FIRST_INDEX: &str = "precinto_raft_first_index";
 
-/// So few before the learner joins, so that it needs a snapshot at every size.
+/// Number of retained entries that is so small that the joining learner always needs a snapshot.
 const FEW_ENTRIES: &str = "4";
 
-/// How long a node may take to drop the others: it does when it has synced its ledger.
+/// Time limit for a node to compact its Raft log, which happens after it syncs its ledger.
 const COMPACTED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Transactions after which the ledger has forgotten all that expired before them: each block of
-/// one removes some eight thousand.
+/// Number of single-transaction blocks that remove all expired replay entries. Each block removes
+/// about 8,000.
 const NUDGES: u64 = 20;
 
-/// Disk use that stays the same for so long has come to rest.
+/// Compaction counts as finished when the disk use is constant for this long.
 const QUIET: Duration = Duration::from_secs(3);
 
-/// How long compaction may take to come to rest.
+/// Time limit for compaction to finish.
 const REST_WITHIN: Duration = Duration::from_secs(120);
 
-/// How long the idle network is watched.
+/// Duration of the measurement of idle CPU use.
 const IDLE: Duration = Duration::from_secs(4);
 
 /// Fills a new network, and measures its disk use and memory once it is idle.
@@ -66,7 +67,7 @@ pub(crate) async fn fill(records: u64) -> anyhow::Result<(Bench, Filled)> {
     Ok((bench, Filled { records, fill_per_second, disk, idle_rss_bytes }))
 }
 
-/// Fills a new network and measures it, each workload for so many seconds.
+/// Fills a new network and measures it. Each workload runs for `seconds`.
 pub(crate) async fn measure(records: u64, seconds: f64) -> anyhow::Result<GrowthRun> {
     let (mut bench, Filled { fill_per_second, disk, idle_rss_bytes, .. }) = fill(records).await?;
     let idle_cpu_us_per_second = idle_cpu(&bench).await?;
@@ -101,7 +102,8 @@ pub(crate) async fn measure(records: u64, seconds: f64) -> anyhow::Result<Growth
     })
 }
 
-/// What each size is asked: single requests one after the other, and as many as it takes.
+/// Returns the workloads for each ledger size: single clients for latency, and many clients for
+/// throughput.
 fn workloads(seconds: f64) -> Vec<Workload> {
     let workload = |kind, clients, batch, at| Workload {
         arrival: Arrival::Closed,
@@ -124,7 +126,7 @@ fn workloads(seconds: f64) -> Vec<Workload> {
     ]
 }
 
-/// Waits until the ledger has forgotten the fill's ids, and nothing is compacted any more.
+/// Waits until the fill's replay entries are removed and compaction has finished.
 async fn rest(bench: &Bench) -> anyhow::Result<()> {
     sleep(Duration::from_millis(EXPIRES_AFTER_MS) + Duration::from_secs(1)).await;
     nudge(bench).await?;
@@ -140,7 +142,7 @@ async fn rest(bench: &Bench) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A few blocks.
+/// Commits a few blocks.
 async fn nudge(bench: &Bench) -> anyhow::Result<()> {
     let workload = Workload { batch: 1, clients: 1, ..fill_workload() };
     let nodes = bench.asked(At::Spread, VOTERS[0]);
@@ -154,8 +156,8 @@ struct Restarted {
     rss_bytes: u64,
 }
 
-/// Restarts one voter after the other, so that they keep few Raft entries, and waits until they do;
-/// the figures of the first.
+/// Restarts each voter with a short Raft log, and waits for the compaction. Returns the first
+/// voter's measurements.
 async fn restart_all(bench: &mut Bench) -> anyhow::Result<Restarted> {
     bench.network.set_environment(&[(KEEP_ENTRIES, FEW_ENTRIES)]);
     let mut first = None;
@@ -178,8 +180,8 @@ async fn restart_all(bench: &mut Bench) -> anyhow::Result<Restarted> {
     first.context("a network has voters")
 }
 
-/// Audits the whole ledger from the directory of a voter, which is stopped for it; transactions per
-/// second, the compilation of the contracts included.
+/// Stops a voter, and audits the whole ledger from its directory. Returns the transactions per
+/// second, including the time to compile the contracts.
 async fn audit(bench: &mut Bench) -> anyhow::Result<f64> {
     let voter = VOTERS[0];
     bench.network.terminate(voter);
@@ -198,7 +200,7 @@ async fn audit(bench: &mut Bench) -> anyhow::Result<f64> {
     Ok(transactions / took.as_secs_f64())
 }
 
-/// CPU time of a voter per second without any request, microseconds: the largest.
+/// Returns the CPU microseconds per second of the busiest voter while there are no requests.
 async fn idle_cpu(bench: &Bench) -> anyhow::Result<f64> {
     let before = bench.usages()?;
     sleep(IDLE).await;
@@ -207,8 +209,8 @@ async fn idle_cpu(bench: &Bench) -> anyhow::Result<f64> {
     Ok(spent.fold(0.0, f64::max) / IDLE.as_secs_f64())
 }
 
-/// Starts the learner for the first time; milliseconds until it has every block and answers of a
-/// record.
+/// Starts the learner for the first time. Returns the milliseconds until it has caught up and
+/// serves a query.
 async fn join(bench: &mut Bench) -> anyhow::Result<f64> {
     let height = bench.network.status(VOTERS[0]).await.as_of.height;
     let record = bench.stock.record(0);
@@ -223,7 +225,7 @@ async fn join(bench: &mut Bench) -> anyhow::Result<f64> {
     })
     .await;
     let took = began.elapsed();
-    // Its log tells a moment later.
+    // The log message appears slightly later.
     let node = bench.network.node(LEARNER);
     eventually("the learner took a snapshot, not the log", TOLD_WITHIN, async || {
         node.log().contains(SNAPSHOT_TAKEN).then_some(())

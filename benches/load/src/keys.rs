@@ -1,16 +1,15 @@
-//! Which record is asked for next.
+//! Selects the record for each query.
 
 use precinto_bench_report::results::Keys;
 
-/// Exponent of Zipf's law, as YCSB has it.
+/// Exponent of the Zipf distribution, as in YCSB.
 const EXPONENT: f64 = 0.99;
 
-/// Numbers without a pattern, the same in every run (splitmix64).
+/// A SplitMix64 generator, which gives the same sequence in every run.
 #[derive(Clone, Debug)]
 pub(crate) struct Random(u64);
 
 impl Random {
-    /// Begins at `seed`.
     pub(crate) fn new(seed: u64) -> Random {
         Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
@@ -23,28 +22,28 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// From 0 to below `end`, which is not 0.
+    /// Returns a number in `0..end`. `end` must not be 0.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         ((u128::from(self.next()) * u128::from(end)) >> 64) as u64
     }
 
-    /// From 0 to below 1.
+    /// Returns a number in `0.0..1.0`.
     fn fraction(&mut self) -> f64 {
         (self.next() >> 11) as f64 / (1u64 << 53) as f64
     }
 }
 
-/// How records are chosen.
+/// The distribution of queries over records.
 #[derive(Debug)]
 pub(crate) enum Ranks {
-    /// Each of so many alike.
+    /// Uniform over this number of records.
     Uniform(u64),
-    /// By Zipf's law: the sum of the shares up to each rank, of the sum of all.
+    /// A Zipf distribution, stored as the cumulative weight of each rank.
     Zipf(Vec<f64>),
 }
 
 impl Ranks {
-    /// Among so many records.
+    /// Creates the distribution over `records` records.
     pub(crate) fn new(keys: Keys, records: u64) -> Ranks {
         match keys {
             Keys::Uniform => Ranks::Uniform(records),
@@ -59,7 +58,7 @@ impl Ranks {
         }
     }
 
-    /// A rank, from 0 on; 0 where there is no record.
+    /// Returns a random rank, counted from 0. Returns 0 if there are no records.
     pub(crate) fn draw(&self, random: &mut Random) -> u64 {
         match self {
             Ranks::Uniform(records) => random.below((*records).max(1)),
@@ -75,7 +74,7 @@ impl Ranks {
 mod tests {
     use super::*;
 
-    /// How many of 10,000 draws among 100 records fall to each.
+    /// Returns the frequency of each of 100 records in 10,000 draws.
     fn counts(keys: Keys) -> Vec<u32> {
         let ranks = Ranks::new(keys, 100);
         let mut random = Random::new(7);
@@ -94,7 +93,8 @@ mod tests {
     #[test]
     fn zipf_draws_follow_their_law() {
         let counts = counts(Keys::Zipf);
-        // The first of 100 has the share 1 / (sum of rank^-0.99) = 0.189, the tenth a tenth of it.
+        // The first record has the probability 1 / (sum of rank^-0.99) = 0.189. The tenth record
+        // has about a tenth of that.
         assert!((1_750..2_050).contains(&counts[0]), "{counts:?}");
         assert!((140..260).contains(&counts[9]), "{counts:?}");
     }

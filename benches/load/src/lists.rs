@@ -1,4 +1,4 @@
-//! Lists through the command line, and news through the program that measures them.
+//! Measures bulk imports and exports with the CLI, and propagation latency with `precinto-news`.
 
 use std::{
     fmt::Write,
@@ -15,7 +15,7 @@ use tokio::task::spawn_blocking;
 
 use crate::network::Bench;
 
-/// The member whose list it is: that of the first node.
+/// The importing member, which runs the first node.
 const MEMBER: &str = "uy-dna";
 
 /// Arguments that file control results.
@@ -24,7 +24,7 @@ const FILE: [&str; 3] = ["record", "file", "control-result"];
 /// Arguments that export control results.
 pub(crate) const EXPORT: [&str; 4] = ["record", "find", "control-result", "--export"];
 
-/// Imports a list of so many rows twice, and exports it.
+/// Imports `rows` authorizations twice, and exports them.
 pub(crate) async fn measure(bench: &Bench, rows: usize) -> anyhow::Result<Lists> {
     let list = bench.network.root().join("list.csv");
     fs::write(&list, csv(rows))?;
@@ -41,7 +41,7 @@ pub(crate) async fn measure(bench: &Bench, rows: usize) -> anyhow::Result<Lists>
     Ok(Lists { rows, first_import_s, second_import_s, export_s })
 }
 
-/// Files so many made-up control results twice, and exports them.
+/// Files `rows` synthetic control results twice, and exports them.
 pub(crate) async fn records(bench: &Bench, rows: usize) -> anyhow::Result<Lists> {
     let results = sample(&bench.network, rows).await?;
     let file = || command(&bench.network, &FILE, Some(&results));
@@ -51,7 +51,7 @@ pub(crate) async fn records(bench: &Bench, rows: usize) -> anyhow::Result<Lists>
     Ok(Lists { rows, first_import_s, second_import_s, export_s: seconds(export).await? })
 }
 
-/// Makes up so many control results; the file that has them.
+/// Generates `count` control results, and returns the path of their file.
 pub(crate) async fn sample(network: &Network, count: usize) -> anyhow::Result<PathBuf> {
     let mut sample = network.program().command::<&str>([]);
     let folder = network.root().join("sample");
@@ -62,7 +62,7 @@ pub(crate) async fn sample(network: &Network, count: usize) -> anyhow::Result<Pa
     Ok(folder.join("control-results.jsonl"))
 }
 
-/// A command for the first node, about a file if one is given.
+/// Returns a CLI command for the first node, with `file` as an optional last argument.
 pub(crate) fn command(network: &Network, args: &[&str], file: Option<&Path>) -> Command {
     let mut command = network.program().command(["--at", MEMBER, "--dir"]);
     command.arg(network.directory()).args(args).args(file);
@@ -85,7 +85,7 @@ pub(crate) fn csv(rows: usize) -> String {
     text
 }
 
-/// How long a command takes; it must succeed.
+/// Runs a command, which must succeed, and returns its duration in seconds.
 pub(crate) async fn seconds(mut command: Command) -> anyhow::Result<f64> {
     let began = Instant::now();
     let output = spawn_blocking(move || command.output()).await??;
@@ -95,7 +95,7 @@ pub(crate) async fn seconds(mut command: Command) -> anyhow::Result<f64> {
     Ok(began.elapsed().as_secs_f64())
 }
 
-/// So many suspensions, and how fast every voter knows of each.
+/// Measures the time that each suspension takes to reach every voter.
 pub(crate) async fn news(bench: &Bench, suspensions: usize) -> anyhow::Result<News> {
     let out = bench.network.root().join("news.json");
     let urls: Vec<&str> = VOTERS.iter().map(|id| bench.network.node(*id).url()).collect();

@@ -1,4 +1,4 @@
-//! The machine, and how fast its disk is at the moment.
+//! Describes the machine, and measures the current latency of its disk.
 
 use std::{
     fs::{self, File},
@@ -22,7 +22,7 @@ const APPENDS: usize = 200;
 /// checks.
 const FEATURES: [&str; 4] = ["sha_ni", "avx2", "avx512ifma", "sha2"];
 
-/// What there is to know of this machine, with the disk of `directory` and the nodes' `binary`.
+/// Describes this machine, the disk that holds `directory`, and the nodes' `binary`.
 pub(crate) fn describe(directory: &Path, binary: &Path) -> anyhow::Result<Machine> {
     let cpu = fs::read_to_string("/proc/cpuinfo")?;
     let field = |name: &str| {
@@ -77,13 +77,13 @@ fn profile_in(version: &str) -> Option<&str> {
     version.split_once("; profile ")?.1.strip_suffix(')')
 }
 
-/// What a program prints; nothing if it is not there.
+/// Returns a program's standard output, or an empty string if the program cannot run.
 fn said(program: &str, args: &[&str]) -> String {
     let output = Command::new(program).args(args).output();
     output.map_or_else(|_| String::new(), |it| String::from_utf8_lossy(&it.stdout).trim().into())
 }
 
-/// Appends to a file in `directory` and syncs its data, again and again.
+/// Measures the latency of synced appends to a file in `directory`.
 pub(crate) fn sync_time(directory: &Path) -> anyhow::Result<SyncTime> {
     let path = directory.join("sync-time");
     let mut file = File::create(&path)?;

@@ -61,8 +61,8 @@ use serde_json::Value;
 
 use crate::{binary::BuildArgs, network::Bench, suite::Extent};
 
-/// Measure networks that are started for it. Their data goes to the directory for temporary files
-/// (TMPDIR): it should be on the disk that is to be measured.
+/// Start networks and benchmark them. Their data goes to TMPDIR, which should be on the disk that
+/// you want to measure.
 #[derive(Debug, Parser)]
 struct Cli {
     /// Write the result to this file, as JSON that also names the build and the machine
@@ -78,9 +78,9 @@ struct Cli {
 enum Command {
     /// Describe the machine
     Machine,
-    /// Succeed if a result is of this build and this machine
+    /// Check that a result comes from this build and this machine
     Current {
-        /// The result
+        /// The result file
         file: PathBuf,
     },
     /// Take another program's result, so that --out adds the build and the machine
@@ -88,22 +88,22 @@ enum Command {
         /// The result: a JSON object
         file: PathBuf,
     },
-    /// Everything that docs/assurance/BENCHMARKS.md shows of a network of three voters
+    /// Run all benchmarks of docs/assurance/BENCHMARKS.md that use a network of three voters
     Network {
-        /// Only show that it works
+        /// Run a short smoke test
         #[arg(long)]
         quick: bool,
     },
-    /// A network with so many records
+    /// Measure the resource use and speed of a network with many records
     Growth {
-        /// Records
+        /// Number of records
         #[arg(long)]
         records: u64,
         /// Measure only the fill, and the disk use and memory afterwards; the page's tables need a
         /// full run
         #[arg(long)]
         fill_only: bool,
-        /// Only show that it works
+        /// Run a short smoke test
         #[arg(long)]
         quick: bool,
     },
@@ -119,14 +119,14 @@ enum Command {
         #[arg(long)]
         quick: bool,
     },
-    /// Memory of a follower that falls behind under load
+    /// Measure the memory of a follower that falls behind under load
     Lag {
         /// Authorizations to commit
         #[arg(long, default_value_t = 500_000)]
         records: u64,
     },
-    /// Filing, export, training, backup, restart and memory of a node with many control results,
-    /// and with a tenth of them
+    /// Measure filing, export, training, backup, restart and memory of a node with many control
+    /// results, and with a tenth of them
     Scale {
         /// Control results of both members together
         #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10_000..))]
@@ -153,27 +153,27 @@ enum Command {
         #[arg(long)]
         quick: bool,
     },
-    /// Control results that four members give one another
+    /// Measure the delivery of control results to three partners
     Exchange {
-        /// Records filed at once
+        /// Number of records in each bulk delivery
         #[arg(long, default_value_t = 20_000)]
         records: usize,
     },
-    /// Time and memory of checking large tables
+    /// Measure the time and memory of checking large tables
     Import {
         /// Rows of each table
         #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10..))]
         rows: u32,
     },
-    /// What risk models find in the samples of five seeds
+    /// Measure the recall of risk models on the samples of five seeds
     Recall,
-    /// Training time and scoring speed of risk models
+    /// Measure the training time and scoring speed of risk models
     Analytics {
         /// Control results of all members together
         #[arg(long, default_value_t = 100_000)]
         results: usize,
     },
-    /// Response times of the explorer's searches, lists and list checks
+    /// Measure the response times of the explorer's searches, lists and list checks
     Explorer {
         /// Number of authorizations, and of control results
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..))]
@@ -193,37 +193,38 @@ enum Command {
     Links(links::LinkArgs),
     /// Kill the leader under load; `network` includes this measurement
     Failover,
-    /// One workload
+    /// Measure one workload
     Point(PointArgs),
 }
 
 #[derive(Debug, Args)]
 struct PointArgs {
-    /// Clients: requests under way at once, at most
+    /// Maximum number of concurrent requests
     #[arg(long, default_value_t = 1)]
     clients: usize,
     /// Transactions in each request of kind certify, at most 1000
     #[arg(long, default_value_t = 1)]
     batch: usize,
-    /// Requests per second, whatever becomes of them; without it each client waits for its answer
+    /// Send this many requests per second (open loop); by default, each client waits for its
+    /// response
     #[arg(long)]
     rate: Option<f64>,
-    /// Kinds of requests and their parts: certify, status, history, linearizable, proof
+    /// Kinds of request with their weights: certify, status, history, linearizable, proof
     #[arg(long, default_value = "certify")]
     mix: Mix,
-    /// Which records are asked for
+    /// Distribution of the queries over the records
     #[arg(long, value_enum, default_value_t = KeysArg::Uniform)]
     keys: KeysArg,
-    /// Which nodes are asked
+    /// Nodes that receive the requests
     #[arg(long, value_enum, default_value_t = AtArg::Spread)]
     at: AtArg,
-    /// Seconds
+    /// Duration in seconds
     #[arg(long, default_value_t = 10.0)]
     seconds: f64,
-    /// Records that there are before
+    /// Number of records to create before the measurement
     #[arg(long, default_value_t = 1000)]
     records: u64,
-    /// Nodes do not sign what they computed: to see what that costs
+    /// Disable the signing of checkpoints, to measure its cost
     #[arg(long)]
     unsigned: bool,
     /// Require a second member's signature on each certification; the node collects it
@@ -233,17 +234,17 @@ struct PointArgs {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum KeysArg {
-    /// All alike
+    /// Query all records equally often
     Uniform,
-    /// Few of them often
+    /// Query a few records most of the time
     Zipf,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum AtArg {
-    /// The one that leads
+    /// The leader
     Leader,
-    /// One that does not
+    /// One follower
     Follower,
     /// All voters
     Spread,
@@ -358,12 +359,12 @@ fn write(out: &Path, result: &Value) -> anyhow::Result<()> {
         .with_context(|| format!("cannot write {}", out.display()))
 }
 
-/// A line about how far it is.
+/// Prints a progress line.
 pub(crate) fn say(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
     Ok(writeln!(stdout(), "{line}")?)
 }
 
-/// Lines about a measurement.
+/// Prints the results of a measurement.
 pub(crate) fn say_point(point: &Point) -> anyhow::Result<()> {
     let Workload { arrival, clients, batch, at, .. } = &point.workload;
     for done in &point.done {

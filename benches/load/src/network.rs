@@ -19,16 +19,16 @@ use crate::{
     stock::Stock,
 };
 
-/// Before each measurement, so that connections are open and caches filled.
+/// Duration of the load before each measurement, which opens connections and fills caches.
 const WARM_UP: Duration = Duration::from_millis(500);
 
-/// Variable of the program: nodes that have it sign no checkpoints.
+/// Environment variable that stops a node from signing checkpoints.
 const UNSIGNED: &str = "PRECINTO_UNSIGNED";
 
 /// Transactions of one request while a network is filled.
 const FILL_BATCH: u64 = 500;
 
-/// Clients that fill it.
+/// Number of clients that fill a network.
 const FILL_CLIENTS: usize = 6;
 
 /// Requests after which all clients wait for each other. Raft does not wait for a follower's
@@ -45,7 +45,7 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
-    /// Starts it, with another policy of the method `certify` if one is given.
+    /// Starts the development network, optionally with another policy for the method `certify`.
     pub(crate) async fn start(certify_policy: Option<&str>) -> anyhow::Result<Bench> {
         Ok(Self::boot(match certify_policy {
             None => Network::make().await,
@@ -54,7 +54,7 @@ impl Bench {
         .await)
     }
 
-    /// Starts one whose nodes do not sign what they computed.
+    /// Starts a network whose nodes sign no checkpoints.
     pub(crate) async fn unsigned() -> Bench {
         let mut network = Network::make().await;
         network.set_environment(&[(UNSIGNED, "1")]);
@@ -79,7 +79,8 @@ impl Bench {
         Bench { network, nodes, stock }
     }
 
-    /// Makes it hold so many records that can be asked for; how many were made per second.
+    /// Commits certifications until the ledger has at least `records`. Returns the commits per
+    /// second.
     pub(crate) async fn fill(&self, records: u64) -> anyhow::Result<f64> {
         let missing = records.saturating_sub(self.stock.made());
         let batch = FILL_BATCH.min(missing.max(1));
@@ -97,7 +98,7 @@ impl Bench {
             done += tally.done();
         }
         let per_second = done as f64 / began.elapsed().as_secs_f64();
-        // Each voter may be asked for what was granted through another.
+        // Wait for all nodes, because any node may be queried for any record.
         audit::assert_agreement(&self.network, &self.nodes).await;
         self.stock.all_is_known();
         Ok(per_second)
@@ -141,7 +142,7 @@ impl Bench {
         })
     }
 
-    /// The nodes that clients ask, with clients of theirs.
+    /// Returns the ids and clients of the nodes that receive requests.
     pub(crate) fn asked(&self, at: At, leader: u64) -> Vec<(u64, Client)> {
         let ids = self.nodes.iter().copied().filter(|id| match at {
             At::Leader => *id == leader,
@@ -156,7 +157,7 @@ impl Bench {
         self.nodes.iter().map(|&id| Ok((id, Usage::of(self.pid(id)?)?))).collect()
     }
 
-    /// Largest memory of a node now, bytes.
+    /// Returns the largest resident memory of any node, in bytes.
     pub(crate) fn rss_bytes(&self) -> anyhow::Result<u64> {
         let all = self.nodes.iter().map(|&id| process::rss_bytes(self.pid(id)?));
         all.collect::<anyhow::Result<Vec<_>>>()?.into_iter().max().context("no voter")
@@ -167,7 +168,7 @@ impl Bench {
         self.network.node(id).pid().with_context(|| format!("node {id} does not run"))
     }
 
-    /// What a node has on disk. Compiled modules and the ballast do not grow, and are left out.
+    /// Returns a node's disk use, without the compiled modules and the ballast, which do not grow.
     pub(crate) fn disk(&self, id: u64) -> DiskUse {
         let data = self.network.node(id).directory().join("data");
         let entries = std::fs::read_dir(&data).into_iter().flatten().flatten();
@@ -182,7 +183,7 @@ impl Bench {
     }
 }
 
-/// What fills a network, at every voter.
+/// Returns the workload that fills a network through all voters.
 pub(crate) fn fill_workload() -> Workload {
     Workload {
         arrival: Arrival::Closed,

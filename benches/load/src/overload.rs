@@ -43,13 +43,13 @@ const CONNECTIONS: usize = 1_500;
 /// that time from the nodes.
 const TICK: Duration = Duration::from_millis(10);
 
-/// How long a node may wait for a commit before it responds `pending`.
+/// Time for which a node waits for a commit before it responds `pending`.
 const WAIT: Duration = Duration::from_secs(15);
 
 /// Duration of the closed loop that warms a new network up.
 const WARM_UP_SECONDS: f64 = 2.0;
 
-/// First share of a run, in which queues fill. Its commits do not count towards the rate.
+/// Initial fraction of a run, in which queues fill. Its commits do not count towards the rate.
 const RAMP: f64 = 0.2;
 
 /// The encoded transactions of one request.

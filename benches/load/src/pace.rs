@@ -1,4 +1,4 @@
-//! When the next request is sent.
+//! Schedules the requests of closed and open loops.
 
 use std::{
     sync::{
@@ -11,43 +11,42 @@ use std::{
 
 use tokio::sync::Semaphore;
 
-/// Sleep is cut into pieces of at most this, so that a pacer soon notices that nobody waits any
-/// more.
+/// Longest single sleep of the pacer thread, so that it exits soon after the clients are gone.
 const NAP: Duration = Duration::from_millis(100);
 
-/// A client's turn.
+/// A client's permission to send one request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Turn {
-    /// It may send at once.
+    /// The client may send immediately.
     Now,
-    /// It was to send then: latency counts from there.
+    /// The request was scheduled for this time, from which its latency counts.
     Due(Instant),
 }
 
-/// Whose turn it is, and until when there are any. Shared by all clients.
+/// The schedule of requests, which all clients share.
 #[derive(Debug)]
 pub(crate) enum Pace {
-    /// Whoever has an answer sends the next request, until then.
+    /// A closed loop that ends at this time.
     Until(Instant),
-    /// The same, so many requests in all.
+    /// A closed loop with this many requests remaining.
     Requests(AtomicU64),
-    /// By the clock.
+    /// An open loop with a fixed schedule.
     Open(Arc<Slots>),
 }
 
 impl Pace {
-    /// A closed loop for so long.
+    /// Returns a closed loop that runs for `time`.
     pub(crate) fn closed(time: Duration) -> Pace {
         Pace::Until(Instant::now() + time)
     }
 
-    /// A closed loop of so many requests.
+    /// Returns a closed loop of `count` requests.
     pub(crate) fn requests(count: u64) -> Pace {
         Pace::Requests(count.into())
     }
 
-    /// An open loop of so many requests per second, for so long. The pacer sleeps for at least
-    /// `tick` at a time.
+    /// Returns an open loop with the rate `per_second` that runs for `time`. The pacer thread
+    /// sleeps for at least `tick` at a time.
     pub(crate) fn open(per_second: f64, time: Duration, clients: usize, tick: Duration) -> Pace {
         let slots = Slots {
             began: Instant::now(),
@@ -58,12 +57,12 @@ impl Pace {
         };
         let slots = Arc::new(slots);
         let pacer = slots.clone();
-        // A thread of its own: the runtime's timers are exact to a millisecond only.
+        // Use a thread, because tokio's timers have a resolution of only one millisecond.
         thread::spawn(move || pacer.release(clients, tick));
         Pace::Open(slots)
     }
 
-    /// Waits for the next turn; none when all are over.
+    /// Waits for the next turn. Returns `None` when the run is over.
     pub(crate) async fn turn(&self) -> Option<Turn> {
         match self {
             Pace::Until(end) => (Instant::now() < *end).then_some(Turn::Now),
@@ -77,14 +76,14 @@ impl Pace {
     }
 }
 
-/// Times at which requests are due. One that no client is free for waits, and is late.
+/// The scheduled times of an open loop. If no client is free, a request is sent late.
 #[derive(Debug)]
 pub(crate) struct Slots {
     began: Instant,
-    /// Seconds between two.
+    /// Seconds between two requests.
     every: f64,
     count: u64,
-    /// A permit per slot that has come and was not taken.
+    /// One permit for each slot that is due and not yet taken.
     free: Semaphore,
     next: AtomicU64,
 }
@@ -94,7 +93,8 @@ impl Slots {
         self.began + Duration::from_secs_f64(slot as f64 * self.every)
     }
 
-    /// Releases each slot when it is due, and one more for each client, which ends it.
+    /// Releases each slot when it is due. Then adds one permit per client, so that every client
+    /// wakes and stops.
     fn release(self: Arc<Slots>, clients: usize, tick: Duration) {
         for slot in 0..self.count {
             loop {
@@ -135,7 +135,7 @@ mod tests {
             due.push(at);
         }
         assert_eq!(due.len(), 50);
-        // By the clock, and not from when the client was free again.
+        // The times follow the schedule, regardless of when the client was free.
         let first = due[0];
         let last = due[49];
         assert_eq!((last - first).as_micros(), 49_000);

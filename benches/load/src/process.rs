@@ -1,30 +1,30 @@
-//! What a process spends, as the kernel counts it.
+//! Reads a process's CPU time and memory from `/proc`.
 
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 use anyhow::{Context, bail};
 
-/// Threads that were gone when they were counted.
+/// The name under which the CPU time of exited threads is reported.
 const ENDED: &str = "ended";
 
 /// CPU time of a process up to a moment, in microseconds.
 #[derive(Clone, Debug)]
 pub(crate) struct Usage {
-    /// Ended threads included.
+    /// Total time, including threads that have exited.
     all_us: f64,
     /// Name and time of each thread by its id.
     threads: BTreeMap<String, (String, f64)>,
 }
 
 impl Usage {
-    /// Of the process of this id.
+    /// Reads the current usage of the process `pid`.
     pub(crate) fn of(pid: u32) -> anyhow::Result<Usage> {
         let process = Path::new("/proc").join(pid.to_string());
         let (_, all_us) = read(&process.join("stat"))?;
         let mut threads = BTreeMap::new();
         for entry in fs::read_dir(process.join("task"))? {
             let entry = entry?;
-            // One that has just ended has no figures any more.
+            // A thread that has just exited has no `stat` file.
             if let Ok(thread) = read(&entry.path().join("stat")) {
                 threads.insert(entry.file_name().to_string_lossy().into_owned(), thread);
             }
@@ -32,7 +32,7 @@ impl Usage {
         Ok(Usage { all_us, threads })
     }
 
-    /// What was spent since `before`: in all, and by name of thread.
+    /// Returns the CPU time since `before`, in total and by thread name.
     pub(crate) fn since(&self, before: &Usage) -> (f64, BTreeMap<String, f64>) {
         let all = self.all_us - before.all_us;
         let mut names: BTreeMap<String, f64> = BTreeMap::new();
@@ -46,8 +46,7 @@ impl Usage {
     }
 }
 
-/// Waits until a node has finished the passes that follow its start: until it uses under 3 % of a
-/// core, for at most 20 minutes.
+/// Waits up to 20 minutes until a node has finished its startup work and uses under 3 % of a core.
 pub(crate) async fn idle(pid: u32) -> anyhow::Result<()> {
     for _ in 0..600 {
         let before = Usage::of(pid)?;

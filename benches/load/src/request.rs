@@ -1,4 +1,4 @@
-//! Requests, each sent until it is answered for good.
+//! Sends queries, and submits transactions until their status is final.
 
 use std::{
     collections::BTreeMap,
@@ -14,32 +14,32 @@ use tokio::time::sleep;
 
 use crate::stock::Record;
 
-/// How long a node is asked to wait for a commit.
+/// Time for which a node waits for a commit before it responds.
 const WAIT: Duration = Duration::from_secs(5);
 
-/// How long transactions are submitted again while they are not final: until they have expired.
+/// Time for which transactions are resubmitted. It exceeds their lifetime.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(25);
 
-/// Pause before that.
+/// Pause before a resubmission.
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// Code of transactions that were not final in time.
 const UNFINISHED: &str = "unfinished";
 
-/// Code of failures that have none: the connection broke.
+/// Code under which connection failures are counted.
 const NO_ANSWER: &str = "no-answer";
 
-/// What became of a request.
+/// The result of a request.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Outcome {
-    /// Transactions committed, or questions answered.
+    /// Number of committed transactions or successful queries.
     pub(crate) done: u64,
-    /// The others, by code.
+    /// Number of failures, by code.
     pub(crate) failed: BTreeMap<String, u64>,
 }
 
 impl Outcome {
-    /// One that failed.
+    /// Returns an outcome with a single failure.
     pub(crate) fn failure(code: &str) -> Outcome {
         let mut outcome = Outcome::default();
         outcome.fail(code, 1);
@@ -56,7 +56,7 @@ pub(crate) fn code(error: &ClientError) -> &str {
     error.code().unwrap_or(NO_ANSWER)
 }
 
-/// A question about a record.
+/// Sends one query about a record.
 pub(crate) async fn ask(client: &Client, kind: Kind, record: &Record) -> Outcome {
     let Record { member, number } = record;
     let status = |consistency| client.aeo_number(member, number, consistency);
@@ -76,7 +76,7 @@ pub(crate) async fn ask(client: &Client, kind: Kind, record: &Record) -> Outcome
     }
 }
 
-/// Submits transactions, the same bytes again and again, until each is final.
+/// Submits transactions, and resubmits each one until its status is final.
 pub(crate) async fn submit(client: &Client, mut open: Vec<Vec<u8>>, endorse: bool) -> Outcome {
     let mut outcome = Outcome::default();
     let deadline = Instant::now() + PATIENCE;
@@ -109,11 +109,11 @@ pub(crate) async fn submit(client: &Client, mut open: Vec<Vec<u8>>, endorse: boo
     }
 }
 
-/// What is known of a transaction after a submission.
+/// A transaction's state after one submission.
 enum Fate {
     Committed,
     Failed(String),
-    /// It is submitted again.
+    /// Not final, so the transaction must be resubmitted.
     Open,
 }
 
@@ -129,7 +129,7 @@ fn fate(answer: Result<TransactionAnswer, ClientError>) -> Fate {
     }
 }
 
-/// Submits once; one result each.
+/// Submits transactions once, and returns one result for each.
 pub(crate) async fn send(
     client: &Client,
     transactions: &[Vec<u8>],

@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(3600);
 /// The file of a kept network that has its [`Probe`].
 const PROBE: &str = "probe.json";
 
-/// What the node is asked.
+/// The data for the requests that detect when the restarted node serves again.
 pub(crate) struct Probe {
     /// Control results of each member.
     pub(crate) each: usize,
@@ -75,7 +75,7 @@ pub(crate) async fn measure(network: &mut Network, probe: &Probe) -> anyhow::Res
     Ok(Restart { aeo_s, search_s, exchange_s, scoring_s, cpu_s, peak_bytes })
 }
 
-/// Stops a node in order.
+/// Stops a node gracefully.
 pub(crate) async fn stop(network: &mut Network, node: u64) -> anyhow::Result<()> {
     network.terminate(node);
     ensure!(network.ended(node).await.success(), "node {node} did not stop in order");

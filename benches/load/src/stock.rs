@@ -1,30 +1,30 @@
-//! Records: those on the ledger that can be asked for, and those that are made.
+//! Generates certifications, and tracks the committed ones that clients can query.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use precinto_cluster_tests::{Author, Network, now_ms};
 
-/// How long a transaction stays valid after it was signed: longer than any takes. The ledger
-/// remembers each for so long, so that a short time lets it come to rest soon.
+/// Lifetime of a transaction. It exceeds any commit latency, but is short, because the ledger
+/// stores each replay entry for this long.
 pub(crate) const EXPIRES_AFTER_MS: u64 = 20_000;
 
 /// A record on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Record {
-    /// Who granted the authorization.
+    /// The member that granted the authorization.
     pub(crate) member: String,
     /// Its number.
     pub(crate) number: String,
 }
 
-/// What the member of one node grants.
+/// The authorizations of one node's member.
 #[derive(Debug)]
 struct Lane {
     node: u64,
     author: Author,
-    /// Authorizations that were signed.
+    /// Number of signed certifications.
     made: AtomicU64,
-    /// Of them, the first that are on the ledger for certain.
+    /// Number of certifications, counted from the first, that are certainly committed.
     known: AtomicU64,
 }
 
@@ -34,7 +34,7 @@ impl Lane {
     }
 }
 
-/// What all nodes' members grant.
+/// The authorizations of all members.
 #[derive(Debug)]
 pub(crate) struct Stock {
     lanes: Vec<Lane>,
@@ -65,27 +65,28 @@ impl Stock {
         self.lanes.iter().map(|lane| lane.made.load(Ordering::Relaxed)).sum()
     }
 
-    /// From now on everything that was signed can be asked for: all of it was committed.
+    /// Marks all signed certifications as committed, so that clients can query them.
     pub(crate) fn all_is_known(&self) {
         for lane in &self.lanes {
             lane.known.store(lane.made.load(Ordering::Relaxed), Ordering::Relaxed);
         }
     }
 
-    /// Records that can be asked for.
+    /// Returns the number of records that clients can query.
     pub(crate) fn known(&self) -> u64 {
         self.lanes.iter().map(|lane| lane.known.load(Ordering::Relaxed)).sum()
     }
 
-    /// The record of a rank below [`Stock::known`]; ranks go round the members that have any.
+    /// Returns the record for a rank below [`Stock::known`]. Ranks are assigned round-robin to the
+    /// members that have records.
     pub(crate) fn record(&self, rank: u64) -> Record {
         let known = |lane: &Lane| lane.known.load(Ordering::Relaxed);
         let lanes = self.lanes.len() as u64;
         let (before, from) = self.lanes.split_at((rank % lanes) as usize);
-        // A few records may all be one member's.
+        // In a small data set, some members may have no records.
         let lane = from.iter().chain(before).find(|lane| known(lane) > 0).unwrap_or(&from[0]);
         let number = (rank / lanes) % known(lane).max(1);
-        // As the certification has it.
+        // Must match the format of `Operator::number`.
         let number = format!("T-{}", lane.identifier(number));
         Record { member: lane.author.member.clone(), number }
     }

@@ -16,28 +16,28 @@ use crate::{
     say_point,
 };
 
-/// Who signs a certification where two members have to.
+/// The policy that requires a second member's signature on each certification.
 const TWO_MEMBERS: &str = "owner.officer and 1 of others";
 
-/// How much is measured.
+/// The size and duration of a benchmark run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Extent {
-    /// A short run, which shows that it works and no more.
+    /// Whether the run is only a smoke test.
     quick: bool,
-    /// How long each workload goes on in one round.
+    /// Duration of each workload in one round.
     pub(crate) seconds: f64,
     rounds: usize,
-    /// Records that can be asked for.
+    /// Number of records that clients can query.
     pub(crate) records: u64,
-    /// Rows of a list.
+    /// Number of authorizations in the bulk import.
     rows: usize,
-    /// Control results filed at once.
+    /// Number of control results in the bulk import.
     filed: usize,
     suspensions: usize,
 }
 
 impl Extent {
-    /// Of a short run, or of one whose figures count.
+    /// Returns the settings for a smoke test or for a full run.
     pub(crate) fn new(quick: bool) -> Extent {
         let (seconds, rounds) = if quick { (1.5, 1) } else { (3.0, 3) };
         let (records, rows, filed, suspensions) =
@@ -66,10 +66,10 @@ impl Extent {
     }
 }
 
-/// Requests under way at once, at most.
+/// Maximum number of concurrent requests in an open loop.
 const MOST_CLIENTS: usize = 512;
 
-/// What is asked; the first of each kind are those of a short run, too.
+/// Returns the workloads. A smoke test runs a subset.
 fn workloads(extent: Extent) -> Vec<Workload> {
     let closed = |kind, clients, at| extent.closed(kind, clients, at);
     let open = |kind, rate, at| extent.open(kind, rate, at);

@@ -22,32 +22,32 @@ use precinto_client::{
 };
 use tokio::time::timeout;
 
-/// How long a change may take until it is final, and its news until it is everywhere.
+/// Time limit for a change to commit, and to reach every node.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Scheme of the operators: letters and digits, without check digits.
 const SCHEME: &str = "aeo";
 
-/// Measure how fast a suspension is known everywhere.
+/// Measure the time that a suspension takes to reach every node.
 #[derive(Debug, Parser)]
 struct Args {
     /// Directory of the network
     #[arg(long, default_value = "network")]
     dir: PathBuf,
-    /// Address of each node, by id from 1 on; the first one's officer suspends
+    /// URL of each node, in the order of ids from 1; the first node submits the suspensions
     #[arg(
         long,
         value_delimiter = ',',
         default_value = "http://127.0.0.1:8701,http://127.0.0.1:8702,http://127.0.0.1:8703,http://127.0.0.1:8704"
     )]
     nodes: Vec<String>,
-    /// Suspensions
+    /// Number of suspensions
     #[arg(long, default_value_t = 200)]
     count: usize,
-    /// Fail if the 99th percentile of either is above this, in milliseconds
+    /// Fail if the 99th percentile for queries or events exceeds this many milliseconds
     #[arg(long)]
     at_most_ms: Option<f64>,
-    /// Write the figures to this file, too, as JSON
+    /// Also write the results to this file, as JSON
     #[arg(long)]
     out: Option<PathBuf>,
 }
@@ -100,7 +100,7 @@ fn client(dir: &Path, node: u64, url: &str, account: &str) -> anyhow::Result<Cli
     Ok(Client::new(url, token.trim())?)
 }
 
-/// Prints the distribution and gives it.
+/// Prints and returns the distribution of `times`.
 fn report(what: &str, nodes: usize, mut times: Vec<Duration>) -> anyhow::Result<Latency> {
     times.sort_unstable();
     let last = times.len().checked_sub(1).context("nothing was measured")?;
@@ -118,13 +118,13 @@ fn report(what: &str, nodes: usize, mut times: Vec<Duration>) -> anyhow::Result<
     Ok(latency)
 }
 
-/// Who suspends.
+/// The client that grants and suspends the authorizations.
 struct Officer {
     client: Client,
     member: String,
-    /// Height of the ledger when she began.
+    /// Height of the ledger at the start of the run.
     height: u64,
-    /// Makes her operators unlike any before.
+    /// An id of the run, which makes the operators' identifiers unique.
     run: String,
 }
 
@@ -135,7 +135,7 @@ impl Officer {
         Ok(Officer { client, member: status.member, height: status.as_of.height, run })
     }
 
-    /// Grants an authorization to a new operator, and gives its number.
+    /// Grants an authorization to a new operator, and returns its number.
     async fn certify(&self, round: usize) -> anyhow::Result<String> {
         let number = format!("NEWS-{}-{round}", self.run);
         let request = CertifyRequest {
@@ -166,7 +166,7 @@ impl Officer {
     }
 }
 
-/// Who waits for news at one node.
+/// A client that waits for each suspension at one node.
 struct Watcher {
     client: Client,
     events: EventStream,
@@ -184,7 +184,7 @@ impl Watcher {
         Watcher { client, events }
     }
 
-    /// How long after `sent` the node answers "suspended", and its event stream has said so.
+    /// Returns the times from `sent` until a query and the event stream report the suspension.
     async fn watch(
         &mut self,
         member: &str,
@@ -201,7 +201,7 @@ impl Watcher {
     }
 }
 
-/// Asks until the answer is "suspended".
+/// Repeats a query until the status is "suspended", and returns the time since `sent`.
 async fn answered(
     client: &Client,
     member: &str,

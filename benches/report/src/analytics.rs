@@ -38,17 +38,17 @@ pub struct Recall {
 /// The recalls of one seed, each a mean over the members.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Quality {
-    /// At 5 %, of a model of own results.
+    /// Recall at 5 % of a model trained on the member's own results.
     pub local: f64,
-    /// At 5 %, of a model of all members' results.
+    /// Recall at 5 % of a model trained on all members' results.
     pub pooled: f64,
-    /// The same, if partners withhold operators, consignment identifiers and free text.
+    /// Like `pooled`, but partners withhold operators, consignment identifiers and free text.
     pub withheld: f64,
-    /// The same as `pooled`, on samples with all shapes.
+    /// Like `pooled`, on samples generated with `--shape all`.
     pub shaped: f64,
-    /// Of narcotics at 1 %, by the overall score.
+    /// Recall of narcotics at 1 %, ranked by the overall score.
     pub narcotics_single: f64,
-    /// The same, by the head for narcotics.
+    /// Recall of narcotics at 1 %, ranked by the model's narcotics head.
     pub narcotics_head: f64,
 }
 
@@ -70,7 +70,7 @@ fn mean(values: [f64; 5]) -> (f64, f64) {
     (mean, T_OF_FIVE * (variance / 5.0).sqrt())
 }
 
-/// What was measured, its figure, and a target with whether it was reached.
+/// A row's name, its value, and an optional target with whether it was reached.
 type Row<'a> = (String, String, Option<(&'a str, bool)>);
 
 fn table<'a>(rows: impl IntoIterator<Item = Row<'a>>) -> String {

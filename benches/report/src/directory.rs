@@ -22,11 +22,11 @@ pub fn machine_of(path: &Path) -> anyhow::Result<Machine> {
         .with_context(|| format!("{} does not name its build and machine", path.display()))
 }
 
-/// Returns the results in `directory`. The single steps are in criterion's directory, and count
-/// only with their `steps.json`.
+/// Returns the results in `directory`. The microbenchmarks are read from `criterion`, but only if
+/// `directory` has a `steps.json`.
 ///
 /// # Errors
-/// If a result cannot be read, or two results are of different builds or machines.
+/// If a result cannot be read, or two results come from different builds or machines.
 pub fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
     let mut results = Results::default();
     let mut first: Option<(String, String)> = None;

@@ -1,8 +1,8 @@
-//! A document whose tables are made by program.
+//! Regenerates the tables between the markers of a document.
 //!
 //! ```text
 //! <!-- bench:NAME -->
-//! (made by program)
+//! (generated table)
 //! <!-- /bench:NAME -->
 //! ```
 
@@ -11,10 +11,10 @@ use anyhow::{Context, bail};
 const BEGIN: &str = "<!-- bench:";
 const END: &str = " -->";
 
-/// The document with what `render` makes of each marker's name between the markers.
+/// Returns the document with the text between each pair of markers replaced by `render(name)`.
 ///
 /// # Errors
-/// If a marker is not closed or `render` knows no table of that name.
+/// If a marker is not closed, or `render` has no table of that name.
 pub fn renew(document: &str, render: impl Fn(&str) -> Option<String>) -> anyhow::Result<String> {
     let mut renewed = String::with_capacity(document.len());
     let mut rest = document;

@@ -16,7 +16,7 @@ pub struct Feed {
     pub authorizations: usize,
     /// Number of control results.
     pub results: usize,
-    /// At a node that has not loaded its register, and at one that has.
+    /// The first copy before the node has loaded its register, and after.
     pub copies: [FirstCopy; 2],
     /// Time from the commit of a suspension until a waiting consumer has it.
     pub suspension: Latency,

@@ -10,16 +10,16 @@ use precinto_bench_report::{directory, document, targets::without_targets};
 /// beside the results.
 #[derive(Debug, Parser)]
 struct Args {
-    /// Directory with what `precinto-load` wrote
+    /// Directory with the results of `precinto-load`
     #[arg(long)]
     results: PathBuf,
-    /// Directory with what criterion wrote
+    /// Directory with the results of criterion
     #[arg(long)]
     criterion: PathBuf,
     /// The document with markers
     #[arg(long, default_value = "docs/assurance/BENCHMARKS.md")]
     document: PathBuf,
-    /// Where the renewed document goes; in its own place if not given
+    /// Write the updated document to this file instead of updating it in place
     #[arg(long)]
     to: Option<PathBuf>,
     /// Renew only the table with this marker name; the document must name the same build and

@@ -16,7 +16,7 @@ pub const FACTOR: f64 = 3.0;
 /// Target: share of the peak that is still committed.
 const MIN_SHARE: f64 = 0.9;
 
-/// The same for single requests, where each refused transaction costs a whole request.
+/// The lower target for single requests, where each refused transaction costs a whole request.
 const MIN_SINGLE_SHARE: f64 = 0.85;
 
 /// Target: 99th percentile of the time until a refusal, in milliseconds.

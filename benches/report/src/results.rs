@@ -1,5 +1,5 @@
-//! What the load generator writes. Times are milliseconds or microseconds as the names say, sizes
-//! bytes if not said otherwise.
+//! The result files of the load generator. A field's name gives its unit of time. Sizes are in
+//! bytes unless stated otherwise.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::rounds::Rounds;
 
-/// The machine, and what was built.
+/// The machine and the build that a result comes from.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Machine {
     /// Model of the processor.
     pub cpu: String,
     /// Cores that the program may use.
     pub cores: usize,
-    /// Extensions that matter here, as the kernel names them.
+    /// CPU extensions that affect the results, as the kernel names them.
     pub cpu_features: Vec<String>,
     /// Main memory, MiB.
     pub memory_mib: u64,
@@ -28,10 +28,9 @@ pub struct Machine {
     pub commit: String,
     /// Start of that binary's SHA-256.
     pub binary: String,
-    /// Processes that ran or wanted to when measuring began (1 minute's load average): a busy
-    /// machine gives worthless figures.
+    /// The one-minute load average at the start. Results from a busy machine are unreliable.
     pub load_average: f64,
-    /// The disk when nothing else ran.
+    /// Disk latency while nothing else ran.
     pub sync: SyncTime,
 }
 
@@ -39,7 +38,8 @@ pub struct Machine {
 pub const MACHINE_FIELD: &str = "machine";
 
 impl Machine {
-    /// Returns what must be equal for figures to stand on one page, as a sentence.
+    /// Returns a sentence that describes the machine and build. All results on a page must have the
+    /// same sentence.
     pub fn identity(&self) -> String {
         let Machine { cpu, cores, kernel, disk, profile, commit, binary, .. } = self;
         format!(
@@ -50,7 +50,7 @@ impl Machine {
     }
 }
 
-/// What a 4 KiB append with fdatasync took, microseconds.
+/// Latency of a 4 KiB append with fdatasync, in microseconds.
 #[derive(Clone, Copy, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct SyncTime {
     /// Median.
@@ -59,40 +59,40 @@ pub struct SyncTime {
     pub p99_us: f64,
 }
 
-/// How requests arrive.
+/// The arrival model of requests.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Arrival {
-    /// Each client sends its next request when the last one is answered: a slow network gets less
-    /// load, which flatters latencies.
+    /// Each client sends its next request after the previous response. A slow network gets less
+    /// load, so latencies are understated.
     Closed,
-    /// So many requests per second, whatever becomes of those before. Latency counts from when a
-    /// request was to be sent.
+    /// Requests are sent at a fixed rate, regardless of responses. Latency counts from the
+    /// scheduled send time.
     Open {
         /// Requests per second.
         per_second: f64,
     },
 }
 
-/// Which nodes the clients ask.
+/// The nodes that receive the requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum At {
-    /// The one that leads.
+    /// The leader.
     Leader,
     /// One voter that does not lead.
     Follower,
-    /// Every voter, an equal part of the clients each.
+    /// All voters, each with an equal share of the clients.
     Spread,
 }
 
-/// Which records are asked for.
+/// The distribution of queries over records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Keys {
-    /// All alike.
+    /// All records are equally likely.
     Uniform,
-    /// Few of them often: Zipf's law with exponent 0.99, as YCSB has it.
+    /// A Zipf distribution with exponent 0.99, as in YCSB.
     Zipf,
 }
 
@@ -102,18 +102,18 @@ pub enum Keys {
 pub enum Kind {
     /// Submits certifications and waits until they are committed.
     Certify,
-    /// Asks how an authorization stands, of the node's own state.
+    /// Queries an authorization's status from the node's local state.
     Status,
-    /// Asks for an authorization's history.
+    /// Queries an authorization's history.
     History,
-    /// Asks how an authorization stands, not older than the request.
+    /// Queries an authorization's status with a linearizable read.
     Linearizable,
-    /// Asks for a proof of how an authorization stands and stood.
+    /// Requests a proof of an authorization's status and history.
     Proof,
 }
 
 impl Kind {
-    /// All of them.
+    /// All kinds of request.
     pub const ALL: [Kind; 5] =
         [Kind::Certify, Kind::Status, Kind::History, Kind::Linearizable, Kind::Proof];
 
@@ -134,23 +134,23 @@ impl fmt::Display for Kind {
     }
 }
 
-/// Parts of each kind of request, of their sum: `certify=10,status=90`.
+/// The relative weight of each kind of request, written as `certify=10,status=90`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Mix(BTreeMap<Kind, u32>);
 
 impl Mix {
-    /// Of one kind alone.
+    /// Returns a mix with only one kind.
     pub fn only(kind: Kind) -> Mix {
         Mix([(kind, 1)].into())
     }
 
-    /// The sum of the parts; never 0.
+    /// Returns the sum of the weights, which is never 0.
     pub fn parts(&self) -> u32 {
         self.0.values().sum()
     }
 
-    /// The kind at a place among the parts.
+    /// Maps a number below [`Mix::parts`] to a kind, in proportion to the weights.
     pub fn kind(&self, part: u32) -> Kind {
         let mut end = 0;
         for (kind, parts) in &self.0 {
@@ -197,26 +197,26 @@ impl fmt::Display for Mix {
     }
 }
 
-/// What is asked of a network.
+/// The load that a benchmark puts on a network.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Workload {
-    /// How requests arrive.
+    /// Closed or open loop.
     pub arrival: Arrival,
-    /// Clients: requests under way at once, at most.
+    /// Maximum number of concurrent requests.
     pub clients: usize,
     /// Transactions in each request of kind certify.
     pub batch: usize,
-    /// What is requested.
+    /// The kinds of request.
     pub mix: Mix,
-    /// Which records are asked for.
+    /// The distribution of queries over records.
     pub keys: Keys,
-    /// Of which nodes.
+    /// The nodes that receive the requests.
     pub at: At,
     /// Whether the node collects the endorsements of other members first.
     pub endorse: bool,
-    /// Whether nodes sign the history that they computed.
+    /// Whether nodes sign checkpoints.
     pub attest: bool,
-    /// How long.
+    /// Duration of the load.
     pub seconds: f64,
 }
 
@@ -236,26 +236,27 @@ pub struct Latency {
     pub p99: f64,
     /// 99.9th percentile.
     pub p999: f64,
-    /// The longest.
+    /// Maximum.
     pub max: f64,
 }
 
-/// What became of the requests of one kind.
+/// The results of one kind of request.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Done {
     /// The kind.
     pub kind: Kind,
-    /// Committed transactions, or answered questions.
+    /// Number of committed transactions or successful queries.
     pub done: u64,
-    /// The same per second.
+    /// Successful operations per second.
     pub per_second: f64,
-    /// Those that failed, by code.
+    /// Number of failures, by code.
     pub failed: BTreeMap<String, u64>,
-    /// How long they took: of a transaction until its request was answered `committed`.
+    /// Latency of the successful operations. For a transaction, the latency ends with the response
+    /// `committed`.
     pub latency: Latency,
 }
 
-/// What a node spent.
+/// A node's resource use.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct NodeCost {
     /// The node.
@@ -264,7 +265,8 @@ pub struct NodeCost {
     pub leads: bool,
     /// CPU time per finished operation, microseconds.
     pub cpu_us: f64,
-    /// The same by name of thread; `ended` are threads that were gone when measuring ended.
+    /// CPU time per operation, by thread name. `ended` covers the threads that exited during the
+    /// measurement.
     pub threads_us: BTreeMap<String, f64>,
     /// Memory in use at the end.
     pub rss_bytes: u64,
@@ -273,104 +275,104 @@ pub struct NodeCost {
 /// One measurement.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Point {
-    /// What was asked.
+    /// The measured workload.
     pub workload: Workload,
-    /// Records on the ledger before it.
+    /// Number of records on the ledger before the measurement.
     pub records: u64,
-    /// How long it took, the last answers included.
+    /// Actual duration, including the wait for the last responses.
     pub seconds: f64,
-    /// What became of it.
+    /// The results of each kind of request.
     pub done: Vec<Done>,
-    /// What the nodes spent.
+    /// The resource use of each node.
     pub nodes: Vec<NodeCost>,
-    /// What the generator itself spent per finished operation, signing included, microseconds.
+    /// The generator's own CPU time per finished operation, including signing.
     pub generator_cpu_us: f64,
-    /// The disk just before.
+    /// Disk latency just before the measurement.
     pub sync: SyncTime,
 }
 
 impl Point {
-    /// What became of the requests of this kind.
+    /// Returns the results of one kind of request.
     pub fn done(&self, kind: Kind) -> Option<&Done> {
         self.done.iter().find(|done| done.kind == kind)
     }
 }
 
-/// The leader is killed (SIGKILL) under load; the clients ask the other voters.
+/// The results of killing the leader (SIGKILL) while clients submit to the other voters.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Failover {
     /// Clients, each with one transaction at a time, repeated until it is committed.
     pub clients: usize,
-    /// Latency of those sent before the kill.
+    /// Latency of the transactions that committed before the kill.
     pub before: Latency,
-    /// Latency of those sent before the kill and unfinished then, or sent in the five seconds
-    /// after.
+    /// Latency of the transactions that were in flight at the kill, or sent in the next five
+    /// seconds.
     pub after: Latency,
     /// Longest time in which nothing was committed, milliseconds.
     pub longest_pause_ms: f64,
-    /// Transactions that were never committed: none may be.
+    /// Transactions that were never committed, by code. There should be none.
     pub failed: BTreeMap<String, u64>,
     /// From the start of the killed node until it served again, milliseconds.
     pub restart_ms: f64,
 }
 
-/// Lists through the command line.
+/// The results of a bulk import and export with the CLI.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lists {
     /// Rows of the list.
     pub rows: usize,
-    /// Everything new, seconds.
+    /// Duration of the first import, in which every row is new.
     pub first_import_s: f64,
-    /// Nothing to do, seconds.
+    /// Duration of the second import, which changes nothing.
     pub second_import_s: f64,
-    /// Writing it out again, seconds.
+    /// Duration of the export.
     pub export_s: f64,
 }
 
-/// Control results that one member gives three others.
+/// The results of delivering one member's control results to three partners.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Exchange {
-    /// Records filed at once.
+    /// Number of records in each bulk delivery.
     pub records: usize,
-    /// Of single ones, from the request that files one until all partners have a verified copy.
+    /// Time from filing a single record until all partners have a verified copy.
     pub latency: Latency,
-    /// Until all are on the ledger, seconds.
+    /// Time until all records of the bulk delivery are committed.
     pub filed_s: f64,
-    /// Until all partners have verified copies, seconds.
+    /// Time until all partners have verified copies of those records.
     pub copied_s: f64,
-    /// From the start of a partner's node that was away until it has as many, seconds.
+    /// Time that a restarted partner needs to fetch a bulk delivery that it missed.
     pub caught_up_s: f64,
 }
 
-/// How long after a suspension was sent all nodes knew of it.
+/// The propagation latency of suspensions, from the request to each node.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct News {
-    /// Suspensions.
+    /// Number of suspensions.
     pub suspensions: usize,
     /// Nodes that were watched.
     pub nodes: usize,
-    /// Until the node answered so.
+    /// Time until a node's queries returned the new status.
     pub in_answers: Latency,
-    /// Until the node's event stream said so.
+    /// Time until a node's event stream reported the suspension.
     pub in_events: Latency,
 }
 
 /// The measurements on networks of three voters.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct NetworkRun {
-    /// A short run, which shows that it works and no more.
+    /// Whether the run was only a smoke test.
     pub quick: bool,
-    /// Memory of a voter that was started a moment ago and asked nothing; the largest.
+    /// The largest memory use of a voter just after its first start.
     pub fresh_rss_bytes: u64,
     /// Transactions and queries: the rounds of each workload.
     pub points: Vec<Rounds>,
     /// The leader is killed.
     pub failover: Failover,
-    /// Lists of authorizations.
+    /// Bulk import of authorizations.
     pub lists: Lists,
-    /// Lists of control results, of which the documents stay at a node.
+    /// Bulk import of control results that are not shared.
     pub records: Lists,
-    /// News.
+    /// Propagation latency.
     pub news: News,
 }
 
@@ -396,18 +398,18 @@ pub struct Filled {
     pub idle_rss_bytes: u64,
 }
 
-/// A network with so many records.
+/// The measurements of a network with a specified number of records.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct GrowthRun {
     /// Records, each made by one transaction.
     pub records: u64,
     /// Committed transactions per second while it was filled.
     pub fill_per_second: f64,
-    /// What was asked of it then.
+    /// The results of the workloads after the fill.
     pub points: Vec<Point>,
-    /// A voter's disk once it was filled and rested.
+    /// A voter's disk use after the fill and the following compaction.
     pub disk: DiskUse,
-    /// A voter's memory then.
+    /// Memory of the largest idle voter after the fill.
     pub idle_rss_bytes: u64,
     /// CPU time of a voter per second without any request, microseconds.
     pub idle_cpu_us_per_second: f64,
@@ -415,13 +417,13 @@ pub struct GrowthRun {
     pub restart_ms: f64,
     /// A voter's memory after its restart.
     pub restarted_rss_bytes: u64,
-    /// From the first start of a new learner until it had every block and answered of a record.
+    /// Time from the first start of a new learner until it had caught up and served a query.
     pub join_ms: f64,
-    /// The learner's memory then.
+    /// The learner's memory after it joined.
     pub joined_rss_bytes: u64,
     /// Records per second that `precinto audit` checked and executed again, its start included.
     pub audited_per_second: f64,
-    /// The disk just before.
+    /// Disk latency just before the workloads.
     pub sync: SyncTime,
 }
 

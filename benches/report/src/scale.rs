@@ -40,8 +40,8 @@ pub struct ScaleRun {
     pub disk_bytes: u64,
 }
 
-/// The seconds from a start until a node responds to each kind of request, which it gets all at
-/// once.
+/// The seconds from a node's start until it serves each kind of request. All kinds are polled
+/// concurrently.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Restart {
     /// A query of an authorization.

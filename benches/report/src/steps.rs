@@ -1,4 +1,4 @@
-//! What criterion measured of the single steps.
+//! Reads and formats criterion's results for the microbenchmarks.
 
 use std::{
     fs, io,
@@ -24,7 +24,7 @@ const SHOWN: [&str; 3] = ["execution/", "proofs/", "signatures/verify"];
 const PROVING: [&str; 2] =
     ["proofs/prove a transaction", "proofs/verify the proof of a transaction"];
 
-/// A step.
+/// The result of one microbenchmark.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Step {
     /// Its name: group, function and parameter, with slashes between.
@@ -108,7 +108,8 @@ struct Estimate {
     point_estimate: f64,
 }
 
-/// The newest result of every step below criterion's directory, by name; none if it is not there.
+/// Returns the newest result of every step in criterion's directory, sorted by name. A missing
+/// directory gives no results.
 ///
 /// # Errors
 /// If a result cannot be read.

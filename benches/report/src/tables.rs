@@ -1,4 +1,4 @@
-//! The tables.
+//! Renders the benchmark results as Markdown tables.
 
 use std::fmt::Display;
 
@@ -22,7 +22,7 @@ use crate::{
     targets::{TARGET_LINE, verdict, whole},
 };
 
-/// What stands where nothing was measured.
+/// Placeholder for a result that was not measured.
 pub(crate) const MISSING: &str = "not measured";
 
 /// All results of one run of the benchmarks.
@@ -40,11 +40,11 @@ pub struct Results {
     pub links: Option<SlowLinks>,
     /// Dry runs of large imports.
     pub imports: Option<Imports>,
-    /// What partners are given.
+    /// Delivery of records to partners.
     pub exchange: Option<Exchange>,
     /// Risk models.
     pub analytics: Option<Analytics>,
-    /// What risk models find.
+    /// Recall of risk models.
     pub recall: Option<Recall>,
     /// Searches and lists of the explorer.
     pub explorer: Option<Explorer>,
@@ -52,7 +52,7 @@ pub struct Results {
     pub feed: Option<Feed>,
     /// Builds of X-ray training sets.
     pub training_sets: Option<TrainingSets>,
-    /// Growing networks, by their records.
+    /// Networks of different sizes, sorted by their number of records.
     pub growth: Vec<GrowthRun>,
     /// Load beyond capacity.
     pub overload: Option<Overload>,
@@ -127,7 +127,7 @@ fn or_missing<T>(results: Option<&T>, table: fn(&T) -> String) -> String {
     results.map_or_else(|| MISSING.to_owned(), table)
 }
 
-/// A Markdown table in the making.
+/// A builder for a Markdown table.
 pub(crate) struct Table(String);
 
 impl Table {

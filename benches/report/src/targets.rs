@@ -29,7 +29,7 @@ pub(crate) fn verdict(target: &str, reached: bool) -> String {
     format!("{target}: {}", mark(reached))
 }
 
-/// A number with thousands set off by commas.
+/// Formats a number as an integer, with commas as thousands separators.
 pub fn whole(value: f64) -> String {
     let digits = format!("{value:.0}");
     let mut text = String::new();

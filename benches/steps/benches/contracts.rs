@@ -1,4 +1,4 @@
-//! Contract calls: what an instance costs in itself, and what the contract `aeo` does.
+//! Contract calls: the overhead of an instance, and queries of the contract `aeo`.
 
 use std::hint::black_box;
 

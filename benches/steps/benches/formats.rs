@@ -53,7 +53,8 @@ fn control_result() -> String {
     )
 }
 
-/// A million a minute on one core leaves 60 us for each.
+/// Benchmarks record commitments. The budget of 60 us allows a million records per minute on one
+/// core.
 fn records(criterion: &mut Criterion) {
     let document = control_result();
     let read = |document: &str| {

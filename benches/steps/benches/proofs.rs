@@ -1,4 +1,4 @@
-//! Proofs of an answer: made from the ledger, and verified without it.
+//! Building proofs from the ledger, and verifying them offline.
 
 use std::convert::Infallible;
 
@@ -71,7 +71,7 @@ fn proofs(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// Authorizations of ledgers whose proofs are compared.
+/// The ledger sizes to compare, as a number of authorizations and a label.
 const LEDGERS: [(u64, &str); 4] =
     [(1_000, "10^3"), (10_000, "10^4"), (100_000, "10^5"), (1_000_000, "10^6")];
 
@@ -81,10 +81,10 @@ const KEYS: [&[u8]; 3] = [b"a", b"h", b"n"];
 /// Leaves of the log for each authorization: statement and outcome.
 const LEAVES: u64 = 2;
 
-/// What is on record of an authorization: as long as a certification's entry in its history.
+/// A dummy value of the size of a certification's history entry.
 const ENTRY: [u8; 200] = [7; 200];
 
-/// How a proof grows with the ledger. The ledgers are made of hashes alone.
+/// Measures how proofs grow with the ledger. The ledgers are synthetic, and hold only hashes.
 fn sizes(criterion: &mut Criterion) {
     let mut group = theme(criterion, "proofs");
     for (records, name) in LEDGERS {
@@ -100,7 +100,7 @@ fn sizes(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// The proof of one authorization among so many, signed by three of four members.
+/// Returns the proof of one authorization among `records`, signed by three of four members.
 fn one_of(records: u64) -> (Vec<u8>, Trust) {
     let key = |kind, number| {
         let key = StateKey::new(AEO).component(kind);
@@ -143,7 +143,7 @@ fn one_of(records: u64) -> (Vec<u8>, Trust) {
         protocol_version: PROTOCOL_VERSION,
     };
     let size = LEAVES * records;
-    // Whatever the other leaves are, the path is as long.
+    // The path's length does not depend on the other leaves' hashes.
     let path = inclusion_proof(size - 1, size, |_, _| Some(Hash::ZERO)).expect("the last leaf");
     let mut head = Head { size, cosignatures: Vec::new(), block, path };
     let checkpoint = head.checkpoint().expect("a path of that length");

@@ -7,7 +7,7 @@ use precinto_execution::{KeyCache, precheck};
 use precinto_protocol::keys::{PublicKey, SigningKey};
 use precinto_steps::{Network, step, theme};
 
-/// As long as what an author signs.
+/// A message of the size of a typical signed statement.
 const MESSAGE: [u8; 360] = [7; 360];
 
 fn signatures(criterion: &mut Criterion) {

@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use precinto_steps::{step, theme};
 
-/// Keys changed by one update: what 200 certifications write.
+/// Number of keys that one update changes, which corresponds to 200 certifications.
 const CHANGED: u64 = 1_000;
 
 /// Leaves of the log that proofs are made from.

@@ -25,17 +25,17 @@ pub use node::{Node, committed};
 /// Samples of a step; criterion takes at least ten.
 const SAMPLES: usize = 20;
 
-/// How long one step is measured, after half of that as warm-up.
+/// Measurement time of one step. The warm-up takes half as long.
 const MEASURED: Duration = Duration::from_secs(1);
 
-/// A theme of steps, with bounded times.
+/// Returns a criterion group with short measurement times.
 pub fn theme<'c>(criterion: &'c mut Criterion, name: &str) -> BenchmarkGroup<'c, WallTime> {
     let mut group = criterion.benchmark_group(name);
     group.sample_size(SAMPLES).measurement_time(MEASURED).warm_up_time(MEASURED / 2);
     group
 }
 
-/// A step with its budget: what it may take on the reference machine.
+/// Returns the id of a step, which includes its time budget on the reference machine.
 pub fn step(name: &str, budget: &str) -> BenchmarkId {
     BenchmarkId::new(name, format!("budget {budget}"))
 }

@@ -22,7 +22,7 @@ use precinto_protocol::block::Block;
 use precinto_steps::{BLOCK_TRANSACTIONS, MemoryView, Network, Node};
 use precinto_storage::{LogBatch, LogEntry};
 
-/// Counts what is allocated.
+/// An allocator that counts allocations and their bytes.
 struct Counting;
 
 static ALLOCATIONS: AtomicU64 = AtomicU64::new(0);
@@ -33,19 +33,19 @@ unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         ALLOCATIONS.fetch_add(1, Ordering::Relaxed);
         ALLOCATED.fetch_add(layout.size() as u64, Ordering::Relaxed);
-        // SAFETY: the caller's contract.
+        // SAFETY: the caller upholds the requirements of `GlobalAlloc::alloc`.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
-        // SAFETY: the caller's contract.
+        // SAFETY: the caller upholds the requirements of `GlobalAlloc::dealloc`.
         unsafe { System.dealloc(pointer, layout) }
     }
 
     unsafe fn realloc(&self, pointer: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         ALLOCATIONS.fetch_add(1, Ordering::Relaxed);
         ALLOCATED.fetch_add(size as u64, Ordering::Relaxed);
-        // SAFETY: the caller's contract.
+        // SAFETY: the caller upholds the requirements of `GlobalAlloc::realloc`.
         unsafe { System.realloc(pointer, layout, size) }
     }
 }
@@ -53,7 +53,7 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static COUNTING: Counting = Counting;
 
-/// What a step has cost so far.
+/// The accumulated cost of a step.
 struct Cost {
     step: &'static str,
     nanoseconds: u64,
@@ -111,7 +111,7 @@ fn thread_nanoseconds() -> u64 {
     first.parse().expect("a number")
 }
 
-/// One node, executed twice: with its ledger on disk, and in memory alone.
+/// A node that executes each block twice: with its ledger on disk, and in memory.
 struct Bench {
     network: Network,
     node: Node,

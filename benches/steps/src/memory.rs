@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, ops::Bound};
 use precinto_execution::{StateView, StateWrites, ViewError};
 use precinto_protocol::{log::Frontier, state::StateKey};
 
-/// Plain keys and record logs, filled by what execution says is to be written.
+/// Plain entries and record logs, built from the writes of executed blocks.
 #[derive(Default)]
 pub struct MemoryView {
     plain: BTreeMap<StateKey, Vec<u8>>,
@@ -13,7 +13,7 @@ pub struct MemoryView {
 }
 
 impl MemoryView {
-    /// Takes over what a block wrote.
+    /// Applies a block's writes.
     pub fn apply(&mut self, writes: StateWrites) {
         for (key, value) in writes.plain {
             match value {

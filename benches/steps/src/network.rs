@@ -20,13 +20,13 @@ use precinto_protocol::{
 use precinto_vm::{Engine, ModuleCache};
 use tempfile::TempDir;
 
-/// Transactions of one block: what 4 clients with 100 per request make of it when nothing waits.
+/// Transactions per block, which is typical for 4 clients with 100 per request and no backlog.
 pub const BLOCK_TRANSACTIONS: usize = 100;
 
-/// The contract whose calls do nothing, for what a call costs in itself.
+/// A trivial contract, for measuring the overhead of a call.
 pub const PROBE: &str = "probe";
 
-/// An arrangement of nobody: a question about it is answered by look-ups alone.
+/// The id of an arrangement that does not exist, so a query about it needs only look-ups.
 pub const MRA: &str = "mercosur";
 
 /// Contracts of the network with their ids, by name.
@@ -35,21 +35,21 @@ const CONTRACTS: [(&str, u32); 3] = [(CONTRACT, 2), ("governance", 1), (PROBE, 7
 /// The member's id.
 const MEMBER: &str = "uy-dna";
 
-/// When the network was made: 2026-01-01, milliseconds since 1970.
+/// Creation time of the network (2026-01-01), as Unix time in milliseconds.
 const CREATED_MS: u64 = 1_767_225_600_000;
 
 /// Ledger time between two blocks.
 const BLOCK_MS: u64 = 50;
 
-/// How long a transaction stays valid: short, so that replay entries are removed as fast as they
-/// are made, as in a network that runs for a while.
+/// Lifetime of a transaction. It is short, so that replay entries soon expire as fast as they are
+/// created, as in a long-running network.
 const EXPIRES_AFTER_MS: u64 = 5_000;
 
-/// A network of one node, and what its clients do.
+/// A one-node network that generates transactions and blocks.
 pub struct Network {
     /// Its genesis.
     pub genesis: Genesis,
-    /// What execution needs.
+    /// The contract runtime and key cache for execution.
     pub tools: Tools,
     key: SigningKey,
     made: u64,
@@ -61,7 +61,7 @@ fn attestation_key() -> SigningKey {
     SigningKey::from_seed(&[3; 32])
 }
 
-/// Where the next block goes.
+/// The newest block, which the next block follows.
 #[derive(Clone, Copy)]
 struct Tip {
     index: u64,
@@ -111,7 +111,7 @@ impl Network {
         self.tip.time_ms
     }
 
-    /// How many certifications were made.
+    /// Returns the number of certifications generated so far.
     pub fn made(&self) -> u64 {
         self.made
     }
@@ -158,7 +158,7 @@ impl Network {
         Transaction::new(Statement::sign(call, &self.key)).encode()
     }
 
-    /// The next block, of so many certifications.
+    /// Returns the next block, with the specified number of new certifications.
     pub fn block(&mut self, transactions: usize) -> Block {
         let items = (0..transactions).map(|_| self.certify()).collect();
         self.block_of(items)
@@ -179,7 +179,7 @@ impl Network {
     }
 }
 
-/// Contracts as the build left them.
+/// Loads contract modules from the build directory.
 struct Built;
 
 impl CodeSource for Built {
@@ -196,8 +196,8 @@ fn module(name: &str) -> Vec<u8> {
     })
 }
 
-/// Where builds go: given by the environment, or found from the running program
-/// (`<target>/<profile>/precinto-cost`, `<target>/<profile>/deps/<bench>`).
+/// Returns Cargo's target directory, from the environment or from the running binary's path
+/// (`<target>/<profile>/precinto-cost` or `<target>/<profile>/deps/<bench>`).
 fn target_dir() -> PathBuf {
     if let Some(dir) = env::var_os("CARGO_TARGET_DIR") {
         return dir.into();

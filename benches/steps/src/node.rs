@@ -20,11 +20,11 @@ pub struct Node {
     pub applier: Applier,
     /// Its ledger.
     pub ledger: Ledger,
-    /// What it can prove once it is signed.
+    /// The states from which the node builds proofs once they are signed.
     pub provable: Provable,
     /// Its Raft log.
     pub raft_log: RaftLog,
-    /// Where they are.
+    /// The directory of the ledger and the Raft log.
     pub directory: TempDir,
 }
 
@@ -46,7 +46,7 @@ impl Node {
         Node { applier, ledger, provable, raft_log, directory }
     }
 
-    /// The same with at least `records` certifications on the ledger.
+    /// Creates a node with at least `records` certifications on its ledger.
     ///
     /// # Panics
     /// If storage fails.
@@ -59,10 +59,10 @@ impl Node {
         node
     }
 
-    /// A committed block goes the whole way: decoded, its signatures checked, executed, written.
+    /// Decodes, verifies, executes and stores a committed block.
     ///
     /// # Panics
-    /// If that fails.
+    /// If any of these steps fails.
     pub fn apply(&mut self, network: &Network, block: &Block) {
         let entry = committed(block);
         let keys = &network.tools.keys;
@@ -71,7 +71,7 @@ impl Node {
     }
 }
 
-/// A block as the replica hands it out.
+/// Wraps a block as a committed Raft entry.
 pub fn committed(block: &Block) -> Committed {
     let index = block.header.raft_index;
     let term = block.header.term;
