@@ -178,7 +178,7 @@ pub(crate) struct WaitParams {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum WaitFor {
-    /// A final status as this node executed it.
+    /// This node has executed the transaction, so its status is final.
     Committed,
     /// As many members as the channel requires have signed a history that contains the transaction.
     Attested,
@@ -206,10 +206,10 @@ impl WaitParams {
 #[derive(Debug, Default, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum ConsistencyParam {
-    /// This node's state, however old.
+    /// Reads this node's state, which may be out of date.
     #[default]
     Local,
-    /// Not older than the request: confirmed with a quorum.
+    /// Confirms with a quorum that the state includes everything committed before the request.
     Linearizable,
 }
 

@@ -7,14 +7,14 @@ use utoipa::ToSchema;
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct TermChange {
-    /// `adds` or `removes`, for a list; `changes`, for a single value. `omits` names the parties
-    /// that the successor lacks: it does not replace the earlier agreement with them, so only
-    /// leaving that agreement ends the sharing with them.
+    /// The kind of change: `adds` or `removes` for a list, and `changes` for a single value.
+    /// `omits` lists the parties that are not in the new agreement. The earlier agreement still
+    /// applies to those parties, so sharing with them ends only when the member leaves it.
     #[schema(example = "adds")]
     pub effect: String,
-    /// The lists are `parties`, `purposes`, `records` (the record types), and for one record type
-    /// `fields`, `chapters`, `categories`, `aeo_types` and `aeo_roles`. The single values are
-    /// `valid_until`, `keep_days`, `onward`, `two_persons` and `text`.
+    /// The term that changes. The lists are `parties`, `purposes`, `records` (the record types),
+    /// and for one record type `fields`, `chapters`, `categories`, `aeo_types` and `aeo_roles`. The
+    /// single values are `valid_until`, `keep_days`, `onward`, `two_persons` and `text`.
     #[schema(example = "fields")]
     pub term: String,
     /// The record type to which the list belongs.

@@ -35,7 +35,8 @@ pub struct AuthorizationRow {
     pub valid_until: Option<String>,
     /// Legal name, if this node holds a record that the caller may read.
     pub name: Option<String>,
-    /// The published identifier, or else the first identifier in that record.
+    /// The published identifier, or else the first identifier in the operator's private record, if
+    /// the caller may read it.
     pub identifier: Option<IdentifierAnswer>,
 }
 
@@ -43,9 +44,9 @@ pub struct AuthorizationRow {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct OwnStanding {
-    /// Only with the status `issuer-left`: the status by the issuer's own decisions,
-    /// `not-yet-valid`, `valid` or `suspended`. The authorization is not in force, whatever this
-    /// value.
+    /// The status that the issuer's own decisions would give: `not-yet-valid`, `valid` or
+    /// `suspended`. Present only with the status `issuer-left`. The authorization is not in force,
+    /// regardless of this value.
     pub own_standing: Option<String>,
     /// Time since which the authorization had `own_standing`, Unix time in milliseconds.
     pub own_since_ms: Option<u64>,
@@ -78,8 +79,8 @@ pub struct DecisionAnswer {
     /// This member's withholding of the operator's benefits, if one is in force.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withheld: Option<WithholdingAnswer>,
-    /// For an own authorization: the partners' withholdings of its holder's benefits that are in
-    /// force.
+    /// If this member issued the authorization: the partners' withholdings that are in force for
+    /// its holder.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub withheld_by: Vec<WithholdingAnswer>,
@@ -110,7 +111,7 @@ pub struct WatchedFirm {
     /// Lookup tag of the firm.
     pub operator: String,
     /// The scheme and the identifier, such as `duns 804700300`. A branch is watched as its head
-    /// office. Absent if this node lacks the key with which it was stored.
+    /// office. Absent if this node lacks the key that encrypted the identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<String>,
 }

@@ -24,11 +24,12 @@ pub struct ChangesAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub arrangements: Vec<ArrangementNotice>,
-    /// Partners' withholdings of the benefits of own AEOs, then the liftings of the last 90 days.
+    /// Partners' withholdings that concern this member's AEOs, followed by the liftings of the last
+    /// 90 days.
     #[serde(default)]
     #[schema(required = false)]
     pub withholdings: Vec<WithholdingRow>,
-    /// Number of those, including the ones beyond `limit`.
+    /// Number of withholdings and liftings, including those beyond `limit`.
     #[serde(default)]
     #[schema(required = false)]
     pub total_withholdings: usize,
@@ -37,39 +38,39 @@ pub struct ChangesAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub extensions: Vec<WithholdingRow>,
-    /// Number of those, including the ones beyond `limit`.
+    /// Number of extensions, including those beyond `limit`.
     #[serde(default)]
     #[schema(required = false)]
     pub total_extensions: usize,
-    /// Partners' suspensions of the member's sharing agreements and departures from them, of the
-    /// last 90 days.
+    /// The member's sharing agreements that a partner has suspended or left in the last 90 days.
     #[serde(default)]
     #[schema(required = false)]
     pub agreements: Vec<AgreementNotice>,
-    /// Partners' results of the last 90 days that are serious, answer an own result, or name an own
-    /// AEO or a watched firm, and the corrections and withdrawals of such results. Those with
-    /// `concerns` come first, then corrections and withdrawals.
+    /// Partners' control results of the last 90 days, with their corrections and withdrawals. A
+    /// result is listed if it is serious, was prompted by one of this member's results, or names
+    /// one of this member's AEOs or a watched firm. Results with `concerns` come first, then
+    /// corrections and withdrawals.
     #[serde(default)]
     #[schema(required = false)]
     pub results: Vec<ResultNotice>,
     /// Number of results, including those beyond `limit`; absent while the node cannot list them.
     pub total_results: Option<usize>,
-    /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news
-    /// without a read.
+    /// A digest that changes whenever the complete list of results changes. Poll it with `limit=0`
+    /// to detect changes without causing a reported read.
     pub results_digest: Option<String>,
     /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
-    /// importer is an eligible partner operator, the newest first. A withholding or its lifting
-    /// removes an operator. Dismiss an entry by naming it in `findings`.
+    /// importer is an eligible partner operator, newest first. An operator leaves this list when a
+    /// withholding or a lifting is recorded for it. Dismiss an entry by naming it in `findings`.
     #[serde(default)]
     #[schema(required = false)]
     pub own_findings: Vec<FindingNotice>,
-    /// Number of those, including the ones beyond `limit`.
+    /// Number of this member's findings, including those beyond `limit`.
     #[serde(default)]
     #[schema(required = false)]
     pub total_own_findings: usize,
-    /// The part of `results` that holds now and names an own AEO or a watched authorization:
-    /// serious ones first, then the newest. This list does not say when a finding ends, so use
-    /// `results` instead.
+    /// The current findings in `results` that name one of this member's AEOs or a watched
+    /// authorization: serious ones first, then the newest. This list does not report that a finding
+    /// was cleared or withdrawn, so use `results` instead.
     #[serde(default)]
     #[schema(required = false)]
     pub findings: Vec<FindingNotice>,
@@ -92,7 +93,7 @@ pub struct ChangesAnswer {
     pub as_of: AsOf,
 }
 
-/// A loss or a gain of an authorization.
+/// A change in which an authorization lost or gained its validity or benefits.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct StatusChange {
@@ -100,10 +101,10 @@ pub struct StatusChange {
     pub authorization: AuthorizationRow,
     /// `true` for a loss, `false` for a gain.
     pub lost: bool,
-    /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained,
-    /// while the authorization stayed valid. `scheduled`: the validity will be lost, as `scheduled`
-    /// says. `backdated`: the status stayed, but `past_losses` lists past periods that lost
-    /// something.
+    /// The kind of change. `status`: the validity was lost or regained. `eligibility`: `benefits`
+    /// were lost or gained, while the authorization stayed valid. `scheduled`: the validity will be
+    /// lost, as the field `scheduled` says. `backdated`: the present status is unchanged, but the
+    /// periods in `past_losses` lost their validity or benefits.
     #[serde(default)]
     #[schema(example = "status", required = false)]
     pub cause: String,
@@ -111,17 +112,18 @@ pub struct StatusChange {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub benefits: Vec<TypeAndRole>,
-    /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at
-    /// `changed_ms`.
+    /// If the authorization lost all its benefits: the reason code that `/v1/aeo/benefit` returns
+    /// for `changed_ms`.
     #[schema(example = "no-consent")]
     pub reason: Option<String>,
-    /// The status to come.
+    /// The future status, if the cause is `scheduled`.
     pub scheduled: Option<ScheduledStatus>,
     /// The present eligibility at this node's member, with its reason.
     #[serde(default)]
     #[schema(required = false)]
     pub decision: DecisionAnswer,
-    /// Time of the change, Unix time in milliseconds. A backdated change counts from its recording.
+    /// Time of the change, Unix time in milliseconds. For a backdated change, this is the time of
+    /// recording.
     pub changed_ms: u64,
     /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks
     /// between this time and `changed_ms` still found the authorization valid, so review those
@@ -146,7 +148,7 @@ pub struct PastLossAnswer {
     pub cause: String,
     /// Start of the period, Unix time in milliseconds.
     pub from_ms: u64,
-    /// First time after the period, Unix time in milliseconds.
+    /// End of the period (exclusive), Unix time in milliseconds.
     pub until_ms: u64,
 }
 

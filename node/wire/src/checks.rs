@@ -11,7 +11,7 @@ use crate::{
     withholdings::WithholdingAnswer,
 };
 
-/// The results of a list.
+/// The results of a list check.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct CheckAnswer {
     /// One row for each entry, in the order of the request.
@@ -24,8 +24,8 @@ pub struct CheckAnswer {
     /// Whether the caller may read names. If not, no entry matches by name or by another
     /// identifier.
     pub names: bool,
-    /// Number of the ledger's authorizations whose name this node does not have for the caller. A
-    /// name cannot find them.
+    /// Number of authorizations on the ledger whose holder's name is not available to the caller at
+    /// this node. An entry cannot match them by name.
     pub unnamed: usize,
     /// The partners whose findings are missing.
     #[serde(flatten)]
@@ -44,15 +44,16 @@ pub struct CheckRow {
     /// The result of the check.
     #[serde(flatten)]
     pub result: CheckedAnswer,
-    /// With `findings=true`: the number of own and partners' serious findings of the last 90 days
-    /// that name the firm as exporter or importer. Absent unless the entry has one identifier,
-    /// authorization number, legal name or confirmed name. Each is reported to its owner as a read.
+    /// With `findings=true`: the number of serious findings of the last 90 days, by this member or
+    /// its partners, that name the firm as exporter or importer. Present only if the entry has one
+    /// identifier, authorization number, legal name or confirmed name. Each counted finding is
+    /// reported to its owner as a read.
     pub findings: Option<usize>,
     /// Id of the spelling, if the entry is only a similar or ambiguous name.
     /// `POST /v1/aeo/spellings` decides all rows with this id.
     pub spelling: Option<String>,
-    /// The officer's decision on which the match `name` rests, if the entry is not the legal name
-    /// of one operator.
+    /// The officer's confirmation, if the entry matched through a confirmed spelling instead of a
+    /// unique legal name.
     pub confirmed: Option<ConfirmedSpelling>,
 }
 
@@ -60,9 +61,10 @@ pub struct CheckRow {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct CheckedAnswer {
-    /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier`
-    /// (only the issuer's private record lists it) or `name` (the legal name with its legal form,
-    /// or a confirmed spelling). Never eligible: `similar`, `ambiguous`, `none` and `invalid`.
+    /// The kind of match. These kinds lead to a decision: `identifier`, `number`,
+    /// `other-identifier` (an identifier that only the issuer's private record lists) and `name`
+    /// (the legal name with its legal form, or a confirmed spelling). These are never eligible:
+    /// `similar`, `ambiguous`, `none` and `invalid`.
     #[serde(rename = "match")]
     #[schema(example = "identifier")]
     pub matched: String,
@@ -78,15 +80,16 @@ pub struct CheckedAnswer {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub evidence: Vec<String>,
-    /// Whether the row has a country that is no known name or code, and that was therefore not
-    /// compared.
+    /// Whether the row's country was not compared, because the node does not recognize its name or
+    /// code.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub unreadable_country: bool,
-    /// The identifier as which the entry was read.
+    /// The identifier that the node recognized in the entry.
     pub read_as: Option<IdentifierAnswer>,
-    /// The authorization that decides: the one with the entry's number, or the operator's one that
-    /// comes closest to eligibility. Absent unless the entry names one operator.
+    /// The authorization on which the decision is based. If the entry has a number, it is the
+    /// authorization with that number; otherwise it is the one closest to eligibility. Absent
+    /// unless the entry names exactly one operator.
     pub authorization: Option<AuthorizationRow>,
     /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up
     /// to 10, valid ones first.
@@ -96,12 +99,12 @@ pub struct CheckedAnswer {
     pub flaw: Option<FlawAnswer>,
 }
 
-/// The reason why a text is not the identifier that it seems to be.
+/// The reason why a text that looks like an identifier is invalid.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct FlawAnswer {
     /// `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
     pub code: String,
-    /// The identifier schemes that the text seems to be of; may be empty.
+    /// The identifier schemes whose format the text resembles; may be empty.
     pub schemes: Vec<String>,
     /// The cause, in English.
     pub explanation: String,
@@ -114,7 +117,7 @@ pub struct OperatorEligibility {
     /// The operator's role in the declaration.
     pub role: String,
     /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee,
-    /// whom no authorization covers as such.
+    /// because authorizations do not cover these roles.
     pub checked_as: Option<String>,
     /// The result; absent if the operator was not checked.
     pub result: Option<CheckedAnswer>,

@@ -22,7 +22,7 @@ pub struct FindingAnswer {
     /// Time of the control, Unix time in milliseconds; the start of its month if the time is
     /// withheld.
     pub controlled_ms: u64,
-    /// Day of that time where the control took place, `YYYY-MM-DD`.
+    /// Local date of the control, `YYYY-MM-DD`.
     #[serde(default)]
     #[schema(required = false)]
     pub controlled_on: String,
@@ -47,7 +47,7 @@ pub struct MatchedFinding {
     pub matched: Vec<String>,
 }
 
-/// A partner's result with an irregularity that names an own AEO or a watched operator.
+/// A partner's finding that names one of this member's AEOs or a watched operator.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct FindingNotice {
     /// The control result.
@@ -104,21 +104,23 @@ pub struct ResultNotice {
     pub version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     pub recorded_ms: u64,
-    /// `new`; `corrected`; `moved`, if a correction names other firms; `cleared`, if a correction
-    /// has no irregularity; `withdrawn`.
+    /// The kind of change: `new`, `corrected`, `moved` (a correction names other firms), `cleared`
+    /// (a correction has no irregularity) or `withdrawn`.
     #[schema(example = "new")]
     pub change: String,
     /// The reason for a withdrawal.
     pub withdrawn: Option<String>,
     /// Whether the document of a correction is shared, and has not arrived yet.
     pub awaited: bool,
-    /// Why the result comes first. `route`: the route names this member's country. `own-aeo` and
-    /// `watched`: the result names such a firm. `answer`: an own result prompted the control.
-    /// `measure`: the member has suspended or withheld a firm of the replaced finding.
+    /// The reasons for which the result has priority. `route`: the route includes this member's
+    /// country. `own-aeo`: the result names one of this member's AEOs. `watched`: it names a
+    /// watched firm. `answer`: one of this member's results prompted the control. `measure`: this
+    /// member has suspended a firm that the replaced finding named, or withheld its benefits.
     pub concerns: Vec<String>,
-    /// The finding that holds now; absent if the result is cleared or withdrawn.
+    /// The current finding; absent if the result is cleared or withdrawn.
     pub finding: Option<NoticedFinding>,
-    /// The first finding whose end the account has not dismissed; absent for a new one.
+    /// The earliest replaced version whose correction or withdrawal the account has not dismissed;
+    /// absent for a new result.
     pub before: Option<NoticedFinding>,
     /// The authorizations whose holders the result names or named.
     pub operators: Vec<NamedHolder>,
@@ -136,15 +138,16 @@ pub struct NoticedFinding {
     pub result: FindingAnswer,
     /// The owner's reference, unless it is withheld.
     pub reference: Option<String>,
-    /// The content of the version. If it is absent, the node may not read the document, and does
-    /// not know whether the finding is serious.
+    /// The content of the version. Absent if the node is not allowed to read the document; the node
+    /// then does not know whether the finding is serious.
     pub subject: Option<ControlSubject>,
     /// Id of this member's result that prompted the control.
     pub prompted_by: Option<String>,
 }
 
-/// This member's standing suspensions, revocations, annulments and withholdings since a result was
-/// first recorded. The node cannot tell whether the result named any of these firms.
+/// The suspensions, revocations, annulments and withholdings that this member decided after a
+/// result was first recorded, and that are still in force. The node cannot determine whether the
+/// result named any of these firms.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct UnlinkedMeasures {
     /// Number of the authorizations.
@@ -162,7 +165,7 @@ pub struct MeasuredAuthorization {
     pub number: String,
 }
 
-/// The partners whose results are never findings.
+/// The partners whose agreements do not permit using their control results as findings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct Unpermitted {
     /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for

@@ -35,7 +35,8 @@ pub struct CutOff {
     /// Current time by the node's clock, Unix time in milliseconds. The node applies expiries and
     /// scheduled changes up to this time.
     pub now_ms: u64,
-    /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
+    /// Whether the outage has reached the duration that the node's setting
+    /// `cut_off.max_age_seconds` allows.
     pub stale: bool,
 }
 

@@ -1,4 +1,5 @@
-//! The search for the data about a person or a firm: `/v1/mentions`.
+//! The search for data about a person or a firm: `/v1/mentions`. In this module, the *answer* is
+//! the table that is sent to a data subject who has requested access.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -17,11 +18,11 @@ pub struct MentionParams {
     /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and
     /// punctuation are ignored.
     pub text: Option<String>,
-    /// Identifiers from `added`, in the form of `identifier`. The search omits the firms and the
-    /// `aeo` records of these namesakes.
+    /// Identifiers of unrelated firms that only have a similar name, taken from the response's
+    /// `added` and written like `identifier`. The search omits these firms and their `aeo` records.
     pub exclude: Option<String>,
-    /// Ids of the partners, separated by commas, whose records the answer includes. By default, it
-    /// has only own records.
+    /// Ids of the partners, separated by commas, whose records the answer includes. By default, the
+    /// answer includes only this member's records.
     pub include_owners: Option<String>,
     /// Whether the answer includes the reasons for which consignments were selected, and the
     /// grounds of withholdings.
@@ -35,14 +36,14 @@ pub struct MentionParams {
 pub struct MentionsAnswer {
     /// The documents.
     pub mentions: Vec<MentionAnswer>,
-    /// For each firm that has one of the identifiers or the name: the further identifiers that the
-    /// search has added, such as `duns 271828182`. Pass them as `identifier` after an erasure,
-    /// which can destroy their link to the person.
+    /// The identifiers that the search has added, such as `duns 271828182`, with one list for each
+    /// matching firm. An erasure can remove their link to the person, so pass them as `identifier`
+    /// when you search again afterwards.
     #[serde(default)]
     #[schema(required = false)]
     pub added: Vec<Vec<String>>,
-    /// On the first page: the saved mappings that mention the person or firm. No erasure of a
-    /// record reaches them.
+    /// On the first page: the saved mappings that mention the person or firm. Erasing a record does
+    /// not change them.
     #[serde(default)]
     #[schema(required = false)]
     pub mappings: Vec<MentioningMapping>,
@@ -51,7 +52,7 @@ pub struct MentionsAnswer {
     #[serde(default)]
     #[schema(required = false)]
     pub ledger: Vec<LedgerMention>,
-    /// The headings of the rows in each document's `answer`.
+    /// The column headings for the rows in each document's `answer`.
     #[serde(default)]
     #[schema(required = false)]
     pub columns: Vec<String>,
@@ -114,7 +115,7 @@ pub struct Sharing {
     pub keep_until_ms: Option<u64>,
 }
 
-/// One member's entries on an operator. No erasure reaches the ledger.
+/// One member's ledger entries about an operator. Ledger entries cannot be erased.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct LedgerMention {
     /// `authorization`, with its changes; or `withholding`, for a member's decisions on the
@@ -155,11 +156,11 @@ pub struct AnswerPart {
     /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a
     /// record: write them once.
     pub rows: Vec<Vec<String>>,
-    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a
-    /// control or a withholding.
+    /// The data that the rows omit: `record` (a partner's whole record) or `selection` (the reasons
+    /// for a control or a withholding).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left_out: Option<String>,
     /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or
-    /// `national-authorities`. Empty if they forbid any.
+    /// `national-authorities`. Empty if they permit none.
     pub onward: Vec<String>,
 }

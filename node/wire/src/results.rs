@@ -1,10 +1,11 @@
-//! What a row of a list says about a control result: what was found, how much, and on which route.
+//! Summaries of control results for the rows of a list: the operators, the goods, the
+//! irregularities and the route.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-/// Irregularities that an outline lists.
+/// Maximum number of irregularities that an outline lists.
 const MAX_FOUND: usize = 5;
 
 /// The severities, the highest first.
@@ -66,7 +67,7 @@ fn text(value: &Value) -> Option<String> {
 }
 
 impl ResultOutline {
-    /// Reads the part of a document that the caller may read.
+    /// Summarizes a control result. `document` must contain only fields that the reader may see.
     pub fn of(document: &Value) -> ResultOutline {
         let route = &document["route"];
         let mut all = Vec::from_iter(document["irregularities"].as_array().into_iter().flatten());
@@ -127,7 +128,7 @@ pub struct ControlledOperator {
 }
 
 impl ControlSubject {
-    /// Reads the part of a document that the caller may read.
+    /// Summarizes a control result. `document` must contain only fields that the reader may see.
     pub fn of(document: &Value) -> ControlSubject {
         let entries = |list: &str| document[list].as_array().into_iter().flatten();
         let distinct = |field: &str| {

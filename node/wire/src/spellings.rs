@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// A name, and the candidate that the name means.
+/// A name from a checked list, and the candidate operator to which it refers.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmSpellingForm {
@@ -18,7 +18,7 @@ pub struct ConfirmSpellingForm {
     pub member: Option<String>,
 }
 
-/// An officer's decision that a spelling means an operator.
+/// An officer's confirmation that a spelling of a name refers to a particular operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ConfirmedSpelling {
     /// Id of the spelling: a keyed hash of the name and the country. The node does not store the
@@ -37,7 +37,7 @@ pub struct ConfirmedSpelling {
     pub confirmed_ms: u64,
 }
 
-/// The decisions that a node remembers.
+/// The confirmed spellings that a node stores.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SpellingsAnswer {
     /// The decisions, oldest first.

@@ -1,4 +1,7 @@
 //! Parties' decisions to withhold operators' benefits: `/v1/aeo/withholdings`.
+//!
+//! The *grounds* of a decision are its reason class, its reference and its control result. An
+//! *extension* applies a withholding to a linked operator of the same firm.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -26,7 +29,7 @@ pub struct WithholdingForm {
     /// operator's firm.
     pub result: Option<String>,
     /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339
-    /// time. Default: now, or for the lifting of an extension its start.
+    /// time. Default: now. When an extension is lifted, the default is the extension's start.
     pub effective: Option<String>,
 }
 
@@ -44,19 +47,20 @@ pub struct WithholdingAnswer {
     pub effective_ms: u64,
     /// Ledger time of recording, Unix time in milliseconds.
     pub recorded_ms: u64,
-    /// Reason class. It means nothing if `grounds` is `unavailable`.
+    /// Reason class. It is only a placeholder if `grounds` is `unavailable`.
     pub class: String,
     /// The party's reference for its decision; may be empty.
     pub reference: String,
     /// Id of the party's control result on which the decision rests.
     pub result: Option<String>,
-    /// `private`: `class`, `reference` and `result` are not on the ledger, and only this node has
-    /// them. `unavailable`: another node has them, or they are erased; `reference` then begins with
-    /// `not-published`. Absent if they are on the ledger, where release 0.5 put them.
+    /// The location of the grounds (`class`, `reference` and `result`). `private`: only this node
+    /// stores them. `unavailable`: another node stores them, or they are erased; `reference` then
+    /// begins with `not-published`. Absent if they are on the ledger, where release 0.5 put them.
     #[serde(default)]
     pub grounds: Option<String>,
-    /// For an extension, and for its lifting together with its source: the lookup tag of the linked
-    /// operator on which a supervisor decided. Such an entry has no grounds of its own.
+    /// Lookup tag of the linked operator on which a supervisor decided. Present if this entry
+    /// extends that operator's withholding, or ends the extension because that withholding was
+    /// lifted. Such an entry has no grounds of its own.
     #[serde(default)]
     pub extends: Option<String>,
     /// Whether only this node knows the extension, because the ledger had no entry for it at the
@@ -114,7 +118,7 @@ pub struct WithholdingRow {
     pub earlier: Vec<WithholdingAnswer>,
     /// The operator's authorizations, valid ones first, without those that the party granted.
     pub authorizations: Vec<WithheldAuthorization>,
-    /// With `extends`: an authorization of that operator.
+    /// An authorization of the operator that `extends` refers to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<WithheldAuthorization>,
     /// Always empty, because a withholding extends to the firm's other identifiers.

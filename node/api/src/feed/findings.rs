@@ -46,7 +46,8 @@ pub(crate) fn measures_against(holder: &Holder) -> Measures {
     }
 }
 
-/// The links of one channel, shared between requests.
+/// Maintains the links between one channel's findings and its operators. All requests share these
+/// links.
 pub(crate) struct Linker {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,

@@ -41,7 +41,7 @@ pub(crate) struct ExchangeAnswer {
     /// neither as pending nor as missing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost: Vec<LostRecords>,
-    /// The own records with a file that is lost, or was never attached.
+    /// This member's records that list a file which is lost or was never attached.
     lost_files: Option<LostRecords>,
     /// Present while the node has not heard from all nodes that may hold its member's records.
     recovery: Option<Recovery>,
@@ -56,10 +56,10 @@ pub(crate) struct ExchangeAnswer {
     responses((status = 200, description = "The exchange status for each member", body = ExchangeAnswer)),
 )]
 pub(crate) async fn show(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records): State<Arc<dyn RecordsPort>>,
 ) -> Result<Json<ExchangeAnswer>, ApiError> {
     let ExchangeStatus { partners, erasures, lost, lost_files, recovery } =
-        keeper.partners().await?;
+        records.partners().await?;
     Ok(Json(ExchangeAnswer { partners, erasures, lost, lost_files, recovery }))
 }
 
@@ -72,11 +72,11 @@ pub(crate) async fn show(
     responses((status = 204, description = "The vault has the new key; the node now re-wraps the keys of individual records")),
 )]
 pub(crate) async fn rotate_key(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records): State<Arc<dyn RecordsPort>>,
     caller: Caller,
 ) -> Result<StatusCode, ApiError> {
     caller.require(Role::Admin)?;
-    keeper.rotate_key().await?;
+    records.rotate_key().await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -128,7 +128,7 @@ impl From<Holder> for HolderAnswer {
     responses((status = 200, description = "The holders of the record", body = HoldersAnswer)),
 )]
 pub(crate) async fn holders(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     reading: Reading,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
@@ -136,9 +136,9 @@ pub(crate) async fn holders(
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
-    let asked = json!({ "type": record_type.name(), "id": id.to_string() });
-    let holders = keeper.holders(record_type, id).await?;
-    reading.record(asked, None, holders.len())?;
+    let audit_details = json!({ "type": record_type.name(), "id": id.to_string() });
+    let holders = records.holders(record_type, id).await?;
+    reading.record(audit_details, None, holders.len())?;
     Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
 }
 
@@ -171,12 +171,12 @@ impl From<Told> for ToldAnswer {
     responses((status = 200, description = "The access report with its proof", body = ToldAnswer)),
 )]
 pub(crate) async fn told(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records): State<Arc<dyn RecordsPort>>,
     reading: Reading,
     ApiPath(id): ApiPath<String>,
 ) -> Result<Json<ToldAnswer>, ApiError> {
     let id: TransactionId = id.parse().map_err(|error| ApiError::parameter("id", error))?;
-    let told = keeper.told(id).await?.ok_or_else(|| {
+    let told = records.told(id).await?.ok_or_else(|| {
         let detail = format!("this node has no access report for transaction {id}");
         ApiError::new(codes::UNKNOWN_READING, detail)
     })?;

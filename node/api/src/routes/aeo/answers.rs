@@ -18,7 +18,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::names::OperatorDetailsAnswer;
-use crate::{model::AsKnownExt, routes::register::withheld};
+use crate::{model::AsKnownExt, routes::register::withholdings};
 
 /// The public part of an authorization as recorded.
 #[derive(Debug, Serialize, ToSchema)]
@@ -29,7 +29,7 @@ pub(crate) struct AuthorizationAnswer {
     member: String,
     /// The member's authorization number.
     number: String,
-    /// First day (UTC) of validity; after a renewal, that of the period.
+    /// First day (UTC) of validity. After a renewal, this is the first day of the renewed period.
     #[schema(format = Date)]
     valid_from: String,
     #[serde(flatten)]
@@ -145,7 +145,7 @@ impl StandingAnswer {
         StandingAnswer {
             issuer_left_ms: removals.removed_ms(&standing.authorization.member, as_of.known_ms),
             own: own_standing(status, &standing),
-            withheld_by: withheld::by_partners(removals, &standing, as_of.times()),
+            withheld_by: withholdings::by_partners(removals, &standing, as_of.times()),
             authorization: standing.authorization.into(),
             standing: status.into(),
             in_force: status == Standing::Valid.name(),
@@ -244,7 +244,7 @@ pub(crate) struct PendingAnswer {
 }
 
 impl PendingAnswer {
-    /// As of ledger time `time_ms`.
+    /// Converts a proposal. The ledger time `time_ms` determines whether it has expired.
     pub(crate) fn at(pending: PendingAction, time_ms: u64) -> PendingAnswer {
         PendingAnswer {
             operator: pending.operator.to_hex(),
@@ -298,7 +298,8 @@ struct PeriodAnswer {
 }
 
 impl AliasAnswer {
-    /// As known at a ledger time; `None` if it was not declared yet.
+    /// Converts an alias as the ledger knew it at `at_ms`. Returns `None` if the alias was not
+    /// declared yet.
     pub(crate) fn as_known(alias: Alias, at_ms: u64) -> Option<AliasAnswer> {
         let in_force = alias.mode_at(at_ms).is_some();
         let known = alias.periods.into_iter().filter(|period| period.from_ms <= at_ms);
@@ -453,8 +454,8 @@ pub(crate) struct AeoPayload {
 }
 
 impl AeoPayload {
-    /// Of an event of a block with ledger time `time_ms`; empty for events of other contracts, and
-    /// for those of versions that this node does not know.
+    /// Decodes an event from a block with the ledger time `time_ms`. The payload is empty if the
+    /// event comes from another contract, or from a contract version that this node does not know.
     pub(crate) fn decode(event: &Event, time_ms: u64) -> AeoPayload {
         let mut payload = AeoPayload::default();
         if event.contract != aeo::CONTRACT {
@@ -480,7 +481,7 @@ impl AeoPayload {
                     is_implied: false,
                 };
                 payload.withholding =
-                    cbor::decode(bytes).ok().map(|it| withheld::answer(&recorded(it)));
+                    cbor::decode(bytes).ok().map(|it| withholdings::answer(&recorded(it)));
             }
             _ => {
                 let transition = cbor::decode::<Transition>(bytes).ok();
@@ -491,7 +492,6 @@ impl AeoPayload {
     }
 }
 
-/// Texts of named values.
 fn names<T: ToString>(values: &[T]) -> Vec<String> {
     values.iter().map(ToString::to_string).collect()
 }

@@ -18,7 +18,7 @@ use crate::{
     extender::{Naming, Snapshot},
     http::extract::{ApiPath, ApiQuery},
     model::{AsKnownExt, AsOfExt, ConsistencyParam},
-    routes::{common::times, register::withheld},
+    routes::{common::times, register::withholdings},
     state::AppState,
 };
 
@@ -72,7 +72,7 @@ pub(crate) async fn eligibility(
 ) -> Result<Json<EligibilityAnswer>, ApiError> {
     let node = state.node.clone();
     let as_of = times::as_of(params.date.as_deref(), params.known.as_deref())?;
-    let asked = json!({ "member": member, "number": number });
+    let audit_details = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
     let (standing, at) = by_number(&*node, query, params.consistency).await?;
     // All further queries use the same two times, whatever the ledger records meanwhile.
@@ -86,9 +86,9 @@ pub(crate) async fn eligibility(
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
     let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
-    reading.record(asked, at.height, 1)?;
+    reading.record(audit_details, at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
-    let withheld = withheld::in_force(&removals, &standing, &[], [], &party, as_of);
+    let withheld = withholdings::in_force(&removals, &standing, &[], [], &party, as_of);
     Ok(Json(EligibilityAnswer {
         arrangements,
         withheld,

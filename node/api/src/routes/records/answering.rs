@@ -1,4 +1,4 @@
-//! The answer to a person's request for access: the rows of the file that is sent to that person.
+//! The answer to a data subject's access request: the rows of the file that is sent to that person.
 
 use jiff::Timestamp;
 use precinto_protocol::agreements::Onward;
@@ -10,10 +10,11 @@ use crate::{Holder, ports::records::Mentioning};
 pub(super) const COLUMNS: [&str; 8] =
     ["type", "owner", "record", "version", "state", "recorded", "item", "value"];
 
-/// The field of a control result with the reasons for the selection.
+/// The field of a control result that says why the consignment was selected.
 const SELECTION: &str = "selection";
 
-/// What the supervisor has chosen to add to the member's own records.
+/// The data that the answer includes: always the records of `member`, plus the partners' records
+/// (`owners`) and the reasons for selection if the supervisor chose to add them.
 pub(super) struct Scope<'a> {
     pub(super) member: &'a str,
     pub(super) owners: Vec<&'a str>,
@@ -21,7 +22,7 @@ pub(super) struct Scope<'a> {
 }
 
 impl Scope<'_> {
-    /// Whether the answer has a member's records and entries.
+    /// Whether the answer includes the records and the ledger entries of `owner`.
     pub(super) fn includes(&self, owner: &str) -> bool {
         owner == self.member || self.owners.contains(&owner)
     }
@@ -48,7 +49,7 @@ impl Scope<'_> {
         let (number, recorded) = filing.unwrap_or_default();
         let version = [number, state.into(), recorded];
         let mut rows: Vec<_> = facts.into_iter().map(|it| row(&version, it)).collect();
-        // Deliveries and reads are of the record, not of one version.
+        // Deliveries and reads belong to the whole record, so the version's cells stay empty.
         rows.extend(holders.iter().flat_map(delivery).map(|it| row(&Default::default(), it)));
         AnswerPart { rows, left_out, onward }
     }
@@ -74,7 +75,7 @@ fn add_fields(pointer: String, value: &Value, all: &mut Vec<(String, String)>) {
     }
 }
 
-/// Returns a delivery and its reads, each as an item and its value.
+/// Describes a delivery and the holder's reads, as cells for the columns `item` and `value`.
 fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
     let Holder { member, node, agreement, given_ms, destroyed_ms, replaced, readers, .. } = holder;
     let replaced = replaced.map(|it| {

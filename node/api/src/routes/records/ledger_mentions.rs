@@ -1,5 +1,5 @@
-//! The ledger's entries on the firms that a person's request has found: their authorizations, and
-//! the withholdings of their benefits.
+//! Collects the ledger's entries about the firms that match a data subject's request: their
+//! authorizations, and the withholdings of their benefits.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use crate::{
     state::AppState,
 };
 
-/// Facts, each as an item and its value.
+/// Pairs of cells for the columns `item` and `value`.
 type Facts = Vec<(&'static str, String)>;
 
 /// One entry of the ledger.
@@ -29,7 +29,7 @@ struct Entry {
     private: Facts,
 }
 
-/// Returns the entries on some firms.
+/// Returns the ledger's entries about `firms`.
 pub(super) async fn of_firms(
     state: &AppState,
     firms: &[Firm],
@@ -61,10 +61,15 @@ pub(super) async fn of_firms(
 
 async fn history(
     state: &AppState,
-    of: &Authorization,
+    authorization: &Authorization,
     scope: &Scope<'_>,
 ) -> Result<LedgerMention, ApiError> {
-    let key = [HISTORY, of.operator.as_bytes(), of.member.as_bytes(), of.number.as_bytes()];
+    let key = [
+        HISTORY,
+        authorization.operator.as_bytes(),
+        authorization.member.as_bytes(),
+        authorization.number.as_bytes(),
+    ];
     let (_, mut log) = state.node.record_log(CONTRACT, key.map(<[u8]>::to_vec).into(), 0).await?;
     log.reverse();
     let mut entries = Vec::new();
@@ -77,7 +82,7 @@ async fn history(
             private: Vec::new(),
         });
     }
-    Ok(mention("authorization", &of.member, of, entries, scope))
+    Ok(mention("authorization", &authorization.member, authorization, entries, scope))
 }
 
 fn change_facts(change: &Transition) -> Facts {
@@ -97,9 +102,13 @@ fn change_facts(change: &Transition) -> Facts {
     ]
 }
 
-/// The grounds can reveal an investigation, so the answer has them only together with the reasons
-/// for selection.
-fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>) -> LedgerMention {
+/// Describes one party's withholding decisions on an operator. The grounds can reveal an
+/// investigation, so they are included only if `scope` includes the reasons for selection.
+fn decisions(
+    log: &[RecordedWithholding],
+    authorization: &Authorization,
+    scope: &Scope<'_>,
+) -> LedgerMention {
     let mut entries = Vec::new();
     let mut places = Vec::new();
     for RecordedWithholding { recorded_ms, decision, .. } in log {
@@ -120,7 +129,7 @@ fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>)
         entries.push(Entry { recorded_ms: *recorded_ms, public, private });
         places.push(place);
     }
-    let mut mention = mention("withholding", &log[0].decision.party, of, entries, scope);
+    let mut mention = mention("withholding", &log[0].decision.party, authorization, entries, scope);
     mention.erasable_grounds = places.contains(&Place::Private);
     mention.permanent_grounds = places.contains(&Place::Ledger);
     if !scope.selection && places.iter().any(|it| *it != Place::Unavailable) {
@@ -132,15 +141,21 @@ fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>)
 fn mention(
     kind: &'static str,
     member: &str,
-    of: &Authorization,
+    authorization: &Authorization,
     entries: Vec<Entry>,
     scope: &Scope<'_>,
 ) -> LedgerMention {
     let mut rows = Vec::new();
     for (version, entry) in (1u32..).zip(&entries) {
         for (state, facts) in [("ledger", &entry.public), ("private", &entry.private)] {
-            let start =
-                [kind, member, &of.number, &version.to_string(), state, &time(entry.recorded_ms)];
+            let start = [
+                kind,
+                member,
+                &authorization.number,
+                &version.to_string(),
+                state,
+                &time(entry.recorded_ms),
+            ];
             let start = start.map(str::to_owned);
             let stated = facts.iter().filter(|it| !it.1.is_empty());
             rows.extend(
@@ -152,8 +167,8 @@ fn mention(
     LedgerMention {
         kind: kind.into(),
         member: member.into(),
-        issuer: of.member.clone(),
-        number: of.number.clone(),
+        issuer: authorization.member.clone(),
+        number: authorization.number.clone(),
         entries: entries.len(),
         recorded_ms: entries.last().map_or(0, |it| it.recorded_ms),
         erasable_grounds: false,

@@ -94,13 +94,12 @@ pub(crate) async fn find(
     let is_excluded = |firm: &Firm| excluded.iter().any(|it| firm.has(it.0, &it.1, &tag));
     let all = firms::mentioned(&state, &caller, &operators, &query).await?;
     let (namesakes, firms): (Vec<_>, Vec<_>) = all.into_iter().partition(is_excluded);
-    let keeper = &state.records;
     let query = query.with_firms(&firms, &namesakes, Arc::new(tag));
     let mappings = match from {
         Hash::ZERO => mappings::mentioning(state.clone(), query.clone()).await?,
         _ => Vec::new(),
     };
-    let page = keeper.mentions(query, from).await?;
+    let page = state.records.mentions(query, from).await?;
     let owners = params.include_owners.iter().flat_map(|it| it.split(',')).map(str::trim);
     let member = state.node.member();
     let scope = Scope {
@@ -115,17 +114,17 @@ pub(crate) async fn find(
     let mut records: Vec<_> = page.found.iter().map(|it| it.record.clone()).collect();
     records.sort();
     records.dedup();
-    // The query names a person, so the trail has what was found instead.
+    // The query is personal data, so the audit trail records the ids of the results instead.
     let ids: Vec<_> = records.iter().map(|it| it.id.to_string()).collect();
-    let mut asked = json!({ "records": ids });
+    let mut audit_details = json!({ "records": ids });
     let included =
         records.iter().map(|it| it.owner.as_str()).filter(|it| scope.owners.contains(it));
     let included: BTreeSet<_> = included.chain(scope.selection.then_some("selection")).collect();
     if !included.is_empty() {
-        asked["included"] = json!(included);
+        audit_details["included"] = json!(included);
     }
-    reading.record(asked, None, page.found.len())?;
-    keeper.note_reads(Reader::of(&caller), Content::Document, records).await?;
+    reading.record(audit_details, None, page.found.len())?;
+    state.records.note_reads(Reader::of(&caller), Content::Document, records).await?;
     let mentions =
         page.found.into_iter().map(|it| mention_answer(it, &scope)).collect::<Result<_, _>>()?;
     Ok(Json(MentionsAnswer {
@@ -139,7 +138,7 @@ pub(crate) async fn find(
     }))
 }
 
-/// Deprecated: lists the mentions of a name in the URL, which proxies may log.
+/// Deprecated: lists mentions, but takes the name in the URL, which proxies may log.
 ///
 /// `POST /v1/mentions` replaces this operation.
 #[utoipa::path(

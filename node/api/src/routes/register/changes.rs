@@ -1,5 +1,5 @@
-//! Announcements of what authorizations lost or gained, of partners' results and of agreements,
-//! until the caller dismisses them.
+//! Lists an account's notifications: changes of status and eligibility, partners' control results,
+//! and changes of agreements. Each stays listed until the account dismisses it.
 
 use std::collections::BTreeSet;
 
@@ -24,15 +24,15 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use super::{
-    Reader,
+    RegisterReader,
     notices::{
         open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
         open_withholdings,
     },
-    results::{OpenResults, named_holder, open_results, show},
+    results::{OpenResults, named_holder, open_results, record_shown},
     rows::Rows,
     watch,
-    withheld::Case,
+    withholdings::WithholdingHistory,
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -48,27 +48,27 @@ use crate::{
     state::AppState,
 };
 
-/// How far back an account's first look goes.
-const FIRST_LOOK_MS: u64 = 30 * DAY_MS;
+/// Length of the past period that an account's first request covers.
+const INITIAL_PERIOD_MS: u64 = 30 * DAY_MS;
 
 /// The changes to return.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ChangesParams {
-    /// Maximum number of changes, of withholdings, of results and of findings: up to 1000,
-    /// default 50. With 0, the response has only the counts, and reads no name.
+    /// Maximum length of each list (changes, withholdings, results and findings): up to 1000,
+    /// default 50. With 0, the response has only the counts, and the node reads no names.
     limit: Option<u32>,
 }
 
 /// Lists the changes of status and eligibility, and partners' results, that the caller has not
 /// dismissed.
 ///
-/// The list has the authorizations of all partners, and the member's own ones that the caller
-/// watches. Each change counts from the time at which it takes effect, and a scheduled loss also
-/// from its recording. The start or the end of an arrangement is one notice, and its end also a
-/// change of each watched operator. An account's first request goes back 30 days. The names and the
-/// findings in the response are reported to their owners as reads.
+/// The list covers the authorizations of all partners, and those of the caller's member that the
+/// caller watches. A change is listed once it takes effect. A scheduled loss is also listed as soon
+/// as it is recorded. The start or the end of an arrangement is a single notice, but the end also
+/// appears as a change of each watched operator. An account's first request covers the last 30
+/// days. The names and the findings in the response are reported to their owners as reads.
 #[utoipa::path(
     get, path = "/v1/aeo/changes", operation_id = "list_status_changes", tag = "aeo", params(ChangesParams),
     responses((status = 200, description = "The changes", body = ChangesAnswer)),
@@ -92,11 +92,11 @@ pub(crate) async fn list(
     let total_own_findings = own_findings.len();
     let signed = state.search.agreements().await?;
     let naming = if limit == 0 { Naming::Unneeded } else { Naming::Preferred };
-    let reader = Reader::new(&state, &caller, naming).await?;
+    let reader = RegisterReader::new(&state, &caller, naming).await?;
     let (height, time_ms) = reader.register.state();
     let own = state.node.member();
     let watch = state.watching.change(caller.name(), |watch| {
-        watch.seen_ms.get_or_insert(time_ms.saturating_sub(FIRST_LOOK_MS));
+        watch.seen_ms.get_or_insert(time_ms.saturating_sub(INITIAL_PERIOD_MS));
         Ok(())
     })?;
     let operators = watch::operators(&watch);
@@ -119,19 +119,30 @@ pub(crate) async fn list(
         )
     };
     let logs = open_withholdings(&view, &watch);
-    let cases = Vec::from_iter(logs.iter().take(limit).map(|it| Case::of(it, register, now)));
+    let histories =
+        Vec::from_iter(logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)));
     let total_withholdings = logs.len();
     let is_supervisor = caller.require(Role::Supervisor).is_ok();
     let logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
-    let extensions = Vec::from_iter(logs.iter().take(limit).map(|it| Case::of(it, register, now)));
+    let extensions =
+        Vec::from_iter(logs.iter().take(limit).map(|it| WithholdingHistory::of(it, register, now)));
     let total_extensions = logs.len();
     let decide = |change| {
-        let past = (register.backdated_ms(&change), open_losses(&view, &watch, &change));
+        let backdated_ms = register.backdated_ms(&change);
+        let losses = open_losses(&view, &watch, &change);
         let Change { authorization, lost, changed_ms, cause } = change;
         let all = register.reach(authorization.authorization.operator, &own, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
         let instead = all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
-        Some((verdict(authorization)?, instead, lost, (changed_ms, past), cause))
+        Some(OpenChange {
+            verdict: verdict(authorization)?,
+            valid_instead: instead,
+            lost,
+            cause,
+            changed_ms,
+            backdated_ms,
+            losses,
+        })
     };
     let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
     let standing = |it: Holder| {
@@ -145,13 +156,15 @@ pub(crate) async fn list(
         results.iter().map(|it| it.holders.iter().cloned().filter_map(standing).collect());
     let holders: Vec<Vec<_>> = holders.collect();
 
-    let lacks_names = reader.names.is_none() && super::reads_names(&caller);
+    let lacks_names = reader.names.is_none() && super::may_read_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
-    let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
-    let shown = shown.chain(cases.iter().chain(&extensions).flat_map(Case::shown));
+    let shown =
+        open.iter().flat_map(|it| it.valid_instead.iter().chain([&it.verdict.authorization]));
+    let shown =
+        shown.chain(histories.iter().chain(&extensions).flat_map(WithholdingHistory::shown));
     let named = findings.iter().chain(&own_findings).map(|it| &it.1).chain(&holders).flatten();
     let (names, removals) = reader.finish(shown.chain(named.map(|it| &it.0.authorization)));
-    let mut read = Vec::from_iter(results.iter().flat_map(|it| it.read()));
+    let mut read = Vec::from_iter(results.iter().flat_map(|it| it.readable_versions()));
     let documents = if read.is_empty() {
         Vec::new()
     } else {
@@ -162,19 +175,20 @@ pub(crate) async fn list(
     reading.record(
         names.audited(json!({ "findings": ids })),
         height,
-        open.len() + cases.len() + extensions.len() + ids.len(),
+        open.len() + histories.len() + extensions.len() + ids.len(),
     )?;
-    show(&state, &caller, read).await?;
+    record_shown(&state, &caller, read).await?;
     let has_findings = total_findings.is_some() && limit > 0;
     let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
-    let changes = open.into_iter().map(|(verdict, instead, lost, (changed_ms, past), cause)| {
-        let (backdated_ms, losses) = past;
+    let changes = open.into_iter().map(|change| {
+        let OpenChange { verdict, valid_instead, lost, cause, changed_ms, backdated_ms, losses } =
+            change;
         let watched = is_watched(&verdict.authorization);
         let (authorization, decision) = rows.verdict(verdict);
         let cause_name = cause.name();
         let CauseDetails { benefits, reason, scheduled } = cause_details(cause);
-        let valid_instead = instead.map(|it| rows.authorization(it));
+        let valid_instead = valid_instead.map(|it| rows.authorization(it));
         StatusChange {
             authorization,
             lost,
@@ -211,7 +225,7 @@ pub(crate) async fn list(
         total,
         watched,
         arrangements,
-        withholdings: cases.iter().map(|it| it.row(&rows)).collect(),
+        withholdings: histories.iter().map(|it| it.row(&rows)).collect(),
         total_withholdings,
         extensions: extensions.iter().map(|it| it.row(&rows)).collect(),
         total_extensions,
@@ -229,6 +243,18 @@ pub(crate) async fn list(
         changes_ms,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
+}
+
+/// The data for a [`StatusChange`], copied out of the register so that the register can be
+/// released.
+struct OpenChange {
+    verdict: Verdict,
+    valid_instead: Option<StandingAuthorization>,
+    lost: bool,
+    cause: Cause,
+    changed_ms: u64,
+    backdated_ms: Option<u64>,
+    losses: Vec<PastLoss>,
 }
 
 /// The fields of a [`StatusChange`] that depend on its cause.

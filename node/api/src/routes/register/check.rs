@@ -18,10 +18,10 @@ use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    Reader,
-    releasing::{not_recorded, provable},
-    rows::{Rows, audited, public, shown},
+    RegisterReader,
+    rows::{Rows, audit_summary, public_identifier, shown},
     spellings,
+    withholdings::release::{not_recorded, provable},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -39,7 +39,8 @@ use crate::{
     state::AppState,
 };
 
-/// Rows that one bundle of a proof covers, unless their histories are too long for that.
+/// Maximum number of rows in one bundle of a proof. The number is halved while a bundle is too
+/// large.
 const ROWS_PER_PART: usize = 500;
 
 /// A list of operators.
@@ -69,8 +70,8 @@ pub(crate) struct CheckForm {
     known: Option<String>,
 }
 
-/// What a row of a manifest says about one operator. All parts must fit the operator, or else the
-/// row gets no decision.
+/// One operator, as a row of a manifest describes it. The row gets a decision only if all its parts
+/// match the same operator.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct EntryForm {
@@ -90,16 +91,16 @@ pub(crate) struct EntryForm {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct CheckParams {
-    /// One file proves the list. To prove an earlier response, pass its `effective_ms` as `date`,
-    /// and its `known_ms` as `known`.
+    /// Return one proof file for the whole list. To prove an earlier response, pass its
+    /// `effective_ms` as `date`, and its `known_ms` as `known`.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// With `proof`, `true`: disclose from the issuers' private `aeo` records the legal name of
-    /// each deciding authorization's holder, and the identifier that the entry spells. Verifiers
-    /// before release 0.4 refuse such a file.
+    /// `true`: the proof also discloses two fields of the issuer's private `aeo` record for each
+    /// deciding authorization: the holder's legal name, and the identifier that the entry contains.
+    /// Applies only with `proof`. Verifiers before release 0.4 refuse such a file.
     #[serde(default)]
     names: bool,
-    /// `true`: add `findings` to the rows. A proof has none.
+    /// `true`: add `findings` to the rows. A proof never contains findings.
     #[serde(default)]
     findings: bool,
 }
@@ -150,7 +151,7 @@ pub(crate) async fn check(
     let requested = times::in_body(form.date.as_deref(), form.known.as_deref())?;
     let _slot = state.checks.acquire().await;
     let (reader, mut results, inquiry, height, as_of) = loop {
-        let reader = Reader::new(&state, &caller, Naming::Required).await?;
+        let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
         let as_of = reader.as_of(requested);
         let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
         inquiry.aeo_type = aeo_type;
@@ -158,18 +159,18 @@ pub(crate) async fn check(
         let height = reader.register.state().0;
         let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
         let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
-        if !reader.learns(&state, results.iter().collect()).await {
+        if !reader.learn_links(&state, results.iter().collect()).await {
             break (reader, results, inquiry, height, as_of);
         }
     };
     let (reader, decisions) = spellings::apply(&state, reader, &mut results, &inquiry).await?;
-    let asked = audited(results.iter().flat_map(shown));
+    let audit_details = audit_summary(results.iter().flat_map(shown));
     let texts = entries.iter().map(|it| it.text().to_owned());
     let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
         check_provable(&reader, &results, &inquiry)?;
-        // Even without a name in the proof, a match by a private record discloses whose record that
-        // is.
+        // A match through a private record reveals which operator the record describes. It
+        // therefore counts as a read, even if the proof contains no names.
         let has_names = params.names && format != ProofParam::Bare;
         let private = results
             .iter()
@@ -178,16 +179,16 @@ pub(crate) async fn check(
         let read: Vec<_> =
             private.flat_map(shown).chain(deciding.map(|it| &it.authorization)).cloned().collect();
         let rows =
-            texts.into_iter().zip(results).map(|it| to_prove(it, &reader.register)).collect();
+            texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
         let (names, _) = reader.finish(read.iter());
-        reading.record(names.audited(asked), height, None)?;
+        reading.record(names.audited(audit_details), height, None)?;
         let names = Some(names.report(&state, &caller).await?).filter(|_| has_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let has_names = reader.names.is_some();
     let unnamed = reader.register.unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
-    reading.record(names.audited(asked), height, results.len())?;
+    reading.record(names.audited(audit_details), height, results.len())?;
     let counts = match params.findings {
         true => state.feed.findings.count(&caller, &results).await?,
         false => vec![None; results.len()],
@@ -204,23 +205,29 @@ pub(crate) async fn check(
     let unpermitted = state.feed.findings.unpermitted(params.findings).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
-    // A vector takes the many small writes of a long list faster than the buffer of `axum::Json`.
+    // Serializing a long list makes many small writes, which are faster into a `Vec` than into the
+    // buffer of `axum::Json`.
     let body = serde_json::to_vec(&answer).expect("the answer has only text as keys");
     Ok(([(CONTENT_TYPE, "application/json")], body).into_response())
 }
 
-/// Refuses results of which a verifier would find a withheld one eligible.
-fn check_provable(reader: &Reader, results: &[Checked], inquiry: &Inquiry) -> Result<(), ApiError> {
+/// Fails if the proof would show a withheld operator as eligible. That happens when the ledger has
+/// no entry for the extension of a withholding.
+fn check_provable(
+    reader: &RegisterReader,
+    results: &[Checked],
+    inquiry: &Inquiry,
+) -> Result<(), ApiError> {
     let removals = provable(&reader.removals);
     for checked in results.iter().filter(|it| it.reason() == "withheld") {
         let Some(verdict) = &checked.verdict else { continue };
-        let asked = Vec::from_iter(checked.subjects.iter().map(|it| it.0));
+        let queried = Vec::from_iter(checked.subjects.iter().map(|it| it.0));
         let reach = |tag: &Hash| reader.register.reach(*tag, &inquiry.party, inquiry.as_of);
         let reached = match checked.matched {
             Match::Number => vec![verdict.authorization.clone()],
-            _ => asked.iter().flat_map(reach).collect(),
+            _ => queried.iter().flat_map(reach).collect(),
         };
-        let proven = inquiry.verdict_for(&asked, &reached, reader.register.mras(), &removals);
+        let proven = inquiry.verdict_for(&queried, &reached, reader.register.mras(), &removals);
         if let Some(due) = proven.filter(|it| it.is_due()) {
             return Err(not_recorded(&due.authorization));
         }
@@ -228,13 +235,18 @@ fn check_provable(reader: &Reader, results: &[Checked], inquiry: &Inquiry) -> Re
     Ok(())
 }
 
-/// The row of a proof, the operators that its subjects' aliases mean, and the deciding
-/// authorization.
-type ToProve = (ListRow, Vec<Hash>, Option<(String, String)>);
+/// A row of a list proof, with the keys of the data that proves it.
+struct ProofRow {
+    row: ListRow,
+    /// The operators to which the aliases among the row's subjects refer.
+    alias_targets: Vec<Hash>,
+    /// The issuer and the number of the authorization on which the decision is based.
+    deciding: Option<(String, String)>,
+}
 
-fn to_prove((entry, checked): (String, Checked), register: &Register) -> ToProve {
+fn proof_row((entry, checked): (String, Checked), register: &Register) -> ProofRow {
     let deciding = checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
-    let meanings = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
+    let alias_targets = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
     let only = checked
         .verdict
         .filter(|_| checked.matched == Match::Number)
@@ -242,10 +254,13 @@ fn to_prove((entry, checked): (String, Checked), register: &Register) -> ToProve
     let mut row = ListRow::default();
     row.entry = entry;
     row.matched = checked.matched.name().into();
-    row.subjects =
-        checked.subjects.into_iter().map(|it| ListSubject::new(it.0, it.1.map(public))).collect();
+    row.subjects = checked
+        .subjects
+        .into_iter()
+        .map(|it| ListSubject::new(it.0, it.1.map(public_identifier)))
+        .collect();
     row.only = only.map(|it| (it.member, it.number));
-    (row, meanings, deciding)
+    ProofRow { row, alias_targets, deciding }
 }
 
 /// The header that warns of content which the proof's recipient may not be meant to read.
@@ -256,7 +271,7 @@ async fn prove(
     state: &AppState,
     format: ProofParam,
     inquiry: Inquiry,
-    mut rows: Vec<ToProve>,
+    mut rows: Vec<ProofRow>,
     names: &Names,
 ) -> Result<Response, ApiError> {
     let mut list = ListProof::new(inquiry);
@@ -264,22 +279,22 @@ async fn prove(
     while !rows.is_empty() {
         let part = &rows[..size.min(rows.len())];
         let tags: BTreeSet<Hash> =
-            part.iter().flat_map(|it| &it.0.subjects).map(|it| it.tag).collect();
-        let meanings = part.iter().flat_map(|it| it.1.iter().copied());
-        let what = proof::of_list(&tags, meanings);
+            part.iter().flat_map(|it| &it.row.subjects).map(|it| it.tag).collect();
+        let alias_targets = part.iter().flat_map(|it| it.alias_targets.iter().copied());
+        let selection = proof::of_list(&tags, alias_targets);
         let count = part.len();
         let deciding: Vec<_> =
-            part.iter().filter_map(|it| Some((it.2.as_ref()?, &*it.0.entry))).collect();
+            part.iter().filter_map(|it| Some((it.deciding.as_ref()?, &*it.row.entry))).collect();
         match proof::with_details(
             &*state.node,
             format,
-            what,
+            selection,
             names.disclose(state, deciding).await?,
         )
         .await
         {
             Ok((bundle, details)) => list.push_with_details(
-                rows.drain(..count).map(|it| it.0).collect(),
+                rows.drain(..count).map(|it| it.row).collect(),
                 bundle,
                 details,
             ),

@@ -13,8 +13,8 @@ use serde_json::{Value, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    Reader,
-    rows::{Rows, audited, shown},
+    RegisterReader,
+    rows::{Rows, audit_summary, shown},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -35,10 +35,10 @@ use crate::{
     state::AppState,
 };
 
-/// Findings that one declaration gets.
+/// Maximum number of findings that the response lists for one declaration.
 const MAX_FINDINGS: usize = 5;
 
-/// What the response adds.
+/// The optional parts of the response.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -72,9 +72,9 @@ struct DeclarationEligibility {
     effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.
     operators: Vec<OperatorEligibility>,
-    /// With `findings=true`: up to five serious findings, of the last 90 days on its exporter or
-    /// importer, or of the last 30 days in its container. Those with the same HS subheading come
-    /// first, then the newest.
+    /// With `findings=true`: up to five serious findings. A finding matches if it is from the last
+    /// 90 days and names the exporter or the importer, or is from the last 30 days and names the
+    /// container. Findings with the same HS subheading come first, then the newest.
     findings: Option<Vec<MatchedFinding>>,
     /// With `findings=true`: the number of such findings, including those beyond five.
     total_findings: Option<usize>,
@@ -88,21 +88,34 @@ struct DeclarationEligibility {
     warnings: Vec<FaultAnswer>,
 }
 
-/// A valid declaration: its reference, its time of acceptance, and each operator's role and result.
-struct Declared(String, u64, Vec<(String, Option<(SupplyChainRole, Checked)>)>);
+/// A valid declaration with the results for its operators.
+struct CheckedDeclaration {
+    reference: String,
+    /// The time of acceptance.
+    effective_ms: u64,
+    operators: Vec<CheckedOperator>,
+}
 
-fn results(declared: &[Result<Declared, Vec<Fault>>]) -> impl Iterator<Item = &Checked> {
-    let operators = declared.iter().flatten().flat_map(|it| &it.2);
-    operators.filter_map(|it| Some(&it.1.as_ref()?.1))
+struct CheckedOperator {
+    /// The operator's role in the declaration.
+    role: String,
+    /// `None` if the role or the identifier's scheme cannot be checked.
+    checked: Option<(SupplyChainRole, Checked)>,
+}
+
+fn results(declared: &[Result<CheckedDeclaration, Vec<Fault>>]) -> impl Iterator<Item = &Checked> {
+    let operators = declared.iter().flatten().flat_map(|it| &it.operators);
+    operators.filter_map(|it| Some(&it.checked.as_ref()?.1))
 }
 
 /// Checks the MRA eligibility of every operator in declarations, at the time of their acceptance.
 ///
-/// The body is that of `/v1/analytics/score`, and no model is needed. The scheme `tin` also takes a
-/// national tax number with its country in front, and the scheme `aeo` an authorization number. A
-/// declarant is checked as a broker, and a courier as a parcel operator. An invalid identifier or
-/// code gives only `warnings`. Any other invalid declaration gets `faults` in a list, and is
-/// refused with `invalid-field` alone. The node stores no declaration.
+/// The request body is the same as for `/v1/analytics/score`, but no model is needed. The scheme
+/// `tin` also accepts a national tax number with its country in front, and the scheme `aeo` accepts
+/// an authorization number. A declarant is checked as a broker, and a courier as a parcel operator.
+/// An invalid identifier or code causes only `warnings`. After any other validation error, a
+/// declaration in a list gets `faults`, and a single declaration is refused with `invalid-field`.
+/// The node stores no declaration.
 #[utoipa::path(
     post, path = "/v1/aeo/eligibility", operation_id = "check_declarations", tag = "aeo", params(DeclarationsParams), request_body = ScoreForm,
     responses((status = 200, description = "The results", body = DeclarationsEligibility)),
@@ -118,26 +131,26 @@ pub(crate) async fn check(
     let is_single = list.is_none();
     let texts = list.unwrap_or_else(|| vec![body]);
     check_count(texts.len())?;
-    let (read, warnings): (Vec<_>, Vec<_>) = texts.iter().map(|it| read(it.get())).unzip();
+    let (read, warnings): (Vec<_>, Vec<_>) = texts.iter().map(|text| parse(text.get())).unzip();
     if let (true, Some(Err(faults))) = (is_single, read.first()) {
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
     }
     let _slot = state.checks.acquire().await;
     let matches = match params.findings {
-        true => Some(matches(&state, &caller, &read).await?),
+        true => Some(matching_findings(&state, &caller, &read).await?),
         false => None,
     };
     let party = state.node.member();
     let (reader, declared, (height, time_ms)) = loop {
-        let reader = Reader::new(&state, &caller, Naming::Required).await?;
+        let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
         let at = reader.register.state();
         let check = |checker: &Checker<'_>, index: usize| {
             let declaration = read[index].as_ref().map_err(Clone::clone);
             declaration.map(|it| check_one(checker, it, (&party, at.1)))
         };
         let (reader, declared) = reader.check_all(&state, 0..read.len(), check).await?;
-        if !reader.learns(&state, results(&declared).collect()).await {
+        if !reader.learn_links(&state, results(&declared).collect()).await {
             break (reader, declared, at);
         }
     };
@@ -146,24 +159,24 @@ pub(crate) async fn check(
     let refused = declared.iter().filter(|it| it.is_err()).count();
     let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
     let matched = Vec::from_iter(matched);
-    let mut asked = names.audited(audited(all_shown()));
+    let mut audit_details = names.audited(audit_summary(all_shown()));
     if params.findings {
-        asked["findings"] = matched.len().into();
+        audit_details["findings"] = matched.len().into();
     }
-    reading.record(asked, height, declared.len() - refused)?;
+    reading.record(audit_details, height, declared.len() - refused)?;
     if !matched.is_empty() {
-        super::results::show(&state, &caller, matched).await?;
+        super::results::record_shown(&state, &caller, matched).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
-    let answer = |declared: Result<Declared, Vec<Fault>>| match declared {
+    let answer = |declared: Result<CheckedDeclaration, Vec<Fault>>| match declared {
         Err(faults) => DeclarationEligibility {
             faults: faults.into_iter().map(Into::into).collect(),
             ..Default::default()
         },
-        Ok(Declared(reference, effective_ms, operators)) => {
+        Ok(CheckedDeclaration { reference, effective_ms, operators }) => {
             rows.as_of.effective_ms = effective_ms;
-            let operator = |(role, checked): (String, Option<(SupplyChainRole, Checked)>)| {
+            let operator = |CheckedOperator { role, checked }| {
                 let (checked_as, result) =
                     checked.map(|it| (it.0.name().to_owned(), rows.checked(it.1))).unzip();
                 OperatorEligibility { role, checked_as, result }
@@ -198,9 +211,9 @@ pub(crate) async fn check(
     }))
 }
 
-/// Reads a declaration, and returns it with the invalid values on which no other operator's result
-/// depends.
-fn read(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
+/// Parses a declaration, and returns the result with its warnings. Validation errors become
+/// warnings if each concerns a single value, and so cannot affect the result for another operator.
+fn parse(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
     let is_local = |it: &Fault| {
         [CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm].contains(&it.code)
@@ -217,8 +230,9 @@ fn read(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
     }
 }
 
-/// Returns the number of each declaration's findings, and the first of them.
-async fn matches(
+/// Returns, for each declaration, the number of matching findings and the first [`MAX_FINDINGS`] of
+/// them.
+async fn matching_findings(
     state: &AppState,
     caller: &Caller,
     declarations: &[Result<Value, Vec<Fault>>],
@@ -241,7 +255,7 @@ fn check_one(
     checker: &Checker<'_>,
     declaration: &Value,
     (party, recorded_ms): (&str, u64),
-) -> Declared {
+) -> CheckedDeclaration {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let effective_ms =
         parse_time(&text(&declaration["accepted"])).expect("the schema checks the time");
@@ -254,17 +268,13 @@ fn check_one(
             other => other.parse().ok(),
         };
         let stated = inquiry.role.zip(text(&operator["scheme"]).parse().ok());
-        (
-            role,
-            stated.map(|(role, scheme)| {
-                (
-                    role,
-                    checker.check(text(&operator["value"]).as_str().into(), Some(scheme), &inquiry),
-                )
-            }),
-        )
+        let checked = stated.map(|(role, scheme)| {
+            let identifier = text(&operator["value"]);
+            (role, checker.check(identifier.as_str().into(), Some(scheme), &inquiry))
+        });
+        CheckedOperator { role, checked }
     };
     let operators =
         declaration["operators"].as_array().into_iter().flatten().map(operator).collect();
-    Declared(text(&declaration["reference"]), effective_ms, operators)
+    CheckedDeclaration { reference: text(&declaration["reference"]), effective_ms, operators }
 }

@@ -8,8 +8,8 @@ use utoipa::ToSchema;
 
 use super::{
     notices::{agreement_key, cause_key, key, mra_key},
-    results::{finding_key, listed_key, open_results},
-    withheld,
+    results::{finding_key, findings_list_key, open_results},
+    withholdings,
 };
 use crate::{
     access::auth::Caller,
@@ -27,13 +27,13 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DismissForm {
-    /// Single changes.
+    /// Individual changes of authorizations to dismiss.
     #[serde(default)]
     changes: Vec<DismissedChange>,
-    /// Single changes of arrangements.
+    /// Individual changes of arrangements to dismiss.
     #[serde(default)]
     arrangements: Vec<DismissedArrangement>,
-    /// Single entries of `results`, `findings` or `own_findings`.
+    /// Individual entries of `results`, `findings` or `own_findings` to dismiss.
     findings: Option<Vec<DismissedFinding>>,
     /// With `until_ms`: dismiss every entry of `results` that was recorded by then.
     #[serde(default)]
@@ -44,9 +44,9 @@ pub(crate) struct DismissForm {
     /// Partners' withholdings and liftings. `until_ms` never dismisses them.
     #[serde(default)]
     withholdings: Vec<DismissedWithholding>,
-    /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has
-    /// seen. Without `findings`, also every entry of the response's `findings` that was recorded by
-    /// then; `results` keeps those entries.
+    /// Dismiss every change up to this ledger time. Pass the `time_ms` of the response that the
+    /// caller has seen. If this request has no `findings`, the entries of that response's
+    /// `findings` up to this time are dismissed too, but they remain in `results`.
     until_ms: Option<u64>,
 }
 
@@ -87,8 +87,8 @@ struct DismissedFinding {
     id: String,
     /// Time at which the ledger recorded the version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Whether the document was awaited. The result is then announced again when the document
-    /// arrives.
+    /// Whether the document had not arrived yet. If so, the result is announced again when the
+    /// document arrives.
     #[serde(default)]
     awaited: bool,
 }
@@ -129,18 +129,19 @@ pub(crate) async fn dismiss(
     ApiJson(form): ApiJson<DismissForm>,
 ) -> Result<StatusCode, ApiError> {
     let newest = AsOf::newest(&*state.node).await?;
-    // A later time would hide changes that nobody has seen.
-    let past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
+    // Refuse a future time, which would hide changes that the caller has not seen.
+    let require_past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
         true => Ok(time_ms),
         false => Err(ApiError::field(name, format!("is after the ledger's time, {now_ms}"))),
     };
-    let until_ms = form.until_ms.map(|it| past("until_ms", it, newest.time_ms)).transpose()?;
+    let until_ms =
+        form.until_ms.map(|it| require_past("until_ms", it, newest.time_ms)).transpose()?;
     let mut seen = Vec::new();
     for DismissedFinding { member, id, recorded_ms, awaited } in form.findings.iter().flatten() {
         let key = key(fields::bounded("member", member)?, fields::bounded("id", id)?);
         seen.push((
             key,
-            Notice::stamp(past("recorded_ms", *recorded_ms, newest.time_ms)?, *awaited),
+            Notice::stamp(require_past("recorded_ms", *recorded_ms, newest.time_ms)?, *awaited),
         ));
     }
     for DismissedAgreement { agreement, partner, changed_ms } in &form.agreements {
@@ -148,13 +149,13 @@ pub(crate) async fn dismiss(
             fields::bounded("agreement", agreement)?,
             fields::bounded("partner", partner)?,
         );
-        seen.push((key, past("changed_ms", *changed_ms, newest.time_ms)?));
+        seen.push((key, require_past("changed_ms", *changed_ms, newest.time_ms)?));
     }
     if form.all_results && until_ms.is_none() {
         return Err(ApiError::field("all_results", "requires until_ms"));
     }
     if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none() || form.all_results) {
-        // Findings that the node cannot list were not shown either.
+        // If the node cannot list the findings, the caller has not seen them, so none is dismissed.
         let open = open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
         let open = open.unwrap_or_default();
         if form.all_results {
@@ -163,7 +164,7 @@ pub(crate) async fn dismiss(
             }
         } else {
             let shown = open.on_authorizations.iter().filter(|it| it.0.recorded_ms <= until_ms);
-            seen.extend(shown.map(|it| (listed_key(&it.0), it.0.recorded_ms)));
+            seen.extend(shown.map(|it| (findings_list_key(&it.0), it.0.recorded_ms)));
         }
     }
     let removals = match form.withholdings.is_empty() {
@@ -177,7 +178,7 @@ pub(crate) async fn dismiss(
             let found = withholdings.deciding(&fields::hash("operator", operator)?, party, then);
             let unknown = || ApiError::field("withholdings", "names no recorded decision");
             let found = found.ok_or_else(unknown)?;
-            let seen_ms = watch.withholdings.entry(withheld::key(found)).or_default();
+            let seen_ms = watch.withholdings.entry(withholdings::key(found)).or_default();
             *seen_ms = found.recorded_ms.max(*seen_ms);
         }
         for DismissedChange { member, number, cause, changed_ms } in &form.changes {
@@ -193,12 +194,12 @@ pub(crate) async fn dismiss(
                 }
             };
             let seen_ms = watch.dismissed.entry(key).or_default();
-            *seen_ms = past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+            *seen_ms = require_past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
         }
         for DismissedArrangement { mra, partner, changed_ms } in &form.arrangements {
             let key = mra_key(fields::bounded("mra", mra)?, fields::bounded("partner", partner)?);
             let seen_ms = watch.dismissed.entry(key).or_default();
-            *seen_ms = past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+            *seen_ms = require_past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
         }
         for (key, recorded_ms) in seen {
             let seen_ms = watch.findings.entry(key).or_default();

@@ -21,7 +21,7 @@ use crate::{
     state::AppState,
 };
 
-/// Findings that one response lists.
+/// Maximum number of findings in one response.
 const MAX_LISTED: usize = 20;
 
 /// The operator whose findings to list.
@@ -38,7 +38,7 @@ pub(crate) struct FindingsParams {
 pub(crate) struct FindingsAnswer {
     /// Up to 20 findings, newest control first.
     findings: Vec<FindingAnswer>,
-    /// Number of all these findings.
+    /// Number of findings, including those beyond the first 20.
     total: usize,
     #[serde(flatten)]
     unpermitted: Unpermitted,
@@ -71,6 +71,6 @@ pub(crate) async fn list(
     found.truncate(MAX_LISTED);
     reading.record(json!({ "operator": params.operator }), height, found.len())?;
     let findings = found.iter().map(|finding| finding_answer(finding)).collect();
-    super::results::show(&state, &caller, found).await?;
+    super::results::record_shown(&state, &caller, found).await?;
     Ok(Json(FindingsAnswer { findings, total, unpermitted: linker.unpermitted(true).await? }))
 }

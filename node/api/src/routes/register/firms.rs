@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::Reader;
+use super::RegisterReader;
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
@@ -25,11 +25,11 @@ use crate::{
     state::AppState,
 };
 
-/// Identifiers for which one search reads the vault's index.
-const MAX_SEARCHED: usize = 1000;
+/// Maximum number of identifiers that one search looks up in the vault's index.
+const MAX_SEARCH_IDENTIFIERS: usize = 1000;
 
-/// Firms whose records a person's request adds.
-const MAX_MENTIONED: usize = 200;
+/// Maximum number of firms that one data subject's request may match.
+const MAX_MENTIONED_FIRMS: usize = 200;
 
 /// An operator's identifier, as a control result or a declaration may have it.
 #[derive(Deserialize, ToSchema)]
@@ -51,7 +51,7 @@ pub(crate) struct FirmsForm {
     identifiers: Vec<RecordedIdentifier>,
 }
 
-/// The identifiers of a request that declared aliases concern.
+/// The requested identifiers that are linked by a declared alias.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FirmsAnswer {
     /// The identifiers that have an alias or are one, in the order of the request.
@@ -63,12 +63,12 @@ pub(crate) struct FirmsAnswer {
 struct LinkedIdentifier {
     /// Position in the request, starting at 0.
     index: usize,
-    /// A value that all linked identifiers of the firm have. A declaration or a retirement of an
-    /// alias may change it.
+    /// A key that is the same for all linked identifiers of one firm. The key may change when an
+    /// alias is declared or retired.
     firm: String,
 }
 
-/// Returns which identifiers are one firm through declared aliases.
+/// Groups identifiers into firms, according to the declared aliases.
 ///
 /// Risk models pool the results of such identifiers. Only the aliases in force for the node's
 /// member count.
@@ -101,9 +101,9 @@ pub(crate) async fn link(
     Ok(Json(FirmsAnswer { linked }))
 }
 
-/// Returns the identifiers under which a search finds the control results of some firms, and
-/// whether the firms have further identifiers that the node does not know.
-pub(in crate::routes) async fn searched(
+/// Expands `operators` to all known identifiers of their firms, for a search of control results.
+/// The flag is true if a firm has another identifier that the node does not know.
+pub(in crate::routes) async fn expand_identifiers(
     state: &AppState,
     caller: &Caller,
     operators: &[(Scheme, String)],
@@ -111,7 +111,7 @@ pub(in crate::routes) async fn searched(
     if operators.is_empty() {
         return Ok((Vec::new(), false));
     }
-    let reader = Reader::new(state, caller, Naming::Required).await?;
+    let reader = RegisterReader::new(state, caller, Naming::Required).await?;
     let party = state.node.member();
     let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
     let mut firms = reader.check_all(state, operators.to_vec(), of_firm).await?.1;
@@ -119,7 +119,7 @@ pub(in crate::routes) async fn searched(
         state.feed.findings.read(INDEX_WAIT, |it| it.links.complete(firm, it.checker)).await?;
     }
     let all: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
-    if all.len() > MAX_SEARCHED {
+    if all.len() > MAX_SEARCH_IDENTIFIERS {
         let detail = format!(
             "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCHED}",
             all.len()
@@ -130,8 +130,8 @@ pub(in crate::routes) async fn searched(
     Ok((all.into_iter().collect(), firms.iter().any(Firm::has_unknown_identifier)))
 }
 
-/// Returns the authorizations that a search lists for some identifiers, and whether the names were
-/// available.
+/// Returns the issuer and the number of each authorization that `identifiers` lead to. The flag is
+/// true if the name index was available.
 pub(in crate::routes) async fn authorizations(
     state: &AppState,
     caller: &Caller,
@@ -142,13 +142,13 @@ pub(in crate::routes) async fn authorizations(
         let found = checker.authorizations(&it, &party).into_iter();
         found.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
     };
-    let reader = Reader::new(state, caller, Naming::Preferred).await?;
+    let reader = RegisterReader::new(state, caller, Naming::Preferred).await?;
     let (reader, found) = reader.check_all(state, identifiers, of_firm).await?;
     Ok((found.concat(), reader.names.is_some()))
 }
 
-/// Returns the different firms that a person's request means: those of its `operators`, and those
-/// with its name.
+/// Returns the distinct firms that a data subject's request matches, by an identifier in
+/// `operators` or by the name in `query`.
 pub(in crate::routes) async fn mentioned(
     state: &AppState,
     caller: &Caller,
@@ -160,11 +160,11 @@ pub(in crate::routes) async fn mentioned(
         let mut seen = BTreeSet::new();
         let firms =
             checker.mentioned(operators, query, &party).filter(|it| seen.insert(it.tags.clone()));
-        firms.take(MAX_MENTIONED + 1).collect::<Vec<_>>()
+        firms.take(MAX_MENTIONED_FIRMS + 1).collect::<Vec<_>>()
     };
-    let reader = Reader::new(state, caller, Naming::Required).await?;
+    let reader = RegisterReader::new(state, caller, Naming::Required).await?;
     let firms = reader.check_all(state, [()], find).await?.1.concat();
-    if firms.len() > MAX_MENTIONED {
+    if firms.len() > MAX_MENTIONED_FIRMS {
         let detail = format!("more than {MAX_MENTIONED} firms have these words in their name");
         return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
             .with_hint("Add further words of the name."));

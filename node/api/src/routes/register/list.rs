@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{Reader, rows::Rows, watch};
+use super::{RegisterReader, rows::Rows, watch};
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
@@ -84,16 +84,16 @@ pub(crate) struct RegisterParams {
     effective: Option<String>,
     /// Recorded time, in the same formats. Default: all recorded data.
     known: Option<String>,
-    /// The column to sort by; default `name`. Ties, and the authorizations without a name, which
-    /// come last, are sorted by issuer and number.
+    /// The column to sort by; default `name`. Authorizations without a name come last. Ties are
+    /// sorted by issuer and number.
     #[serde(default)]
     #[param(inline)]
     sort: SortParam,
     /// `true`: the greatest value comes first.
     #[serde(default)]
     descending: bool,
-    /// Pagination cursor: `next` from the previous page. Repeat the other parameters. All pages
-    /// have the times of the first.
+    /// Pagination cursor: `next` from the previous page. Repeat the other parameters. All pages use
+    /// the effective and the recorded time of the first page.
     cursor: Option<String>,
     /// Maximum page size: up to 1000, default 50.
     limit: Option<u32>,
@@ -133,9 +133,9 @@ struct RegisterRow {
     watched: bool,
 }
 
-/// A cursor. It holds no name, because proxies log URLs.
+/// A pagination cursor. It contains no operator's name, because proxies log URLs.
 #[derive(Encode, Decode)]
-struct Place {
+struct PageCursor {
     #[n(0)]
     as_of: aeo::AsOf,
     #[n(1)]
@@ -166,8 +166,8 @@ pub(crate) async fn list(
     }
     let bad_cursor =
         || ApiError::parameter("cursor", "must be the `next` value of the previous page");
-    let place = |text: &String| cbor::decode::<Place>(&hex::decode(text).ok()?).ok();
-    let place = params.cursor.as_ref().map(|it| place(it).ok_or_else(bad_cursor)).transpose()?;
+    let cursor = |text: &String| cbor::decode::<PageCursor>(&hex::decode(text).ok()?).ok();
+    let cursor = params.cursor.as_ref().map(|it| cursor(it).ok_or_else(bad_cursor)).transpose()?;
     let requested = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
     let operator = operator.transpose().map_err(Wrong::parameter)?;
@@ -176,22 +176,22 @@ pub(crate) async fn list(
     let watched = watch::operators(&state.watching.read(caller.name())?);
     let party = state.node.member();
 
-    let naming = if place.as_ref().is_some_and(|it| it.has_names) {
+    let naming = if cursor.as_ref().is_some_and(|it| it.has_names) {
         Naming::Required
     } else {
         Naming::Preferred
     };
-    let mut reader = Reader::new(&state, &caller, naming).await?;
-    if place.as_ref().is_some_and(|it| !it.has_names) {
+    let mut reader = RegisterReader::new(&state, &caller, naming).await?;
+    if cursor.as_ref().is_some_and(|it| !it.has_names) {
         reader.names = None;
     }
     let (height, time_ms) = reader.register.state();
     let register = &**reader.register;
-    if place.as_ref().is_some_and(|it| it.as_of.recorded_ms > time_ms) {
+    if cursor.as_ref().is_some_and(|it| it.as_of.recorded_ms > time_ms) {
         let detail = "the previous pages were read at a block that this node has not reached";
         return Err(ApiError::new(codes::NODE_BEHIND, detail).retryable());
     }
-    let as_of = reader.as_of(place.as_ref().map(|it| it.as_of).or(requested));
+    let as_of = reader.as_of(cursor.as_ref().map(|it| it.as_of).or(requested));
     let inquiry = Inquiry::new(party, as_of.times());
     if let Some(id) = &params.mra {
         let unknown = || ApiError::parameter("mra", "is not the id of an arrangement");
@@ -207,7 +207,7 @@ pub(crate) async fn list(
         operators = Some(operators.map_or_else(|| watched.clone(), |it| &it & &watched));
     }
     filter.operators = operators.as_ref();
-    let after = place.as_ref().map(|it| (&*it.member, &*it.number));
+    let after = cursor.as_ref().map(|it| (&*it.member, &*it.number));
     let order = Order { key: params.sort.into(), descending: params.descending, after };
     let page = register.page(
         (&filter, order, limit),
@@ -222,12 +222,12 @@ pub(crate) async fn list(
     let next = page.authorizations.last().filter(|_| page.more).map(|it| {
         let member = it.authorization.member.clone();
         let number = it.authorization.number.clone();
-        hex::encode(cbor::encode(&Place { as_of: inquiry.as_of, member, number, has_names }))
+        hex::encode(cbor::encode(&PageCursor { as_of: inquiry.as_of, member, number, has_names }))
     });
 
     let (names, removals) = reader.finish(page.authorizations.iter());
-    let asked = json!({ "member": params.member, "standing": params.standing, "mra": params.mra, "operator": params.operator });
-    reading.record(names.audited(asked), height, verdicts.len())?;
+    let audit_details = json!({ "member": params.member, "standing": params.standing, "mra": params.mra, "operator": params.operator });
+    reading.record(names.audited(audit_details), height, verdicts.len())?;
     let rows =
         Rows { names: names.reported(&state, &caller).await, removals, as_of: inquiry.as_of };
     let row = |verdict: aeo::verdict::Verdict| {
@@ -236,7 +236,7 @@ pub(crate) async fn list(
         RegisterRow { authorization, decision, watched }
     };
     let authorizations = verdicts.into_iter().map(row).collect();
-    let indexing = !has_names && super::reads_names(&caller);
+    let indexing = !has_names && super::may_read_names(&caller);
     Ok(Json(RegisterAnswer {
         authorizations,
         total: page.total,

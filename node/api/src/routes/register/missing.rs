@@ -12,8 +12,8 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{
-    Reader,
-    rows::{Rows, audited},
+    RegisterReader,
+    rows::{Rows, audit_summary},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -29,17 +29,17 @@ use crate::{
     state::AppState,
 };
 
-/// The numbers of a list of the member's authorizations.
+/// The authorization numbers in an import file.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MissingForm {
     /// The authorization number of every row that could be read.
     #[schema(example = json!(["UY-OEC-0001"]))]
     numbers: Vec<String>,
-    /// Number of the other rows. If there are any, nothing is suspended.
+    /// Number of rows that could not be read. If there are any, nothing is suspended.
     #[serde(default)]
     unread_rows: usize,
-    /// Whether the file has only additions or changes, as `partial` of its preview says. Then
+    /// Whether the file has only additions or changes: the field `partial` of its preview. If true,
     /// nothing is suspended.
     #[serde(default)]
     partial: bool,
@@ -49,11 +49,11 @@ pub(crate) struct MissingForm {
     expect_missing: Option<usize>,
 }
 
-/// The authorizations that a list lacks.
+/// The authorizations that are missing from an import file.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MissingAnswer {
-    /// The member's valid, not yet valid and suspended authorizations that the list lacks, by
-    /// number. The first 1000 have their names.
+    /// The member's valid, not yet valid and suspended authorizations that are missing from the
+    /// file, sorted by number. Only the first 1000 include names.
     authorizations: Vec<MissingRow>,
     /// Number of the member's authorizations that are valid or not yet valid.
     in_force: usize,
@@ -63,7 +63,7 @@ pub(crate) struct MissingAnswer {
     problem: Option<ImportProblemAnswer>,
 }
 
-/// An authorization that a list lacks.
+/// An authorization that is missing from an import file.
 #[derive(Serialize, ToSchema)]
 struct MissingRow {
     #[serde(flatten)]
@@ -74,10 +74,10 @@ struct MissingRow {
     request: Option<Value>,
 }
 
-/// Lists the authorizations of the caller's member that a list lacks.
+/// Lists the authorizations of the caller's member that are missing from an import file.
 ///
-/// The request changes nothing. A list seems truncated if it lacks more than half of the
-/// authorizations in force, or more than three and more than a tenth.
+/// The request changes nothing. A file is considered truncated if it lacks more than half of the
+/// authorizations in force, or if it lacks both more than three and more than a tenth of them.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/missing", operation_id = "missing_authorizations", tag = "imports",
     request_body = MissingForm,
@@ -89,7 +89,7 @@ pub(crate) async fn missing(
     reading: Reading,
     request: Request,
 ) -> Result<Json<MissingAnswer>, ApiError> {
-    // The body may be as large as a file.
+    // The body may be as large as an import file, so the request needs an import slot.
     let slot = Slot::take(&state).await?;
     let ApiJson::<MissingForm>(form) = slot.upload(ApiJson::from_request(request, &state)).await?;
     let list = Completeness {
@@ -110,7 +110,7 @@ pub(crate) async fn missing(
         ConsistencyParam::Linearizable,
     )
     .await?;
-    let reader = Reader::new(&state, &caller, Naming::Preferred).await?;
+    let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
     let compare =
         move || Ok((Missing::of(&numbers, reader.register.issued_by(&any.member), list), reader));
     let (Missing { authorizations, in_force, refusal }, reader) = slot.run(compare).await?;
@@ -118,7 +118,7 @@ pub(crate) async fn missing(
     let height = reader.register.state().0;
     let named = || authorizations.iter().take(MAX_BATCH).map(|it| &it.0);
     let (names, removals) = reader.finish(named());
-    reading.record(names.audited(audited(named())), height, authorizations.len())?;
+    reading.record(names.audited(audit_summary(named())), height, authorizations.len())?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
     let row = |(it, request)| MissingRow { authorization: rows.authorization(it), request };
     let authorizations = authorizations.into_iter().map(row).collect();

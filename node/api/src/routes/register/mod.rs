@@ -6,17 +6,15 @@ pub(super) mod declarations;
 pub(super) mod dismissing;
 pub(super) mod findings;
 pub(super) mod firms;
-pub(super) mod identified;
 pub(super) mod list;
+pub(super) mod lookup;
 pub(super) mod missing;
 pub(super) mod notices;
-pub(super) mod releasing;
 pub(super) mod results;
 pub(crate) mod rows;
 pub(super) mod spellings;
 pub(super) mod watch;
-pub(crate) mod withheld;
-pub(super) mod withholding;
+pub(crate) mod withholdings;
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -44,9 +42,9 @@ use crate::{
     state::AppState,
 };
 
-/// The register and the names at one state of the ledger. Both wait for this to be dropped before
-/// they follow the ledger.
-struct Reader {
+/// Read access to the register and the name index at one state of the ledger. Neither index applies
+/// new blocks until this value is dropped.
+struct RegisterReader {
     node: Arc<dyn NodePort>,
     register: Held<Register>,
     /// Absent if the caller may not read names, or the node cannot serve them yet.
@@ -57,25 +55,36 @@ struct Reader {
     countries: Vec<String>,
 }
 
-fn reads_names(caller: &Caller) -> bool {
+fn may_read_names(caller: &Caller) -> bool {
     check_reader(caller, RecordType::Aeo).is_ok()
 }
 
-impl Reader {
-    async fn new(state: &AppState, caller: &Caller, naming: Naming) -> Result<Reader, ApiError> {
+impl RegisterReader {
+    async fn new(
+        state: &AppState,
+        caller: &Caller,
+        naming: Naming,
+    ) -> Result<RegisterReader, ApiError> {
         let (members, countries) =
             state.node.members().await?.into_iter().map(|it| (it.id, it.country)).unzip();
         let naming = match naming {
-            Naming::Required if reads_names(caller) => naming,
+            Naming::Required if may_read_names(caller) => naming,
             Naming::Preferred if may_read(state, caller, RecordType::Aeo).await => naming,
             _ => Naming::Unneeded,
         };
         let Snapshot { names, register, removals, .. } = state.extender.snapshot(naming).await?;
         let names = names.filter(|_| naming != Naming::Unneeded);
-        Ok(Reader { node: state.node.clone(), register, names, members, countries, removals })
+        Ok(RegisterReader {
+            node: state.node.clone(),
+            register,
+            names,
+            members,
+            countries,
+            removals,
+        })
     }
 
-    /// Returns the state with the requested times, by default the present.
+    /// Describes the ledger state together with the requested times, which default to the present.
     fn as_of(&self, requested: Option<aeo::AsOf>) -> AsKnown {
         let (height, time_ms) = self.register.state();
         let state = AsOf::new(&*self.node, height, time_ms);
@@ -88,32 +97,33 @@ impl Reader {
 
     fn with_checker<T>(&self, work: impl FnOnce(&Checker<'_>) -> T) -> T {
         let tag = |scheme: Scheme, identifier: &str| self.node.lookup_tag(scheme, identifier);
-        let Reader { register, removals, members, countries, .. } = self;
+        let RegisterReader { register, removals, members, countries, .. } = self;
         let names = self.name_index();
         let country = precinto_import::country;
         work(&Checker { register, names, removals, members, countries, tag: &tag, country })
     }
 
-    /// Whether the identifiers of some results reveal a new link that a withholding may follow. The
-    /// caller must then ask again.
-    async fn learns(&self, state: &AppState, results: Vec<&Checked>) -> bool {
+    /// Records the links between operators that the identifiers in `results` reveal. Returns true
+    /// if a withholding may extend along a new link, in which case the caller must repeat its
+    /// check.
+    async fn learn_links(&self, state: &AppState, results: Vec<&Checked>) -> bool {
         let learn = |extensions: &mut Extensions| {
             self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
         };
         state.extender.learn(learn).await
     }
 
-    /// Runs `check` on each item, and returns the results with the reader of a possibly later
-    /// state. `check` must therefore query a fixed recorded time.
+    /// Runs `check` on each item, and returns the reader with the results.
     ///
-    /// Between slices of the work, the indexes follow the ledger, other requests run, and an ended
-    /// request is dropped.
+    /// After each time slice, this releases the indexes and yields, so that they can apply new
+    /// blocks, other requests can run, and a cancelled request stops. The reader may thus move to a
+    /// later state, so `check` must query a fixed recorded time.
     async fn check_all<I, T>(
         mut self,
         state: &AppState,
         items: impl IntoIterator<Item = I>,
         check: impl Fn(&Checker<'_>, I) -> T,
-    ) -> Result<(Reader, Vec<T>), ApiError> {
+    ) -> Result<(RegisterReader, Vec<T>), ApiError> {
         let mut results = Vec::new();
         let mut began = Instant::now();
         for item in items {
@@ -132,8 +142,8 @@ impl Reader {
         Ok((self, results))
     }
 
-    /// Releases the register, and returns the names of the authorizations that a response shows,
-    /// with the removals.
+    /// Releases the indexes. Returns the holders' names for the `shown` authorizations, and the
+    /// removals.
     fn finish<'a>(
         self,
         shown: impl Iterator<Item = &'a StandingAuthorization>,

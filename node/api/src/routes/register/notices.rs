@@ -1,4 +1,4 @@
-//! The notifications that an account sees until it dismisses them.
+//! Selects an account's open notifications. A notification is open until the account dismisses it.
 
 use std::cmp::Reverse;
 
@@ -9,7 +9,7 @@ use precinto_protocol::{
 use precinto_register::{ANNOUNCED_MS, ArrangementChange, Cause, Change, PastLoss, View};
 use precinto_wire::changes::AgreementNotice;
 
-use super::{watch, withheld};
+use super::{watch, withholdings};
 use crate::watching::Watch;
 
 pub(super) fn key(member: &str, name: &str) -> String {
@@ -29,8 +29,8 @@ pub(super) fn agreement_key(agreement: &str, partner: &str) -> String {
     format!("agreement:{agreement}/{partner}")
 }
 
-/// Returns the time up to which an account has dismissed an authorization's changes of any of some
-/// causes.
+/// Returns the latest time up to which the account has dismissed this authorization's changes,
+/// either all of them or those with one of `causes`.
 fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
     let of = &change.authorization.authorization;
     let all = key(&of.member, &of.number);
@@ -39,9 +39,8 @@ fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
     times.chain(watch.seen_ms).max().unwrap_or(0)
 }
 
-/// Returns an authorization's past losses since the account last dismissed a change that listed
-/// them. A later change replaces a notice, and must not hide what the earlier one asked the account
-/// to review.
+/// Returns the past losses of an authorization that the account has not dismissed. A later change
+/// replaces the earlier notice, so it must repeat the periods that the account still has to review.
 pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<PastLoss> {
     let after_ms = dismissed_ms(watch, change, &[&Cause::Status, &Cause::Backdated]);
     view.past_losses(change, after_ms)
@@ -77,8 +76,8 @@ pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<Arrangeme
     open
 }
 
-/// Returns the partners' logs of decisions on own AEOs whose last decision is not dismissed:
-/// withholdings first, then the newest.
+/// Returns the logs of partners' decisions on this member's AEOs, unless the account has dismissed
+/// a log's last decision. Withholdings come before liftings, each newest first.
 pub(super) fn open_withholdings<'a>(
     view: &View<'a>,
     watch: &Watch,
@@ -88,7 +87,10 @@ pub(super) fn open_withholdings<'a>(
         last.decision.party != view.party
             && (last.decision.is_withheld
                 || last.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms)
-            && watch.withholdings.get(&withheld::key(last)).is_none_or(|ms| *ms < last.recorded_ms)
+            && watch
+                .withholdings
+                .get(&withholdings::key(last))
+                .is_none_or(|ms| *ms < last.recorded_ms)
             && held().iter().any(|it| it.authorization.member == view.party)
     };
     let logs = view.removals.withholdings().logs();
@@ -97,15 +99,19 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
-/// Returns the logs that end in an open extension of the member's withholdings, the newest first.
-pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withheld::Log<'a>> {
+/// Returns the logs whose last entry extends one of this member's withholdings and is not
+/// dismissed, newest first.
+pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withholdings::Log<'a>> {
     let is_open = |last: &RecordedWithholding| {
         last.decision.party == view.party
             && last.decision.is_withheld
             && last.decision.is_automatic()
-            && watch.withholdings.get(&withheld::key(last)).is_none_or(|ms| *ms < last.recorded_ms)
+            && watch
+                .withholdings
+                .get(&withholdings::key(last))
+                .is_none_or(|ms| *ms < last.recorded_ms)
     };
-    let mut open = withheld::logs(view.removals.withholdings());
+    let mut open = withholdings::logs(view.removals.withholdings());
     open.retain(|log| log.last().is_some_and(is_open));
     open.sort_by_key(|log| Reverse(log.last().map(|it| it.recorded_ms)));
     open

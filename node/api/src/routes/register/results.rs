@@ -86,18 +86,19 @@ impl OpenResult {
         }
     }
 
-    /// Returns the finding that holds now, and the one before it.
+    /// Returns the current finding and the one that it replaced.
     fn findings(&self) -> [Option<&Arc<Finding>>; 2] {
         let holds = !matches!(self.change, ResultChange::Cleared | ResultChange::Withdrawn);
         [holds.then_some(&self.newest), self.before.as_ref()]
     }
 
     /// Returns the versions whose documents the notice shows.
-    pub(super) fn read(&self) -> impl Iterator<Item = Arc<Finding>> {
+    pub(super) fn readable_versions(&self) -> impl Iterator<Item = Arc<Finding>> {
         self.findings().into_iter().flatten().filter(|it| it.is_read).cloned()
     }
 
-    /// Returns the response. `documents` continues with those of [`OpenResult::read`].
+    /// Builds the notice for the response. Takes one document from `documents` for each version
+    /// that [`OpenResult::readable_versions`] returns.
     pub(super) fn answer(
         &self,
         operators: Vec<NamedHolder>,
@@ -134,12 +135,12 @@ impl OpenResult {
 /// The results that an account has not dismissed.
 #[derive(Default)]
 pub(super) struct OpenResults {
-    /// The first ones.
+    /// The details of the first results, up to the requested limit.
     pub(super) first: Vec<OpenResult>,
-    /// The newest version of every one, and whether its document is awaited.
+    /// The newest version of every result, and whether its document has yet to arrive.
     pub(super) all: Vec<(Arc<Finding>, bool)>,
-    /// The findings among them that name an own AEO or a watched authorization: serious ones first,
-    /// then the newest.
+    /// The findings that name one of this member's AEOs or a watched authorization: serious ones
+    /// first, then the newest.
     pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<Named>)>,
     /// For a supervisor: the member's own findings on eligible partner operators.
     pub(super) own: Vec<(Arc<Finding>, Vec<Named>)>,
@@ -163,13 +164,14 @@ pub(super) fn finding_key(finding: &Finding) -> String {
     key(&finding.key.0, &finding.key.1.to_string())
 }
 
-/// Returns the key of a dismissal that applies only to the list `findings`. A client that dismisses
-/// by time, and does not know `results`, must not hide a result that it never showed.
-pub(super) fn listed_key(finding: &Finding) -> String {
+/// Returns the key that dismisses a finding from the response's `findings`, but not from its
+/// `results`. An older client shows only `findings` and dismisses by time, which must not hide
+/// entries of `results`.
+pub(super) fn findings_list_key(finding: &Finding) -> String {
     format!("findings:{}", finding_key(finding))
 }
 
-fn read_key(key: &str) -> Option<FindingKey> {
+fn parse_finding_key(key: &str) -> Option<FindingKey> {
     let (member, id) = key.split_once('/')?;
     Some((member.into(), id.parse::<RecordId>().ok()?))
 }
@@ -193,9 +195,9 @@ pub(super) async fn open_results(
         dismissed: watch
             .findings
             .iter()
-            .filter_map(|(key, ms)| Some((read_key(key)?, *ms)))
+            .filter_map(|(key, ms)| Some((parse_finding_key(key)?, *ms)))
             .collect(),
-        told: watch.told.keys().filter_map(|it| read_key(it)).collect(),
+        told: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
         ..Audience::default()
     };
     let read = state.feed.findings.read(FINDINGS_WAIT, |it| {
@@ -210,7 +212,10 @@ pub(super) async fn open_results(
             on_authorizations.extend((!named.is_empty()).then(|| (linked.finding.clone(), named)));
         }
         on_authorizations.retain(|(finding, _)| {
-            watch.findings.get(&listed_key(finding)).is_none_or(|it| *it < finding.recorded_ms)
+            watch
+                .findings
+                .get(&findings_list_key(finding))
+                .is_none_or(|it| *it < finding.recorded_ms)
         });
         on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
         let is_supervisor = caller.roles().contains(&Role::Supervisor);
@@ -232,9 +237,9 @@ pub(super) async fn open_results(
     read.await.ok()
 }
 
-/// Reports findings that an account is shown as reads, and notes them, so that the account is told
-/// of their end.
-pub(super) async fn show(
+/// Records that the caller is shown these findings. Their owners get an access report, and the
+/// account is notified if a finding is later corrected or withdrawn.
+pub(super) async fn record_shown(
     state: &AppState,
     caller: &Caller,
     findings: Vec<Arc<Finding>>,

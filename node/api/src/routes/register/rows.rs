@@ -13,17 +13,17 @@ use precinto_wire::{
     withholdings::WithheldAuthorization,
 };
 
-use super::withheld;
+use super::withholdings;
 use crate::routes::aeo::{
     answers::{identifier_answer, own_standing},
     eligibility::arrangement_eligibility,
     names::Names,
 };
 
-/// Authorizations that one line of the audit trail names.
+/// Maximum number of authorizations that one line of the audit trail lists.
 const MAX_AUDITED: usize = 100;
 
-/// What the rows of one response share.
+/// Builds the rows of one response from the names, the removals and the times that they share.
 pub(crate) struct Rows {
     pub(crate) names: Names,
     pub(crate) removals: Removals,
@@ -34,25 +34,25 @@ impl Rows {
     pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
         let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
         let own = own_standing(status, &standing);
-        let it = standing.authorization;
-        let details = self.names.get(&it.member, &it.number);
+        let authorization = standing.authorization;
+        let details = self.names.get(&authorization.member, &authorization.number);
         AuthorizationRow {
-            operator: it.operator.to_hex(),
+            operator: authorization.operator.to_hex(),
             standing: status.into(),
             since_ms,
             own,
-            types: it.terms.types.iter().map(|it| it.name().to_owned()).collect(),
-            roles: it.terms.roles.iter().map(|it| it.name().to_owned()).collect(),
-            valid_from: it.valid_from.to_string(),
-            valid_until: it.terms.valid_until.map(|it| it.to_string()),
+            types: authorization.terms.types.iter().map(|it| it.name().to_owned()).collect(),
+            roles: authorization.terms.roles.iter().map(|it| it.name().to_owned()).collect(),
+            valid_from: authorization.valid_from.to_string(),
+            valid_until: authorization.terms.valid_until.map(|it| it.to_string()),
             name: details.map(|it| it.name.clone()),
-            identifier: it
+            identifier: authorization
                 .terms
                 .identifier
                 .or_else(|| details?.identifiers.first().cloned())
                 .map(identifier_answer),
-            member: it.member,
-            number: it.number,
+            member: authorization.member,
+            number: authorization.number,
         }
     }
 
@@ -60,12 +60,12 @@ impl Rows {
     pub(crate) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
         let eligible = verdict.is_due();
         let reason = verdict.reason().to_owned();
-        let of = &verdict.authorization;
+        let authorization = &verdict.authorization;
         let party = verdict.arrangements.first();
         let withheld = party.and_then(|it| {
-            withheld::in_force(
+            withholdings::in_force(
                 &self.removals,
-                of,
+                authorization,
                 &[it.query.tag],
                 [],
                 &it.query.member,
@@ -73,7 +73,7 @@ impl Rows {
             )
         });
         let withheld_by = match verdict.is_own {
-            true => withheld::by_partners(&self.removals, of, self.as_of),
+            true => withholdings::by_partners(&self.removals, authorization, self.as_of),
             false => Vec::new(),
         };
         let arrangements = verdict.arrangements.into_iter().map(arrangement_eligibility).collect();
@@ -100,7 +100,7 @@ impl Rows {
             firm_withheld: None,
             evidence: checked.evidence.iter().map(|it| it.name().to_owned()).collect(),
             unreadable_country: checked.unreadable_country,
-            read_as: read_as.map(|it| identifier_answer(public(it))),
+            read_as: read_as.map(|it| identifier_answer(public_identifier(it))),
             authorization,
             others: checked.others.into_iter().map(|it| self.authorization(it)).collect(),
             flaw: checked.flaw.map(flaw_answer),
@@ -116,7 +116,7 @@ pub(crate) fn flaw_answer(Flaw { code, schemes, explanation }: Flaw) -> FlawAnsw
     }
 }
 
-pub(super) fn public((scheme, value): (Scheme, String)) -> PublicIdentifier {
+pub(super) fn public_identifier((scheme, value): (Scheme, String)) -> PublicIdentifier {
     PublicIdentifier { scheme: scheme.name().into(), value }
 }
 
@@ -125,8 +125,9 @@ pub(super) fn shown(checked: &Checked) -> impl Iterator<Item = &StandingAuthoriz
     checked.verdict.iter().map(|it| &it.authorization).chain(&checked.others)
 }
 
-/// Describes results for the audit trail: the operators that were found, and never the entries.
-pub(super) fn audited<'a>(
+/// Describes results for the audit trail. It lists the authorizations that were found, and never
+/// the text that the caller submitted.
+pub(super) fn audit_summary<'a>(
     shown: impl Iterator<Item = &'a StandingAuthorization>,
 ) -> serde_json::Value {
     let keys: BTreeSet<_> = shown

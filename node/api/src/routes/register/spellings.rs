@@ -13,7 +13,7 @@ use precinto_wire::spellings::{
 };
 use serde_json::json;
 
-use super::Reader;
+use super::RegisterReader;
 use crate::{
     access::{
         audit::{Act, Kind},
@@ -43,7 +43,7 @@ pub(crate) async fn list(
     caller: Caller,
 ) -> Result<Json<SpellingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::Aeo)?;
-    let reader = Reader::new(&state, &caller, Naming::Required).await?;
+    let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
     let decisions = reader.with_checker(|it| state.spellings.read(it))?;
     let mut spellings = Vec::from_iter(decisions.into_values().map(|it| it.decision));
     spellings.sort_by_key(|it| it.confirmed_ms);
@@ -67,7 +67,7 @@ pub(crate) async fn confirm(
     ApiJson(form): ApiJson<ConfirmSpellingForm>,
 ) -> Result<Json<ConfirmedSpelling>, ApiError> {
     caller.require(Role::Officer)?;
-    let reader = Reader::new(&state, &caller, Naming::Required).await?;
+    let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
     let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
     let confirm = |checker: &Checker<'_>| {
         state.spellings.change(checker, |decisions| {
@@ -76,8 +76,8 @@ pub(crate) async fn confirm(
             let open = checker.check(entry, None, &inquiry);
             let stored = read_decision(checker, &open, &form, &inquiry, &caller)?;
             let decision = stored.decision.clone();
-            // An earlier decision gives way if checks no longer apply it, as after a renewal under
-            // another name.
+            // An earlier decision may be replaced if checks no longer apply it, for example after a
+            // renewal under another name.
             let applies = |it: &&ConfirmedSpelling| {
                 checker.confirmed(&open, &it.member, &it.number, &inquiry).is_some()
             };
@@ -97,7 +97,7 @@ pub(crate) async fn confirm(
                     let hint = "Delete a spelling that is no longer used.";
                     return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
                 }
-                None => record(&state, &parts, &caller, &decision)?,
+                None => audit_change(&state, &parts, &caller, &decision)?,
             }
             decisions.insert(decision.spelling.clone(), stored);
             Ok(decision)
@@ -121,18 +121,19 @@ pub(crate) async fn delete(
 ) -> Result<Json<DeletedSpellingAnswer>, ApiError> {
     caller.require(Role::Officer)?;
     let id = fields::hash("spelling", &form.spelling)?.to_hex();
-    let reader = Reader::new(&state, &caller, Naming::Required).await?;
+    let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
     let deleted = reader.with_checker(|checker| {
         state.spellings.change(checker, |decisions| {
             let deleted = decisions.remove(&id).map(|it| it.decision);
-            deleted.iter().try_for_each(|it| record(&state, &parts, &caller, it))?;
+            deleted.iter().try_for_each(|it| audit_change(&state, &parts, &caller, it))?;
             Ok(deleted)
         })
     })?;
     Ok(Json(DeletedSpellingAnswer { deleted }))
 }
 
-/// Returns the decision of a request, if a check would apply it now.
+/// Builds the decision that a request describes. Fails unless a check would apply that decision
+/// now.
 fn read_decision(
     checker: &Checker<'_>,
     open: &Checked,
@@ -182,9 +183,9 @@ fn read_decision(
     Ok(Stored { decision, name_hash: name_hash.to_hex() })
 }
 
-/// Writes a change into the audit trail. The id stays out, because a holder of the lookup key could
-/// test names against it.
-fn record(
+/// Writes a change to the audit trail. The spelling's id is omitted, because anyone with the lookup
+/// key could test guessed names against it.
+fn audit_change(
     state: &AppState,
     parts: &Parts,
     caller: &Caller,
@@ -194,21 +195,21 @@ fn record(
     Ok(state.trail.record(Act { asked, ..act(parts, caller, Kind::Account) })?)
 }
 
-/// Replaces the results of confirmed spellings, and returns each result's decision. A list without
-/// an open name does not read the decisions.
+/// Replaces each result whose name an officer has confirmed, and returns the decision that applied
+/// to each result. The stored decisions are read only if some name is similar or ambiguous.
 pub(super) async fn apply(
     state: &AppState,
-    reader: Reader,
+    reader: RegisterReader,
     results: &mut [Checked],
     inquiry: &Inquiry,
-) -> Result<(Reader, Vec<Option<ConfirmedSpelling>>), ApiError> {
+) -> Result<(RegisterReader, Vec<Option<ConfirmedSpelling>>), ApiError> {
     if reader.names.is_none() || results.iter().all(|it| it.open_name.is_none()) {
         return Ok((reader, vec![None; results.len()]));
     }
     let decisions = reader.with_checker(|it| state.spellings.read(it))?;
     let apply = |checker: &Checker<'_>, result: &mut Checked| {
         let stored = decisions.get(&result.open_name?.spelling.to_hex())?;
-        // The name can change between two slices of the work.
+        // The operator's legal name can change whenever `check_all` releases the indexes.
         let decision = stored.holds(checker).then_some(&stored.decision)?;
         *result = checker.confirmed(result, &decision.member, &decision.number, inquiry)?;
         Some(decision.clone())

@@ -19,7 +19,7 @@ use crate::{
     watching::Watch,
 };
 
-/// Firms that one account can watch by their identifier.
+/// Maximum number of firms that one account can watch by identifier.
 const MAX_FIRMS: usize = 1000;
 
 /// A change of a watch list.
@@ -29,13 +29,13 @@ pub(crate) struct WatchForm {
     /// Lookup tags of operators to watch: the field `operator` of an authorization.
     #[serde(default)]
     add: Vec<String>,
-    /// Lookup tags of operators to watch no longer.
+    /// Lookup tags of operators to stop watching.
     #[serde(default)]
     remove: Vec<String>,
     /// Identifiers of firms to watch. These firms need no authorization.
     #[serde(default)]
     add_firms: Vec<IdentifierForm>,
-    /// Identifiers of firms to watch no longer.
+    /// Identifiers of firms to stop watching.
     #[serde(default)]
     remove_firms: Vec<IdentifierForm>,
 }
@@ -132,8 +132,8 @@ fn check_firms(count: usize) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the tag that every spelling of a firm's identifier leads to, and that identifier as
-/// text.
+/// Returns the lookup tag and the text of a firm's canonical identifier, which are the same for
+/// every spelling.
 fn read_firm(state: &AppState, firm: &IdentifierForm) -> Result<(Hash, String), ApiError> {
     let typed = firm.read(&*state.node)?;
     let (scheme, identifier) = canonical(typed.scheme, &typed.identifier);

@@ -1,4 +1,4 @@
-//! The list check's lookup, for the routes that ask about one identifier.
+//! Looks up a single identifier by the same rules as the list check.
 
 use precinto_protocol::{
     aeo::{self, Mra, StandingAuthorization, establishment::head_office, verdict::Inquiry},
@@ -8,7 +8,7 @@ use precinto_protocol::{
 use precinto_register::{Checked, Match, Part};
 use precinto_wire::ledger::AsKnown;
 
-use super::{Reader, reads_names};
+use super::{RegisterReader, may_read_names};
 use crate::{
     access::auth::Caller,
     error::ApiError,
@@ -19,21 +19,22 @@ use crate::{
 };
 
 /// A lookup tag under which an identifier was found.
-pub(in crate::routes) struct Found {
+pub(in crate::routes) struct TagMatch {
     pub(in crate::routes) tag: Hash,
-    /// The identifier of the tag, unless it is private. A proof must name it.
+    /// The identifier from which the tag derives, which a proof must state. `None` if the
+    /// identifier is private.
     pub(in crate::routes) operator: Option<Operator>,
-    /// The authorizations to which the tag leads, by operator, issuer and number.
+    /// The authorizations to which the tag leads, sorted by operator, issuer and number.
     pub(in crate::routes) authorizations: Vec<StandingAuthorization>,
 }
 
-/// What an identifier names for one party.
-pub(in crate::routes) struct Identified {
+/// The result of looking up an identifier on behalf of one party.
+pub(in crate::routes) struct IdentifierLookup {
     pub(in crate::routes) matched: Match,
     /// Empty if the identifier names no single operator.
-    pub(in crate::routes) found: Vec<Found>,
-    /// The identifier of the head office, if the asked one is that of a branch which the head
-    /// office covers.
+    pub(in crate::routes) found: Vec<TagMatch>,
+    /// The head office's identifier, if the requested identifier belongs to a branch that the head
+    /// office's authorization covers.
     pub(in crate::routes) head_office: Option<String>,
     /// All arrangements.
     pub(in crate::routes) mras: Vec<Mra>,
@@ -42,7 +43,7 @@ pub(in crate::routes) struct Identified {
     pub(in crate::routes) as_of: AsKnown,
 }
 
-impl Identified {
+impl IdentifierLookup {
     /// Looks up an identifier, which the caller wrote as `text`.
     pub(in crate::routes) async fn read(
         state: &AppState,
@@ -50,21 +51,25 @@ impl Identified {
         (text, operator): (&str, &Operator),
         party: &str,
         requested: Option<aeo::AsOf>,
-    ) -> Result<Identified, ApiError> {
-        // Only an identifier that the ledger does not know must wait for the private records.
+    ) -> Result<IdentifierLookup, ApiError> {
+        // Try without the name index first. Only a lookup that finds nothing on the ledger must
+        // wait for that index of the private records.
         let mut naming = Naming::Unneeded;
         loop {
-            let reader = Reader::new(state, caller, naming).await?;
+            let reader = RegisterReader::new(state, caller, naming).await?;
             let inquiry = Inquiry::new(party.into(), reader.as_of(requested).times());
             let identifier = (operator.scheme, operator.identifier.clone());
             let checked = reader.with_checker(|it| it.identify(text, identifier, &inquiry));
-            if checked.matched == Match::None && naming == Naming::Unneeded && reads_names(caller) {
+            if checked.matched == Match::None
+                && naming == Naming::Unneeded
+                && may_read_names(caller)
+            {
                 naming = Naming::Required;
-            } else if !reader.learns(state, vec![&checked]).await {
+            } else if !reader.learn_links(state, vec![&checked]).await {
                 let head_office = head_office(operator.scheme, &operator.identifier);
-                return Ok(Identified {
+                return Ok(IdentifierLookup {
                     matched: checked.matched,
-                    found: found(&reader, &checked, &inquiry),
+                    found: tag_matches(&reader, &checked, &inquiry),
                     head_office: head_office.filter(|_| checked.evidence.contains(&Part::Branch)),
                     mras: reader.register.mras().to_vec(),
                     height: reader.register.state().0,
@@ -80,8 +85,8 @@ impl Identified {
         self.found.iter().flat_map(|it| &it.authorizations)
     }
 
-    /// Whether only a private record has the identifier. The answer then discloses that record,
-    /// whatever it shows.
+    /// Whether the identifier was found only in a private record. The response then counts as a
+    /// read of that record, even if it shows no name.
     pub(in crate::routes) fn is_private(&self) -> bool {
         self.matched == Match::OtherIdentifier
     }
@@ -102,7 +107,7 @@ impl Identified {
     }
 }
 
-fn found(reader: &Reader, checked: &Checked, inquiry: &Inquiry) -> Vec<Found> {
+fn tag_matches(reader: &RegisterReader, checked: &Checked, inquiry: &Inquiry) -> Vec<TagMatch> {
     let numbered = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
     let mut all = Vec::new();
     for (tag, identifier) in checked.subjects.iter().cloned() {
@@ -115,15 +120,16 @@ fn found(reader: &Reader, checked: &Checked, inquiry: &Inquiry) -> Vec<Found> {
         let own = authorizations.iter().map(|it| &it.authorization).filter(|it| it.operator == tag);
         let mut published = own.filter_map(|it| it.terms.identifier.as_ref());
         let published = published.find_map(|it| Some((it.scheme.parse().ok()?, it.value.clone())));
-        // A proof about the holder's identifier would cover its other authorizations too.
+        // A match by number gets no identifier, because a proof by identifier would also cover the
+        // holder's other authorizations.
         let identifier = identifier.or(published).filter(|_| numbered.is_none());
         let operator = identifier.map(|(scheme, identifier)| Operator { scheme, identifier, tag });
-        all.push(Found { tag, operator, authorizations });
+        all.push(TagMatch { tag, operator, authorizations });
     }
     all
 }
 
-/// Returns the refusal to prove an answer by an identifier that the ledger does not have.
+/// Returns the error for a proof that is requested by an identifier which is not on the ledger.
 pub(in crate::routes) fn not_on_ledger() -> ApiError {
     let rule = "the ledger has the operator under another identifier; prove the authorization by its number, or in a list check";
     ApiError::parameter("proof", rule)

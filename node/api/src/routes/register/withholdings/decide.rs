@@ -1,4 +1,5 @@
-//! Withholding a partner operator's benefits at the member's own border, and lifting that.
+//! A supervisor's decisions: withholding a partner operator's benefits at the member's own border,
+//! lifting the withholding, and erasing its grounds.
 
 use std::time::Duration;
 
@@ -22,10 +23,7 @@ use precinto_register::{Register, Shipment};
 use precinto_wire::withholdings::{GroundsErased, GroundsForm, WithholdingForm};
 use serde_json::{Value, json};
 
-use super::{
-    Reader,
-    releasing::{prepare_lifting, release_dependent},
-};
+use super::release::{prepare_lifting, release_dependent};
 use crate::{
     access::{
         audit::{Act, Kind},
@@ -47,11 +45,12 @@ use crate::{
             fields,
             times::{TimeForm, takes_effect},
         },
+        register::RegisterReader,
     },
     state::AppState,
 };
 
-/// Longest wait for the outcome of a decision whose client may have left.
+/// Maximum time that the background task waits for the outcome of a decision.
 const OUTCOME_WAIT: Duration = Duration::from_secs(60);
 
 /// Withholds a partner operator's benefits at the border of the caller's member.
@@ -81,8 +80,9 @@ pub(crate) async fn withhold(
 /// Lifts a withholding of the caller's member.
 ///
 /// Lifting a supervisor's withholding lifts its extensions too. Lifting an extension releases that
-/// operator and those that only it links, by default from the extension's start. An operator stays
-/// withheld if it is linked with another withheld one. Requires the role `supervisor`.
+/// operator, and the operators that are linked only through it. By default, the release applies
+/// from the extension's start. An operator stays withheld if it is linked with another withheld
+/// operator. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/lift", operation_id = "lift_withholding", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(
@@ -118,17 +118,19 @@ async fn decide(
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
     }
     let register = state.search.register().await?;
-    let (operator, mra) = operator(&register, &node.member(), form.member.as_deref(), &number)?;
+    let (operator, mra) =
+        find_partner_operator(&register, &node.member(), form.member.as_deref(), &number)?;
     drop(register);
     let result = match &form.result {
-        Some(id) => Some(own_result(state, caller, id, operator).await?),
+        Some(id) => Some(check_own_result(state, caller, id, operator).await?),
         None => None,
     };
     if method == "lift" {
         effective_ms =
             prepare_lifting(state, supervisor, (operator, mra.clone()), effective_ms).await?;
     }
-    // Blocks retain the arguments of a call, so the grounds are replaced before the node signs.
+    // Blocks permanently store the arguments of a call, so a placeholder replaces the grounds
+    // before the node signs.
     let placeholder = state.grounds.keep(operator, class, reference.clone(), result)?;
     let args = ChangeWithholding {
         operator,
@@ -142,7 +144,7 @@ async fn decide(
     let call =
         OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(&args) };
     let submitted = submit_one(node, supervisor, call, Reply::Transaction).await;
-    // After a failure of the node, the transaction may still be committed.
+    // Keep the grounds after a failure of the node, because the transaction may still be committed.
     if submitted.as_ref().is_err_and(|it| !it.is_of_node()) {
         state.grounds.discard(&placeholder)?;
     }
@@ -161,8 +163,10 @@ async fn decide(
     Ok(answer)
 }
 
-/// Does what follows from the outcome of a decision, whether or not the client waits for that. A
-/// lifting has its grounds.
+/// Finishes a decision in the background, even if the client has disconnected. Discards the grounds
+/// if the transaction failed. Otherwise releases dependent operators and records the extensions.
+///
+/// `lifting` has the reason class and the reference if the decision is a lifting.
 async fn complete(
     state: AppState,
     (id, supervisor): (TransactionId, OnBehalf),
@@ -171,7 +175,8 @@ async fn complete(
 ) {
     let views = state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
     if views.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
-        // The failure is logged, and an erasure of the operator's grounds still removes these.
+        // A failure here is already logged, and erasing the operator's grounds later removes these
+        // grounds too.
         state.grounds.discard(&args.reference).ok();
         return;
     }
@@ -182,13 +187,13 @@ async fn complete(
         let detail = error.problem().detail;
         tracing::warn!(detail, "failed to release the operators that depend on a released one");
     }
-    // Other nodes know only the recorded extensions.
+    // Record the extensions on the ledger, so that other nodes learn them.
     state.extender.settle().await;
 }
 
 /// Erases the grounds of the member's decisions on an operator's benefits.
 ///
-/// The node erases the reasons, the references and the links to control results for good. The
+/// The node permanently erases the reasons, the references and the links to control results. The
 /// decisions stay in force. Erase the grounds at the node that recorded them. Requires the role
 /// `supervisor`. The audit trail records the erasure.
 #[utoipa::path(
@@ -205,7 +210,7 @@ pub(crate) async fn erase_grounds(
     let number = aeo::fields::number(&form.number)?;
     let party = state.node.member();
     let register = state.search.register().await?;
-    let (operator, _) = operator(&register, &party, form.member.as_deref(), &number)?;
+    let (operator, _) = find_partner_operator(&register, &party, form.member.as_deref(), &number)?;
     drop(register);
     let removals = state.extender.recorded().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
@@ -218,9 +223,9 @@ pub(crate) async fn erase_grounds(
     Ok(Json(GroundsErased { erased: count(Place::Private), permanent: count(Place::Ledger) }))
 }
 
-/// Reads the id of a control result that the node's member has filed and not withdrawn, and that
-/// names an operator's firm.
-async fn own_result(
+/// Parses the id of a control result. Fails unless this node's member has filed the result, has not
+/// withdrawn it, and the result names the firm of `operator`.
+async fn check_own_result(
     state: &AppState,
     caller: &Caller,
     id: &str,
@@ -238,7 +243,7 @@ async fn own_result(
     let document: Option<Value> = found.document.and_then(|it| serde_json::from_str(&it).ok());
     let document =
         document.ok_or_else(|| refusal("is the id of a result whose document this node lacks"))?;
-    let reader = Reader::new(state, caller, Naming::Required).await?;
+    let reader = RegisterReader::new(state, caller, Naming::Required).await?;
     match reader.with_checker(|checker| Shipment::read(&document).names(operator, checker, &party))
     {
         true => Ok(id),
@@ -250,7 +255,7 @@ async fn own_result(
 
 /// Returns the holder of a partner's authorization, and an arrangement with its issuer that `party`
 /// has accepted.
-fn operator(
+fn find_partner_operator(
     register: &Register,
     party: &str,
     issuer: Option<&str>,

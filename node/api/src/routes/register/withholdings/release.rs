@@ -1,5 +1,7 @@
-//! The release of an operator from an extension, and the refusal of a proof that lacks an
-//! extension.
+//! Releases operators from extensions, and refuses proofs that would omit an extension.
+//!
+//! An extension applies a withholding to a linked operator of the same firm. It is *implied* while
+//! only this node knows it, and *recorded* once the ledger has an entry for it.
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,34 +25,36 @@ use crate::{
     state::AppState,
 };
 
-/// How far back a supervisor's call may reach, with a day's margin for its way to the ledger.
+/// Maximum backdating of a supervisor's call. It is one day below the contract's limit, which
+/// leaves time for the call to reach the ledger.
 const MAX_BACKDATING_MS: u64 = 365 * DAY_MS;
 
-/// Decisions on one operator after which a contract before [`EXTENDING_REVISION`] refuses a
-/// lifting.
+/// Number of decisions on one operator at which a contract older than [`EXTENDING_REVISION`]
+/// refuses a lifting.
 const OLD_MAX_DECISIONS: usize = 64;
 
-/// Longest wait for the recording of an extension before its lifting.
+/// Maximum time to wait for the commit of a call that this module submits.
 const COMMIT_WAIT: Duration = Duration::from_secs(10);
 
-/// Returns the removals as a verifier derives them from the ledger.
+/// Returns the removals without the implied extensions, as a verifier derives them from the ledger.
 pub(in crate::routes) fn provable(removals: &Removals) -> Removals {
     removals.clone().with_withholdings(Arc::new(removals.withholdings().without_implied()))
 }
 
 /// Returns the refusal of a proof that would show a withheld authorization as eligible.
-pub(in crate::routes) fn not_recorded(of: &StandingAuthorization) -> ApiError {
+pub(in crate::routes) fn not_recorded(standing: &StandingAuthorization) -> ApiError {
     let detail = format!(
         "the benefits of {} of {} are withheld together with those of a linked operator, but the ledger had no entry for that \
          at the requested times, so a proof would call them due",
-        of.authorization.number, of.authorization.member
+        standing.authorization.number, standing.authorization.member
     );
     ApiError::new(codes::WITHHOLDING_NOT_RECORDED, detail)
 }
 
-/// Prepares the lifting of an operator's withholding, and returns its effective time. Only a
-/// recorded extension can be lifted, so this records an implied one in the supervisor's name, from
-/// the very time at which the lifting ends it.
+/// Prepares the lifting of an operator's withholding, and returns the lifting's effective time.
+///
+/// The contract can lift only a recorded extension. If the extension is implied, this first records
+/// it in the supervisor's name, with the same effective time as the lifting.
 pub(super) async fn prepare_lifting(
     state: &AppState,
     supervisor: OnBehalf,
@@ -78,7 +82,8 @@ pub(super) async fn prepare_lifting(
         let detail = "this channel's aeo contract records no further lifting for this operator: it needs an upgrade to release 0.6";
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
     }
-    // A lifting before the operator's last one would shorten an earlier withholding too.
+    // The effective time must not precede the operator's previous lifting, or it would also shorten
+    // an earlier withholding.
     let lifted_ms = log.last().map_or(0, |it| it.decision.effective_ms);
     let earliest_ms = lifted_ms.max(now_ms.saturating_sub(MAX_BACKDATING_MS));
     let effective_ms = Some(stated_ms.unwrap_or(earliest_ms).max(implied.effective_ms));
@@ -99,14 +104,14 @@ pub(super) async fn prepare_lifting(
     let id = node.call_as(supervisor, vec![call]).await.pop().ok_or_else(miscounted)??;
     let wait = Wait { attested: false, within: COMMIT_WAIT };
     match command_outcome(node, id, Some(wait)).await {
-        // The node's own call was first.
+        // The node has recorded the extension in the meantime.
         Err(error) if error.problem().code == codes::NOT_NEWEST => Ok(stated_ms),
         outcome => outcome.map(|_| effective_ms),
     }
 }
 
-/// Releases the operators that only the operator of a committed `lifting` linked with a withheld
-/// one, on the same grounds.
+/// After `lifting` is committed, releases the operators whose only link to a withheld operator ran
+/// through the released one. These releases have the same grounds as `lifting`.
 pub(super) async fn release_dependent(
     state: &AppState,
     supervisor: OnBehalf,

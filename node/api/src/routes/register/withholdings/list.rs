@@ -1,0 +1,117 @@
+//! The list of withholdings, with the authorizations that each concerns.
+
+use std::collections::BTreeSet;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{aeo::withholding::Withholdings, hash::Hash};
+use precinto_wire::withholdings::WithholdingsAnswer;
+use serde::Deserialize;
+use serde_json::json;
+use utoipa::IntoParams;
+
+use super::{Log, WithholdingHistory, key, logs};
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    error::ApiError,
+    extender::Naming,
+    http::{
+        extract::ApiQuery,
+        limits::{DEFAULT_PAGE, MAX_BATCH},
+    },
+    model::AsKnownExt,
+    routes::{
+        common::fields::{self, Wrong},
+        filters::check_member,
+        register::{RegisterReader, rows::Rows},
+    },
+    state::AppState,
+};
+
+/// The withholdings to list.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct WithholdingsParams {
+    /// Only the decisions of this member.
+    party: Option<String>,
+    /// Only the decisions on the operator with this lookup tag.
+    operator: Option<String>,
+    /// Only this member's decisions on other operators of the same firm, that is, operators which
+    /// share a withholding with the operator that has this lookup tag.
+    same_firm: Option<String>,
+    /// `true`: also the withholdings that were lifted.
+    #[serde(default)]
+    lifted: bool,
+    /// Pagination cursor: `next` from the previous page. Repeat the other parameters.
+    after: Option<String>,
+    /// Maximum page size: up to 1000, default 50.
+    limit: Option<u32>,
+}
+
+/// Returns `operator`, and every operator whose withholding has ever been extended to it.
+fn sources(all: &Withholdings, operator: Hash, party: &str) -> BTreeSet<Hash> {
+    let entries = all.implied_for(&operator).chain([all.log(&operator, party)]).flatten();
+    entries.filter_map(|it| it.decision.source()).chain([operator]).collect()
+}
+
+/// Lists the withholdings of operators' benefits by all members.
+///
+/// The names in the response are reported to their owners as reads.
+#[utoipa::path(
+    get, path = "/v1/aeo/withholdings", operation_id = "list_withholdings", tag = "aeo", params(WithholdingsParams),
+    responses((status = 200, description = "One page of results", body = WithholdingsAnswer)),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<WithholdingsParams>,
+) -> Result<Json<WithholdingsAnswer>, ApiError> {
+    let limit = params.limit.unwrap_or(DEFAULT_PAGE) as usize;
+    if !(1..=MAX_BATCH).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_BATCH}")));
+    }
+    let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
+    let operator = operator.transpose().map_err(Wrong::parameter)?;
+    let same_firm = params.same_firm.as_deref().map(|it| fields::hash("same_firm", it));
+    let same_firm = same_firm.transpose().map_err(Wrong::parameter)?;
+    check_member(&*state.node, "party", params.party.as_deref()).await?;
+    let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
+    let own = state.node.member();
+    let now = reader.as_of(None).times();
+    let all = reader.removals.withholdings();
+    let mut logs = logs(all);
+    logs.sort_by_key(|log| log[0].recorded_ms);
+    let start = match &params.after {
+        None => 0,
+        Some(after) => {
+            let bad =
+                || ApiError::parameter("after", "must be the `next` value of the previous page");
+            logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad)? + 1
+        }
+    };
+    let of_firm = same_firm.map(|tag| sources(all, tag, &own));
+    let is_of_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
+        Some(operator) != same_firm && !sources(all, operator, &own).is_disjoint(firm)
+    };
+    let matches = |log: &&Log<'_>| {
+        let last = &log[log.len() - 1].decision;
+        (last.is_withheld || params.lifted)
+            && params.party.as_ref().is_none_or(|it| *it == last.party)
+            && operator.is_none_or(|it| it == last.operator)
+            && of_firm.as_ref().is_none_or(|it| last.party == own && is_of_firm(last.operator, it))
+    };
+    let total = logs.iter().filter(matches).count();
+    let rest = Vec::from_iter(logs[start..].iter().filter(matches));
+    let next = (rest.len() > limit).then(|| key(&rest[limit - 1][0]));
+    let histories = Vec::from_iter(
+        rest.iter().take(limit).map(|it| WithholdingHistory::of(it, &reader.register, now)),
+    );
+    let height = reader.register.state().0;
+    let (names, removals) = reader.finish(histories.iter().flat_map(WithholdingHistory::shown));
+    let audit_details = json!({ "party": params.party, "operator": params.operator });
+    reading.record(names.audited(audit_details), height, histories.len())?;
+    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
+    let withholdings = histories.iter().map(|it| it.row(&rows)).collect();
+    Ok(Json(WithholdingsAnswer { withholdings, total, next }))
+}

@@ -1,0 +1,153 @@
+//! Withholdings: a member's decisions to refuse a partner operator's benefits at its own border.
+//!
+//! `list` and `decide` have the routes, and `release` ends the extension of a withholding to a
+//! linked operator. This file converts withholdings for all responses that show them.
+
+pub(in crate::routes) mod decide;
+pub(in crate::routes) mod list;
+pub(in crate::routes) mod release;
+
+use std::{borrow::Cow, collections::BTreeMap};
+
+use precinto_protocol::{
+    aeo::{
+        AsOf, Standing, StandingAuthorization,
+        withholding::{RecordedWithholding, Withholdings},
+    },
+    hash::Hash,
+    proof::Removals,
+};
+use precinto_register::{Register, without_repetitions};
+use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow};
+
+use super::rows::Rows;
+use crate::grounds::{self, Place};
+
+/// A party's decisions on an operator, oldest first.
+pub(super) type Log<'a> = Cow<'a, [RecordedWithholding]>;
+
+/// Returns the log of every party and operator. If an extension is in force but not yet on the
+/// ledger, it is appended to its log.
+pub(super) fn logs(all: &Withholdings) -> Vec<Log<'_>> {
+    let latest = AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
+    let mut logs = BTreeMap::new();
+    for log in all.logs() {
+        logs.insert((log[0].decision.operator, &log[0].decision.party), Cow::Borrowed(log));
+    }
+    for first in all.implied().map(|it| &it[0].decision) {
+        let deciding = all.deciding(&first.operator, &first.party, latest);
+        if let Some(open) = deciding.filter(|it| it.is_implied && it.decision.is_withheld) {
+            let log = [all.log(&first.operator, &first.party), std::slice::from_ref(open)].concat();
+            logs.insert((first.operator, &first.party), Cow::Owned(log));
+        }
+    }
+    logs.into_values().collect()
+}
+
+/// A party's decisions on an operator, with the authorizations that a [`WithholdingRow`] shows.
+pub(super) struct WithholdingHistory {
+    log: Vec<RecordedWithholding>,
+    authorizations: Vec<StandingAuthorization>,
+    source: Option<StandingAuthorization>,
+}
+
+impl WithholdingHistory {
+    /// Looks up the authorizations of a log.
+    pub(super) fn of(
+        log: &[RecordedWithholding],
+        register: &Register,
+        now: AsOf,
+    ) -> WithholdingHistory {
+        let last = &log[log.len() - 1].decision;
+        let of_partners = |operator: Hash| {
+            let mut authorizations = register.of_operator(&operator, now);
+            authorizations.retain(|it| it.authorization.member != last.party);
+            authorizations.sort_by_key(|it| it.standing != Standing::Valid);
+            authorizations
+        };
+        let source = last.source().and_then(|it| of_partners(it).into_iter().next());
+        WithholdingHistory { log: log.to_vec(), authorizations: of_partners(last.operator), source }
+    }
+
+    pub(super) fn shown(&self) -> impl Iterator<Item = &StandingAuthorization> {
+        self.authorizations.iter().chain(&self.source)
+    }
+
+    pub(super) fn row(&self, rows: &Rows) -> WithholdingRow {
+        let last = &self.log[self.log.len() - 1];
+        let mut earlier = Vec::from_iter(without_repetitions(&self.log));
+        // The row shows the last decision separately. If the last entry repeats an earlier one,
+        // remove that original from `earlier`.
+        if let Some(at) = earlier.iter().rposition(|it| it.decision == last.decision) {
+            earlier.remove(at);
+        }
+        WithholdingRow {
+            last: answer(last),
+            earlier: earlier.into_iter().map(answer).collect(),
+            authorizations: self.authorizations.iter().map(|it| rows.withheld(it)).collect(),
+            source: self.source.as_ref().map(|it| rows.withheld(it)),
+            uncovered: Vec::new(),
+        }
+    }
+}
+
+/// Returns the JSON of a decision.
+pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
+    let it = &entry.decision;
+    let (place, reference) = grounds::locate(it);
+    let grounds = match place {
+        Place::Ledger => None,
+        Place::Private => Some("private".into()),
+        Place::Unavailable => Some("unavailable".into()),
+    };
+    WithholdingAnswer {
+        operator: it.operator.to_hex(),
+        party: it.party.clone(),
+        action: if it.is_withheld { "withhold" } else { "lift" }.into(),
+        effective_ms: it.effective_ms,
+        recorded_ms: entry.recorded_ms,
+        class: it.class.to_string(),
+        reference: reference.into(),
+        result: it.result.map(|it| it.to_string()),
+        grounds,
+        extends: it.source().map(|it| it.to_hex()),
+        unrecorded: entry.is_implied,
+    }
+}
+
+/// Returns the withholding by `party` that is in force for an authorization. The withholding may
+/// concern the holder, one of the `queried` lookup tags, or another operator that was `reached`
+/// through those tags.
+pub(in crate::routes) fn in_force(
+    removals: &Removals,
+    of: &StandingAuthorization,
+    queried: &[Hash],
+    reached: impl IntoIterator<Item = Hash>,
+    party: &str,
+    as_of: AsOf,
+) -> Option<WithholdingAnswer> {
+    let governing = removals.withholdings().governing(
+        of.authorization.operator,
+        queried,
+        reached,
+        party,
+        as_of,
+    );
+    governing.filter(|it| it.decision.is_withheld && of.authorization.member != party).map(answer)
+}
+
+/// Returns the withholdings in force for the holder of an authorization, by all parties except its
+/// issuer.
+pub(in crate::routes) fn by_partners(
+    removals: &Removals,
+    of: &StandingAuthorization,
+    as_of: AsOf,
+) -> Vec<WithholdingAnswer> {
+    let all = removals.withholdings().in_force(of.authorization.operator, as_of);
+    all.filter(|it| it.decision.party != of.authorization.member).map(answer).collect()
+}
+
+/// Returns the key of a decision's log: `party/operator`.
+pub(super) fn key(entry: &RecordedWithholding) -> String {
+    super::notices::key(&entry.decision.party, &entry.decision.operator.to_hex())
+}
