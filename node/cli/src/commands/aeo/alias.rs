@@ -18,14 +18,14 @@ use crate::{
     output::{self, Table, received::Receive, short},
 };
 
-/// What to do about other identifiers.
+/// The subcommands of `aeo alias`.
 #[derive(Debug, Subcommand)]
 pub enum AliasCommand {
     /// Declare another identifier as an alias of an operator
     Declare {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        pair: Pair,
+        pair: OperatorAndAlias,
         /// Kind of alias. receiver: you translate a partner's identifier, for your own use only;
         /// sender: you translate your identifier into a partner's; adopted: you adopted an
         /// identifier from a partner; common: both members use the identifier
@@ -40,7 +40,7 @@ pub enum AliasCommand {
     Retire {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
-        pair: Pair,
+        pair: OperatorAndAlias,
     },
     /// List the aliases of an operator, including retired aliases
     List {
@@ -54,9 +54,9 @@ pub enum AliasCommand {
     },
 }
 
-/// An operator and another identifier of it.
+/// An operator and one of its aliases.
 #[derive(Debug, Args)]
-pub struct Pair {
+pub struct OperatorAndAlias {
     #[command(flatten)]
     operator: Operator,
     /// Identifier scheme (register) of the alias
@@ -66,13 +66,13 @@ pub struct Pair {
     alias: String,
 }
 
-impl Pair {
+impl OperatorAndAlias {
     fn alias(&self) -> WrittenIdentifier {
         WrittenIdentifier { scheme: self.alias_scheme.to_string(), identifier: self.alias.clone() }
     }
 }
 
-/// Does what was asked.
+/// Runs a subcommand of `aeo alias`.
 pub async fn run(command: AliasCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let done = match command {
         AliasCommand::Declare { pair, mode, publish } => {

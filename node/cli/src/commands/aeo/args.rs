@@ -25,13 +25,13 @@ pub struct Operator {
 }
 
 impl Operator {
-    /// As the interface takes it.
+    /// Returns the identifier in the format of a request.
     pub fn written(&self) -> WrittenIdentifier {
         WrittenIdentifier { scheme: self.scheme.to_string(), identifier: self.identifier.clone() }
     }
 }
 
-/// An authorization of the asked node's member.
+/// An authorization of the target node's member.
 #[derive(Debug, Args)]
 pub struct Authorization {
     /// The operator.
@@ -44,7 +44,7 @@ pub struct Authorization {
 /// The first argument of a command that takes an operator or an authorization number.
 #[derive(Clone, Debug)]
 pub enum SchemeOrNumber {
-    /// An identifier follows.
+    /// An identifier scheme. The next argument is the identifier.
     Scheme(Scheme),
     /// An authorization number, normalized.
     Number(String),
@@ -79,7 +79,7 @@ impl TypedValueParser for SchemeOrNumberParser {
 
 /// An existing authorization of the target node's member.
 #[derive(Debug, Args)]
-pub struct Existing {
+pub struct ExistingAuthorization {
     /// The authorization number alone, or an identifier scheme followed by identifier and number
     #[arg(value_name = "NUMBER|SCHEME", value_parser = SchemeOrNumberParser)]
     pub first: SchemeOrNumber,
@@ -90,7 +90,7 @@ pub struct Existing {
     pub number: Option<String>,
 }
 
-impl Existing {
+impl ExistingAuthorization {
     /// Returns scheme, identifier and number. The first two are empty if only the number was
     /// specified.
     pub fn parts(&self) -> Result<(String, String, String), Failure> {
@@ -120,7 +120,7 @@ pub fn wrong_arguments(expected: &str) -> Failure {
     Failure::usage("invalid-argument", format!("expected {expected}"), hint)
 }
 
-/// As of when, and how fresh.
+/// The effective time, the recorded time and the read consistency of a query.
 #[derive(Debug, Args)]
 pub struct Times {
     /// Show the status at this effective time: a date (end of that day in UTC) or a time such as
@@ -143,12 +143,12 @@ impl From<Times> for Asked {
     }
 }
 
-/// How fresh an answer must be.
+/// Returns the read consistency that `--linearizable` selects.
 pub fn consistency(linearizable: bool) -> Consistency {
     if linearizable { Consistency::Linearizable } else { Consistency::Local }
 }
 
-/// What is granted, or recognized.
+/// The types and roles that an authorization grants, or that an arrangement recognizes.
 #[derive(Debug, Args)]
 pub struct Kinds {
     /// Authorization types, separated by +; AEOF means both
@@ -159,7 +159,7 @@ pub struct Kinds {
     pub roles: Vec<SupplyChainRole>,
 }
 
-/// Names of values.
+/// Converts each value to its name.
 pub fn names<T: ToString>(values: &[T]) -> Vec<String> {
     values.iter().map(ToString::to_string).collect()
 }

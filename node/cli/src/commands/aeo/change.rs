@@ -14,9 +14,9 @@ use precinto_protocol::{
 };
 
 use super::{
-    args::{Authorization, Existing, Kinds, TYPE_NAMES, names},
+    args::{Authorization, ExistingAuthorization, Kinds, TYPE_NAMES, names},
     report,
-    scheduled::announced,
+    scheduled::write_and_report,
     show::name,
 };
 use crate::{
@@ -30,7 +30,7 @@ use crate::{
     },
 };
 
-/// `aeo certify`.
+/// The arguments of `aeo certify`.
 #[derive(Debug, Args)]
 pub struct Certify {
     #[command(flatten)]
@@ -60,7 +60,7 @@ pub struct Certify {
 }
 
 impl Certify {
-    /// Grants it.
+    /// Grants the authorization.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let Authorization { operator, number } = self.authorization;
         let request = CertifyRequest {
@@ -84,12 +84,12 @@ impl Certify {
     }
 }
 
-/// `aeo amend`.
+/// The arguments of `aeo amend`.
 #[derive(Debug, Args)]
 #[group(id = "change", required = true, multiple = true, args = ["types", "roles", "until", "no_until", "consent", "publish", "record", "renew_from", "correct_from"])]
 pub struct Amend {
     #[command(flatten)]
-    authorization: Existing,
+    authorization: ExistingAuthorization,
     /// Authorization types, separated by +; AEOF means both
     #[arg(long, value_delimiter = '+', ignore_case = true, value_parser = TYPE_NAMES)]
     types: Vec<String>,
@@ -129,14 +129,15 @@ pub struct Amend {
     follows: Option<u32>,
 }
 
-/// Attempts of an amendment while colleagues change the same authorization.
+/// Maximum number of attempts at an amendment that conflicts with concurrent changes.
 const AMEND_ATTEMPTS: u32 = 8;
 
 impl Amend {
-    /// Amends it: the terms as they stand when it takes effect, with what was named changed.
+    /// Amends the authorization. Terms that no option specifies keep the values that they have at
+    /// the effective time.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (_, _, number) = &self.authorization.parts()?;
-        announced(client, number, self.write(client, number), json).await.map(drop)
+        write_and_report(client, number, self.write(client, number), json).await.map(drop)
     }
 
     /// Reads the terms and writes them back as the next version, so that a colleague's change is
@@ -156,14 +157,16 @@ impl Amend {
             let read =
                 client.aeo_versions(&member, number, None, Consistency::Linearizable).await?;
             guard.follows = self.follows.or(Some(read.version));
-            // What is not valid yet is amended from its first day on, unless another time is named.
+            // By default, an authorization that is not yet valid is amended from its first day.
             let first_ms = read.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
             let begins = match &self.effective {
-                // In a query, a date would mean the end of the day.
+                // Convert a date to the start of its day, because a query would read it as the end
+                // of the day.
                 Some(text) => {
                     Date::parse(text).map_or_else(|| text.clone(), |day| day.start_ms().to_string())
                 }
-                // A first day concerns the last period, which may not have begun.
+                // A renewal or a corrected first day applies to the last period of validity, which
+                // may not have begun yet.
                 None if self.renew_from.is_some() || self.correct_from.is_some() => {
                     Date::LAST.start_ms().to_string()
                 }
@@ -180,8 +183,8 @@ impl Amend {
         }
     }
 
-    /// Returns the terms that the options name. Their values also replace those of later
-    /// amendments.
+    /// Returns the names of the terms that the options specify. The new values also overwrite these
+    /// terms in later amendments.
     fn named_terms(&self) -> Vec<String> {
         let named = [
             (Term::Types, !self.types.is_empty()),
@@ -194,7 +197,7 @@ impl Amend {
         named.iter().filter(|it| it.1).map(|it| it.0.to_string()).collect()
     }
 
-    /// These terms, with what was named changed.
+    /// Builds the request from the existing `terms` and the options that override them.
     fn amended(&self, terms: Terms) -> Result<AmendRequest, Failure> {
         let (scheme, identifier, number) = self.authorization.parts()?;
         let named = |named: Vec<String>, present| if named.is_empty() { present } else { named };
@@ -217,7 +220,7 @@ impl Amend {
 #[derive(Debug, Args)]
 pub struct Change {
     #[command(flatten)]
-    authorization: Existing,
+    authorization: ExistingAuthorization,
     /// Reason for the change
     #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     reason: ReasonClass,
@@ -233,23 +236,23 @@ pub struct Change {
     follows: Option<u32>,
 }
 
-/// Which change.
+/// The kind of status change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// Suspend.
+    /// Suspends the authorization.
     Suspend,
-    /// Reinstate.
+    /// Ends a suspension.
     Reinstate,
-    /// Withdraw.
+    /// Ends the authorization at its holder's request.
     Withdraw,
-    /// Propose to revoke.
+    /// Proposes a revocation.
     Revoke,
-    /// Propose to annul.
+    /// Proposes an annulment.
     Annul,
 }
 
 impl Change {
-    /// Changes it, or proposes to.
+    /// Changes the status. A revocation or an annulment is only proposed.
     pub async fn run(self, client: &Client, kind: Kind, json: bool) -> anyhow::Result<()> {
         let (scheme, identifier, number) = self.authorization.parts()?;
         let request = ChangeRequest {
@@ -270,7 +273,7 @@ impl Change {
         let mut guard = ChangeGuard::default();
         guard.follows = self.follows;
         let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).received().await?) };
-        let done = announced(client, &request.number, write, json).await?;
+        let done = write_and_report(client, &request.number, write, json).await?;
         if matches!(kind, Kind::Revoke | Kind::Annul) && !json {
             explain_proposal(&request, &done);
         }
@@ -298,7 +301,7 @@ pub struct Decide {
 }
 
 impl Decide {
-    /// Approves, or declines.
+    /// Approves or declines the proposal.
     pub async fn run(self, client: &Client, approve: bool, json: bool) -> anyhow::Result<()> {
         let request = DecideRequest { number: self.number, proposal: self.proposal };
         let done = if approve {
@@ -310,7 +313,7 @@ impl Decide {
     }
 }
 
-/// Shows what waits for another person of the member.
+/// Lists the member's proposals that await four-eyes approval.
 pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
     let mut all = Received::list();
     let mut cursor = None::<String>;

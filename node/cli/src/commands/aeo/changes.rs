@@ -17,7 +17,7 @@ use crate::{
     output::{self, Table, loading::OPERATORS, received::Receive},
 };
 
-/// `aeo changes`.
+/// The arguments of `aeo changes`.
 #[derive(Debug, Args)]
 pub struct Changes {
     /// Maximum number of changes, of withholdings and of partners' results to list; losses come
@@ -47,7 +47,8 @@ impl Changes {
         }
         if self.dismiss {
             if !json {
-                // The text shows only `results`, whose first rows may be others.
+                // The text output shows `results`, but not `findings`. Within the limit, `findings`
+                // may have entries that the user has not seen, so do not dismiss it.
                 response.value.findings.clear();
             }
             client.aeo_dismiss_listed(&response).await?;
@@ -60,14 +61,14 @@ impl Changes {
             output::notice(format_args!(
                 "Dismissed {}{}",
                 output::counted(changes, "change"),
-                and_results(open.results.len(), open.own_findings.len())
+                result_counts_suffix(open.results.len(), open.own_findings.len())
             ));
         }
         Ok(())
     }
 }
 
-/// Dismisses the notices that the Rust client does not know.
+/// Dismisses the kinds of notices that `Client::aeo_dismiss_listed` does not cover.
 async fn dismiss_newer_notices(client: &Client, open: &ChangesAnswer) -> anyhow::Result<()> {
     let withholdings = open.withholdings.iter().chain(&open.extensions).map(|it| &it.last);
     let withholdings = withholdings.map(
@@ -83,7 +84,7 @@ async fn dismiss_newer_notices(client: &Client, open: &ChangesAnswer) -> anyhow:
         ("agreements", agreements.collect()),
         ("findings", open.results.iter().map(results::dismissal).chain(own).collect()),
     ];
-    // An earlier node refuses the name of a list that it never sends.
+    // Omit empty lists, because an older node refuses fields that it does not know.
     let form = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
     if form.is_empty() {
         return Ok(());
@@ -91,8 +92,8 @@ async fn dismiss_newer_notices(client: &Client, open: &ChangesAnswer) -> anyhow:
     Ok(client.call(Request::Post(&form), &["v1", "aeo", "changes", "dismiss"], &()).await?)
 }
 
-/// Returns the partners whose results a response's findings leave out, because no agreement permits
-/// alerts.
+/// Returns a comma-separated list of the partners whose findings are missing because no agreement
+/// permits alerts, or `None` if there are none.
 pub(super) fn unpermitted_partners(unpermitted: &Unpermitted) -> Option<String> {
     let partners = &unpermitted.findings_not_permitted;
     (!partners.is_empty()).then(|| partners.join(", "))
@@ -108,7 +109,7 @@ pub(super) fn warn_of_unpermitted(unpermitted: &Unpermitted) {
     }
 }
 
-fn and_results(of_partners: usize, own: usize) -> String {
+fn result_counts_suffix(of_partners: usize, own: usize) -> String {
     let counts = [(of_partners, "partner result"), (own, "own finding")];
     let counts = counts.into_iter().filter(|it| it.0 > 0);
     counts.map(|(count, noun)| format!("; {}", output::counted(count, noun))).collect()
@@ -147,7 +148,12 @@ fn describe(change: &StatusChange) -> String {
 pub(super) fn finding_cells(it: &FindingAnswer) -> [String; 4] {
     let found =
         format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
-    [results::controlled(&it.controlled_on, it.month_only), found, it.member.clone(), it.id.clone()]
+    [
+        results::control_date(&it.controlled_on, it.month_only),
+        found,
+        it.member.clone(),
+        it.id.clone(),
+    ]
 }
 
 fn print_changes(open: &ChangesAnswer) {
@@ -236,7 +242,7 @@ fn print_changes(open: &ChangesAnswer) {
             "change"
         ),
         open.watched,
-        and_results(results, open.total_own_findings)
+        result_counts_suffix(results, open.total_own_findings)
     ));
     if open.indexing {
         output::notice(format_args!("The node is still indexing names, so they are missing"));

@@ -1,4 +1,4 @@
-//! `aeo export`: the authorizations of a member as a list that `aeo import` reads.
+//! `aeo export`: writes a member's authorizations in a format that `aeo import` reads.
 
 mod holders;
 mod recorded;
@@ -23,7 +23,7 @@ use precinto_protocol::{aeo::Scheme, proof::ISSUER_LEFT};
 use precinto_wire::authorizations::OwnStanding;
 
 use self::{
-    holders::{Exported, Holders},
+    holders::{ExportRow, Holders},
     recorded::{to_recorded, unknown_value},
 };
 use super::{list::Pages, withholding::withheld_ms};
@@ -38,13 +38,13 @@ use crate::{
     },
 };
 
-/// Authorizations of one page: the most that the interface gives.
+/// The largest page size that the API allows.
 const PAGE: u32 = 100;
 
-/// Authorizations that a warning names.
-const MAX_NAMED: usize = 20;
+/// Maximum number of authorizations that a warning lists.
+const MAX_LISTED_IN_WARNING: usize = 20;
 
-/// `aeo export`.
+/// The arguments of `aeo export`.
 #[derive(Debug, Args)]
 pub struct Export {
     /// Member whose authorizations to export; default: the target node's member
@@ -65,7 +65,7 @@ pub struct Export {
     output: Option<PathBuf>,
 }
 
-/// How a list is written.
+/// The file format of an export.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 enum Format {
     /// CSV (RFC 4180)
@@ -79,8 +79,8 @@ enum Format {
     Wco,
 }
 
-/// What ended, or will not begin again.
-const ENDED: [&str; 4] = ["expired", "revoked", "withdrawn", "annulled"];
+/// The statuses of ended authorizations, which are exported only with `--all`.
+const ENDED_STATUSES: [&str; 4] = ["expired", "revoked", "withdrawn", "annulled"];
 
 /// Parses a country code.
 fn country(text: &str) -> Result<String, &'static str> {
@@ -89,7 +89,7 @@ fn country(text: &str) -> Result<String, &'static str> {
 }
 
 impl Export {
-    /// Writes the list.
+    /// Writes the export.
     pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
         if json && self.output.is_none() {
             self.format.get_or_insert(Format::Jsonl);
@@ -115,11 +115,11 @@ impl Export {
         let holders = self.holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
         let has_left = former(client).await?.iter().any(|it| it.id == member);
-        let own = |it: &Exported| {
+        let own = |it: &ExportRow| {
             has_left.then(|| own_status(&it.standing, &it.added.own)).into_iter().flatten()
         };
         let is_partners = member != node.member;
-        let withheld = |it: &Exported| withheld_ms(&it.added, &node.member).map(time);
+        let withheld = |it: &ExportRow| withheld_ms(&it.added, &node.member).map(time);
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
         let mut result = serde_json::json!({});
@@ -127,7 +127,7 @@ impl Export {
             result = self.write_message(source, to, node.as_of.time_ms, &mut out).await?;
             out.flush().context("cannot write the export")?;
         } else if self.format == Some(Format::Jsonl) {
-            let line = |it: &Exported| {
+            let line = |it: &ExportRow| {
                 let mut line = object(it);
                 for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own(it)) {
                     line[name] = value.into();
@@ -145,7 +145,7 @@ impl Export {
             let headings = headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| has_left));
             let headings = headings.chain(is_partners.then_some(WITHHELD_COLUMN));
             let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
-            let row = |it: &Exported| {
+            let row = |it: &ExportRow| {
                 let withheld = is_partners.then(|| withheld(it).unwrap_or_default());
                 table.row(columns(it).into_iter().chain(own(it)).chain(withheld))
             };
@@ -160,8 +160,8 @@ impl Export {
         Ok(())
     }
 
-    /// Reads the private details, which only a member's own export has. A table is still useful
-    /// without them.
+    /// Reads the holders' private details, if the member exports its own authorizations. If the
+    /// account may not read them, a table is exported without them, but an XML export fails.
     async fn holders(
         &self,
         client: &Client,
@@ -186,7 +186,7 @@ impl Export {
         }
     }
 
-    /// Writes the XML message. Reports and returns what the message lacks.
+    /// Writes the XML message, and warns of omissions. Returns the summary for `--json`.
     async fn write_message(
         &self,
         source: Source<'_>,
@@ -209,7 +209,7 @@ impl Export {
         let mut written = 0_u64;
         let mut without_consent = 0_u64;
         let mut without_identifier = Vec::new();
-        self.each(source, |Exported { standing, identifier, holder, .. }| {
+        self.each(source, |ExportRow { standing, identifier, holder, .. }| {
             let number = &standing.authorization.number;
             match identifier {
                 _ if !standing.authorization.terms.consent => without_consent += 1,
@@ -234,8 +234,8 @@ impl Export {
         let notices = writer.notices();
         notices.iter().for_each(|it| output::notice(format_args!("warning: {}", it.detail)));
         if let count @ 1.. = without_identifier.len() {
-            let first = without_identifier[..count.min(MAX_NAMED)].join(", ");
-            let more = if count > MAX_NAMED { ", ..." } else { "" };
+            let first = without_identifier[..count.min(MAX_LISTED_IN_WARNING)].join(", ");
+            let more = if count > MAX_LISTED_IN_WARNING { ", ..." } else { "" };
             output::notice(format_args!(
                 "warning: {count} authorizations are left out, because their identifier is neither published nor in their aeo record: {first}{more}"
             ));
@@ -254,11 +254,12 @@ impl Export {
     async fn each(
         &self,
         mut source: Source<'_>,
-        mut write: impl FnMut(&Exported) -> anyhow::Result<()>,
+        mut write: impl FnMut(&ExportRow) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let filter = ListFilter {
             member: Some(source.member.to_owned()),
-            // A node that is cut off exports what it has, and each row says so.
+            // A node that is cut off cannot reach a quorum, so export its local state. Each row is
+            // marked accordingly.
             asked: cut_off::since()
                 .map_or(Consistency::Linearizable, |_| Consistency::Local)
                 .into(),
@@ -269,7 +270,8 @@ impl Export {
         while pages.more() {
             let mut authorizations = pages.next(PAGE).await?;
             progress.add(authorizations.len());
-            authorizations.retain(|(it, _)| self.all || !ENDED.contains(&it.standing.as_str()));
+            authorizations
+                .retain(|(it, _)| self.all || !ENDED_STATUSES.contains(&it.standing.as_str()));
             let exported = source.holders.add_to(source.client, authorizations).await?;
             exported.iter().try_for_each(&mut write)?;
         }
@@ -284,8 +286,8 @@ struct Source<'a> {
     holders: Holders,
 }
 
-/// The columns of an authorization.
-fn columns(exported: &Exported) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAIL_COLUMNS.len()] {
+/// Returns the cells of an authorization's row.
+fn columns(exported: &ExportRow) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAIL_COLUMNS.len()] {
     let standing = &exported.standing;
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
@@ -311,12 +313,13 @@ fn columns(exported: &Exported) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAI
     ]
 }
 
-/// Returns the status by the issuer's own decisions, and the time since which that status applies.
+/// Returns the status that an authorization would have if its issuer had not left, and the time
+/// since which that status applies.
 fn own_status(it: &StandingAuthorization, own: &OwnStanding) -> [String; 2] {
     if it.standing != ISSUER_LEFT {
         return [it.standing.clone(), time(it.since_ms)];
     }
-    // A node of 0.3 reports only the recorded status, without its time.
+    // A node of release 0.3 reports only the recorded status, without its time.
     let status = own.own_standing.as_deref().unwrap_or(&it.authorization.status);
     [status.to_owned(), own.own_since_ms.map(time).unwrap_or_default()]
 }
@@ -326,8 +329,8 @@ fn time(time_ms: u64) -> String {
     output::time(time_ms).replace(' ', "T") + "Z"
 }
 
-/// The same as an object.
-fn object(Exported { standing, identifier, holder, .. }: &Exported) -> serde_json::Value {
+/// Returns an authorization's row as an object, for JSON Lines.
+fn object(ExportRow { standing, identifier, holder, .. }: &ExportRow) -> serde_json::Value {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     let identifier = identifier.as_ref();

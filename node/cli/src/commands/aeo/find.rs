@@ -32,7 +32,7 @@ use crate::{
 /// Largest number of matches that a node returns.
 const MAX_MATCHES: u32 = 50;
 
-/// `aeo find`.
+/// The arguments of `aeo find`.
 #[derive(Debug, Args)]
 pub struct Find {
     /// Beginnings of words in a name (accents and case are ignored), an identifier, or an
@@ -84,7 +84,7 @@ impl Find {
     }
 }
 
-/// Returns the error of a search that cannot say that a name is unknown.
+/// Returns the error for a search that is inconclusive, because the node's name index is not ready.
 fn still_indexing() -> anyhow::Error {
     let hint = "try again, or specify the authorization number; a node needs a leader for its names (`precinto status`)";
     let message = match crate::cut_off::notice() {
@@ -125,7 +125,7 @@ fn print_suggestions(search: &DetailedSearch, added: &additions::Search) {
     }
 }
 
-/// `aeo eligibility`.
+/// The arguments of `aeo eligibility`.
 #[derive(Debug, Args)]
 pub struct Eligibility {
     /// An authorization number, an identifier, or enough of a name to match one operator. A similar
@@ -173,7 +173,8 @@ impl Eligibility {
         let asked = Asked::from(self.times);
         let own = client.status().await?.member;
         let mut results = Vec::new();
-        // A number needs no names, so an officer at the border does not wait for them.
+        // A lookup by number does not need the name index, so it does not wait for that index to
+        // load.
         let number = normal_number(&text);
         let is_partial = |search: &Received<DetailedSearch>| {
             let matches = &search.matches;
@@ -186,7 +187,7 @@ impl Eligibility {
             .similar
             .retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
         let is_number = search.matches.operators.iter().any(|it| it.number == number);
-        let row = if is_number { None } else { checked(client, &text, &asked).await? };
+        let row = if is_number { None } else { check_text(client, &text, &asked).await? };
         let mut hits = match &row {
             Some(row) => {
                 let all = row.result.authorization.iter().chain(&row.result.others);
@@ -208,7 +209,8 @@ impl Eligibility {
             let mut answer = client.aeo_eligibility(&member, &number, &asked).received().await?;
             let added: additions::Eligibility = answer.decode()?;
             let mut withheld = added.withheld.map(|it| answer.part("withheld", |_| Some(it)));
-            // A withheld identifier can lead to an operator that a supervisor has released.
+            // The entered identifier may be withheld although it leads to an operator that a
+            // supervisor has released. The decision on the identifier then takes precedence.
             if let Some(row) = row.as_ref().filter(|it| it.result.decision.reason == "withheld")
                 && answer.arrangements.iter().any(|it| it.due)
             {
@@ -248,9 +250,9 @@ impl Eligibility {
     }
 }
 
-/// Returns the list check's result for a text, if that names one operator or is an identifier
-/// without any.
-async fn checked(
+/// Runs the list check on one text. Returns the row if the text identifies one operator, or is
+/// recognized as an identifier.
+async fn check_text(
     client: &Client,
     text: &str,
     asked: &Asked,

@@ -11,7 +11,7 @@ use precinto_wire::additions;
 use super::{
     args::Times,
     check::yes_or_no,
-    show::{print_as_known, standings},
+    show::{authorization_table, print_as_known},
 };
 use crate::{
     members::{known_member, print_former},
@@ -23,13 +23,13 @@ use crate::{
     },
 };
 
-/// Authorizations of one page: the most that the interface gives.
+/// The largest page size that the API allows for the list of authorizations.
 const PAGE: u32 = 100;
 
-/// Authorizations of one page of the register: the most that the API returns.
+/// The largest page size that the API allows for the register.
 const REGISTER_PAGE: usize = 1000;
 
-/// `aeo list`.
+/// The arguments of `aeo list`.
 #[derive(Debug, Args)]
 pub struct List {
     /// Only authorizations granted by this member
@@ -71,7 +71,7 @@ pub struct List {
 }
 
 impl List {
-    /// Lists them.
+    /// Lists the matching authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if let Some(member) = &self.member {
             known_member(client, member).await?;
@@ -126,7 +126,7 @@ impl List {
         let own = client.status().await?.member;
         let added: Vec<additions::Authorization> = found.decode()?;
         let is_withheld = |at: usize| super::withholding::withheld_ms(&added[at], &own).is_some();
-        output::table(&standings(found.iter(), is_withheld));
+        output::table(&authorization_table(found.iter(), is_withheld));
         print_former(client, found.iter().map(|it| &it.public.authorization.member).collect())
             .await?;
         let rest = if more { "; more are available: use --limit or --all" } else { "" };
@@ -138,8 +138,8 @@ impl List {
     }
 }
 
-/// Prints up to `limit` rows of the register, with their total. With `json`, the output is that
-/// object with the rows added.
+/// Prints up to `limit` rows of the register, with their total. If `json` is an object, adds the
+/// rows to it and prints it instead of a table.
 pub(super) async fn print_register(
     client: &Client,
     mut query: RegisterQuery,
@@ -207,7 +207,7 @@ pub(super) async fn print_register(
     Ok(())
 }
 
-/// A list, page by page, all as of one moment.
+/// Reads the list of authorizations page by page. All pages describe the same point in time.
 pub struct Pages<'a> {
     client: &'a Client,
     filter: ListFilter,
@@ -216,7 +216,7 @@ pub struct Pages<'a> {
 }
 
 impl<'a> Pages<'a> {
-    /// The beginning of a list.
+    /// Starts at the first page.
     pub fn new(client: &'a Client, filter: ListFilter) -> Pages<'a> {
         Pages { client, filter, cursor: None, ended: false }
     }
@@ -226,7 +226,7 @@ impl<'a> Pages<'a> {
         !self.ended
     }
 
-    /// The next page, of at most so many.
+    /// Returns up to `limit` further authorizations, each with its newer fields.
     pub async fn next(
         &mut self,
         limit: u32,

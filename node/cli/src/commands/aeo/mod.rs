@@ -5,7 +5,7 @@ pub mod args;
 pub mod change;
 mod changes;
 pub mod check;
-mod declared;
+mod declarations;
 pub mod export;
 pub mod find;
 pub mod import;
@@ -25,7 +25,7 @@ use clap::Subcommand;
 use super::tx::report;
 use crate::target::Target;
 
-/// What to do about operators.
+/// The subcommands of `aeo`.
 #[derive(Debug, Subcommand)]
 pub enum AeoCommand {
     /// Show whether an operator is an AEO, with its authorizations from all members
@@ -38,13 +38,13 @@ pub enum AeoCommand {
     /// Check the status and the eligibility of a list of operators, or of the operators in
     /// declarations
     Check(check::Check),
-    /// Manage confirmed spellings: similar or ambiguous names that list checks take for one
+    /// Manage confirmed spellings: similar or ambiguous names that list checks match to one
     /// operator
     #[command(subcommand)]
     Spelling(check::SpellingCommand),
-    /// List the losses and gains of status and eligibility, partners' seizures and other findings
-    /// with their corrections, and partners' withholdings and changes of agreements, until you
-    /// dismiss them
+    /// List the notifications that you have not dismissed: changes of status and eligibility,
+    /// partners' seizures and other findings with their corrections, withholdings, and changes of
+    /// agreements
     Changes(changes::Changes),
     /// Manage your watch list: the firms whose changes and findings come first
     #[command(subcommand)]
@@ -112,7 +112,7 @@ pub enum AeoCommand {
     Export(export::Export),
 }
 
-/// Does what was asked.
+/// Runs a subcommand of `aeo`.
 pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     match command {

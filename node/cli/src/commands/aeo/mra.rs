@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-/// What to do about arrangements.
+/// The subcommands of `aeo mra`.
 #[derive(Debug, Subcommand)]
 pub enum MraCommand {
     /// Propose an arrangement; proposing also accepts it for your member
@@ -71,29 +71,29 @@ pub struct Propose {
     until: Option<String>,
     /// Later start date between two of the parties; may be repeated
     #[arg(long, value_name = "MEMBER:MEMBER:DATE")]
-    activate: Vec<Pair>,
+    activate: Vec<ActivationArg>,
     /// SHA-256 of the legal text: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     text: Option<String>,
 }
 
-/// `MEMBER:MEMBER:DATE`.
+/// A value of `--activate`: `MEMBER:MEMBER:DATE`.
 #[derive(Clone, Debug)]
-struct Pair(Activation);
+struct ActivationArg(Activation);
 
-impl FromStr for Pair {
+impl FromStr for ActivationArg {
     type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Pair, Self::Err> {
+    fn from_str(text: &str) -> Result<ActivationArg, Self::Err> {
         let parts: Vec<String> = text.split(':').map(str::to_owned).collect();
         match <[String; 3]>::try_from(parts) {
-            Ok([a, b, from]) => Ok(Pair(Activation { a, b, from })),
+            Ok([a, b, from]) => Ok(ActivationArg(Activation { a, b, from })),
             Err(_) => Err("expected two members and a date, such as br-rfb:uy-dna:2027-01-01"),
         }
     }
 }
 
-/// Does what was asked.
+/// Runs a subcommand of `aeo mra`.
 pub async fn run(command: MraCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let done = match command {
         MraCommand::Propose(propose) => propose.run(client).await?,
@@ -158,13 +158,13 @@ pub(crate) fn print_mra(mra: &Mra) {
     }
     row("proposed by", mra.proposed_by.clone());
     for party in &terms.parties {
-        row(&format!("party {party}"), party_stands(mra, party));
+        row(&format!("party {party}"), party_status(mra, party));
     }
     output::table(&table);
 }
 
-/// Whether a party accepted or left, in words.
-fn party_stands(mra: &Mra, party: &str) -> String {
+/// Describes whether and when a party accepted or left an arrangement.
+fn party_status(mra: &Mra, party: &str) -> String {
     let accepted = mra.acceptances.iter().find(|it| it.member == party);
     let Some(accepted) = accepted else { return "has not accepted".to_owned() };
     let accepted = format!("accepted {} UTC", output::time(accepted.accepted_ms));

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Returns the day of a control, or only its month.
-pub(super) fn controlled(day: &str, is_month_only: bool) -> String {
+pub(super) fn control_date(day: &str, is_month_only: bool) -> String {
     day.rsplit_once('-').filter(|_| is_month_only).map_or(day, |it| it.0).to_owned()
 }
 
@@ -66,7 +66,7 @@ fn cells(notice: &ResultNotice) -> [String; 9] {
         notice.member.clone(),
         name(notice),
         shown
-            .map(|it| controlled(&it.result.controlled_on, it.result.month_only))
+            .map(|it| control_date(&it.result.controlled_on, it.result.month_only))
             .unwrap_or_default(),
         differing(describe_irregularities),
         shown

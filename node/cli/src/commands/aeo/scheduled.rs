@@ -1,4 +1,7 @@
-//! Scheduled changes of authorizations, and the days that a changed last day does not reach.
+//! Shows and cancels the scheduled changes of an authorization.
+//!
+//! This module also shows *kept statuses*: past periods that keep their status after a change of
+//! the last day, because an amendment can be backdated by at most 366 days.
 
 use clap::Args;
 use precinto_client::{
@@ -17,7 +20,7 @@ use crate::{
     },
 };
 
-/// `aeo cancel`.
+/// The arguments of `aeo cancel`.
 #[derive(Debug, Args)]
 pub struct Cancel {
     /// Authorization number
@@ -33,7 +36,7 @@ impl Cancel {
         let write = async {
             Ok(client.aeo_cancel(&self.number, self.scheduled, Some(WAIT)).received().await?)
         };
-        announced(client, &self.number, write, json).await.map(drop)
+        write_and_report(client, &self.number, write, json).await.map(drop)
     }
 }
 
@@ -52,13 +55,19 @@ impl Schedule {
     /// Reads the schedule as it was known at the recorded time of a response.
     pub async fn read(
         client: &Client,
-        of: &Authorization,
+        authorization: &Authorization,
         as_of: &AsKnown,
     ) -> Result<Schedule, ClientError> {
-        Schedule::known(client, &of.member, &of.number, Some(&as_of.known_ms.to_string())).await
+        Schedule::fetch(
+            client,
+            &authorization.member,
+            &authorization.number,
+            Some(&as_of.known_ms.to_string()),
+        )
+        .await
     }
 
-    async fn known(
+    async fn fetch(
         client: &Client,
         member: &str,
         number: &str,
@@ -92,7 +101,7 @@ impl Schedule {
                 "Scheduled for {} of {}: {}",
                 self.number,
                 self.member,
-                dated(change)
+                describe_with_time(change)
             ));
         }
     }
@@ -111,7 +120,7 @@ pub fn describe(version: &AuthorizationVersion) -> String {
     format!("{}{}", version.action, changes.collect::<Vec<_>>().join(","))
 }
 
-/// Describes a kept status, as the predicate of a sentence about its authorization.
+/// Describes a kept status. The caller puts the authorization's number in front of the text.
 pub fn describe_kept(kept: &KeptStatus) -> String {
     format!(
         "still counts as {} from {} until {} UTC. The changed last day of that period applies only from the \
@@ -122,8 +131,8 @@ pub fn describe_kept(kept: &KeptStatus) -> String {
     )
 }
 
-/// Whether `new` schedules all that `old` did. An amendment of the present terms records a
-/// scheduled renewal again, with other previous values.
+/// Whether `new` schedules the same changes as `old`. Only the target values are compared: amending
+/// the present terms records a scheduled renewal again, but with different previous values.
 fn restates(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
     let keeps_values = old
         .changes
@@ -132,7 +141,7 @@ fn restates(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
     new.effective_ms == old.effective_ms && new.action == old.action && keeps_values
 }
 
-fn dated(change: &AuthorizationVersion) -> String {
+fn describe_with_time(change: &AuthorizationVersion) -> String {
     format!(
         "{} from {} UTC (version {})",
         describe(change),
@@ -141,20 +150,20 @@ fn dated(change: &AuthorizationVersion) -> String {
     )
 }
 
-/// Runs a change of one of the member's authorizations, and reports its result with its effect on
-/// the schedule.
-pub async fn announced(
+/// Runs `write`, which changes one of the member's authorizations. Prints the result and its effect
+/// on the scheduled changes.
+pub async fn write_and_report(
     client: &Client,
     number: &str,
     write: impl Future<Output = anyhow::Result<Received<TransactionAnswer>>>,
     json: bool,
 ) -> anyhow::Result<Received<TransactionAnswer>> {
     let member = client.status().await?.member;
-    // The write reports what is wrong with the number, and a failed read must not hide the write's
-    // result.
-    let before = Schedule::known(client, &member, number, None).await;
+    // Ignore errors of these reads. The write itself reports an invalid number, and a failed read
+    // must not hide the write's result.
+    let before = Schedule::fetch(client, &member, number, None).await;
     let mut done = write.await?;
-    let after = Schedule::known(client, &member, number, None).await;
+    let after = Schedule::fetch(client, &member, number, None).await;
     if let Some(after) = after.as_ref().ok().filter(|it| !it.kept.is_empty()) {
         done.json["kept"] = serde_json::json!(after.kept);
     }
@@ -162,7 +171,7 @@ pub async fn announced(
     if let (Ok(before), Ok(after)) = (before, after) {
         let stays = |old: &AuthorizationVersion| after.scheduled.iter().any(|it| restates(it, old));
         for change in before.scheduled.iter().filter(|it| !stays(it)) {
-            output::notice(format_args!("No longer scheduled: {}", dated(change)));
+            output::notice(format_args!("No longer scheduled: {}", describe_with_time(change)));
         }
         if !json {
             after.print();

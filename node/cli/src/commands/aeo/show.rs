@@ -32,7 +32,7 @@ use crate::{
     proof::ProofArgs,
 };
 
-/// `aeo show`.
+/// The arguments of `aeo show`.
 #[derive(Debug, Args)]
 pub struct Show {
     /// An identifier scheme followed by an identifier, or an authorization number alone
@@ -59,13 +59,13 @@ impl Show {
     /// Shows the authorizations of an operator, or those with a number.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let number = self.number.map(|it| SchemeOrNumber::Number(normal_number(&it)));
-        let shown = Shown { client, asked: self.times.into(), proof: self.proof, json };
+        let lookup = Lookup { client, asked: self.times.into(), proof: self.proof, json };
         let in_force = match (self.first.or(number), self.identifier) {
             (Some(SchemeOrNumber::Scheme(scheme)), Some(identifier)) => {
-                shown.operator(scheme.name(), &identifier).await?
+                lookup.operator(scheme.name(), &identifier).await?
             }
             (Some(SchemeOrNumber::Number(number)), None) => {
-                shown.number(self.member, &number).await?
+                lookup.number(self.member, &number).await?
             }
             _ => return Err(wrong_arguments("SCHEME IDENTIFIER, or NUMBER").into()),
         };
@@ -73,15 +73,16 @@ impl Show {
     }
 }
 
-/// The two forms of `aeo show`. Each returns whether an authorization is in force.
-struct Shown<'a> {
+/// A lookup for `aeo show`, by identifier or by number. Both methods return whether an
+/// authorization is in force.
+struct Lookup<'a> {
     client: &'a Client,
     asked: Asked,
     proof: ProofArgs,
     json: bool,
 }
 
-impl Shown<'_> {
+impl Lookup<'_> {
     async fn operator(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
         let answer =
             self.client.aeo_find_with_names(scheme, identifier, &self.asked).received().await;
@@ -169,7 +170,7 @@ impl Shown<'_> {
                  identifier, run: precinto aeo find TEXT"
             )),
             Some(as_of) => {
-                output::table(&standings(found.iter(), |_| false));
+                output::table(&authorization_table(found.iter(), |_| false));
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
                 print_withholdings(&found.decode::<Vec<additions::Authorization>>()?);
@@ -224,7 +225,7 @@ fn print_found(answer: &DetailedFound, added: &additions::FoundOperators, schedu
             "Other schemes and authorization numbers were not searched; to search them, run: precinto aeo find TEXT"
         ));
     } else {
-        output::table(&standings(authorizations(answer), |_| false));
+        output::table(&authorization_table(authorizations(answer), |_| false));
         schedules.iter().for_each(Schedule::print);
     }
     for operator in &answer.operators {
@@ -249,9 +250,9 @@ fn print_withholdings(authorizations: &[additions::Authorization]) {
     }
 }
 
-/// Returns a table of authorizations. `is_withheld` says of each position whether to mark its
-/// status.
-pub fn standings<'a>(
+/// Returns a table of authorizations. `is_withheld` takes a row's index, and returns whether to
+/// mark the row as withheld.
+pub fn authorization_table<'a>(
     all: impl Iterator<Item = &'a Detailed>,
     is_withheld: impl Fn(usize) -> bool,
 ) -> Table {
@@ -291,7 +292,8 @@ pub fn standings<'a>(
     table
 }
 
-/// For which times an answer is true.
+/// Prints the ledger state of a response, and its effective and recorded times unless both are the
+/// present.
 pub fn print_as_known(as_of: &AsKnown) {
     let now_ms = as_of.state.time_ms;
     if as_of.effective_ms != now_ms || as_of.known_ms != now_ms {
@@ -304,7 +306,7 @@ pub fn print_as_known(as_of: &AsKnown) {
     print_as_of(&as_of.state);
 }
 
-/// `aeo history`.
+/// The arguments of `aeo history`.
 #[derive(Debug, Args)]
 pub struct History {
     #[command(flatten)]
@@ -324,7 +326,8 @@ impl History {
     /// Shows all that was recorded about the operator.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if self.member.is_some() {
-            // The node refuses an unknown member, and accepts a former one.
+            // This request only validates `--member`: the node refuses an unknown member, but
+            // accepts a former one.
             let filter = ListFilter { member: self.member.clone(), ..ListFilter::default() };
             client.aeo_list(&filter, None, Some(1)).await?;
         }
@@ -417,7 +420,7 @@ fn print_history(entries: &[HistoryEntry], versions: &[AuthorizationVersion]) {
     output::table(&table);
 }
 
-/// `aeo benefit`.
+/// The arguments of `aeo benefit`.
 #[derive(Debug, Args)]
 pub struct Benefit {
     /// Id of the mutual recognition arrangement
@@ -454,7 +457,7 @@ pub struct Benefit {
 }
 
 impl Benefit {
-    /// Asks whether it is due.
+    /// Checks whether the benefit is due, and prints the reason.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
             known_member(client, member).await?;

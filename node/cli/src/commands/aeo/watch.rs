@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-/// What to do with the watch list.
+/// The subcommands of `aeo watch`.
 #[derive(Debug, Subcommand)]
 pub enum WatchCommand {
     /// Add operators to your watch list; for a whole list, use `aeo check --watch`
@@ -42,9 +42,9 @@ pub struct Operators {
     entries: Vec<String>,
 }
 
-/// The operators of a change, as the request names them.
+/// The operators to add or remove, in the format of the request.
 #[derive(Default)]
-struct Named {
+struct WatchEntries {
     tags: Vec<String>,
     /// The identifiers of firms without an authorization.
     firms: Vec<Value>,
@@ -60,16 +60,16 @@ fn identifier(entry: &str) -> Option<Value> {
 impl Operators {
     /// Returns the operators, or fails if an entry is neither a single authorized operator nor a
     /// full identifier.
-    async fn read(self, client: &Client) -> anyhow::Result<Named> {
+    async fn read(self, client: &Client) -> anyhow::Result<WatchEntries> {
         let list = ListCheck::new(self.entries);
         let response = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
         let checked: CheckAnswer = response.decode()?;
-        let mut named = Named::default();
+        let mut entries = WatchEntries::default();
         for CheckRow { entry, result, .. } in checked.rows {
             if let Some(found) = &result.authorization {
-                named.tags.push(found.operator.clone());
+                entries.tags.push(found.operator.clone());
             } else if let Some(firm) = identifier(&entry) {
-                named.firms.push(firm);
+                entries.firms.push(firm);
             } else {
                 let message =
                     format!("{entry:?} names no single operator ({})", result.decision.reason);
@@ -82,7 +82,7 @@ impl Operators {
                 return Err(Failure::failed("unknown-operator", message, hint).into());
             }
         }
-        Ok(named)
+        Ok(entries)
     }
 }
 
@@ -90,7 +90,7 @@ impl Operators {
 pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let mut form = match command {
         WatchCommand::Add(operators) => {
-            let Named { tags, firms } = operators.read(client).await?;
+            let WatchEntries { tags, firms } = operators.read(client).await?;
             json!({ "add": tags, "add_firms": firms })
         }
         WatchCommand::Remove(operators) => {
@@ -100,7 +100,7 @@ pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::
         }
         WatchCommand::List => return list(client, json).await,
     };
-    // An earlier node refuses the names of the lists of firms.
+    // Omit empty lists, because an older node refuses the fields `add_firms` and `remove_firms`.
     if let Some(lists) = form.as_object_mut() {
         lists.retain(|_, list| *list != json!([]));
     }

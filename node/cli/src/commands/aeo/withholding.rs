@@ -27,11 +27,11 @@ use crate::{
 
 const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
 
-/// What `aeo withhold --help` says about the consequences.
+/// The warning about disclosure that `aeo withhold --help` prints.
 pub(super) const DISCLOSURE: &str = "Every member, auditor and recipient of the operator's proofs permanently learns the \
     operator, your member and the times. The reason, the reference and the control result stay at your node. The authorization's status stays the issuer's.";
 
-/// `aeo withhold` and `aeo lift`.
+/// The arguments of `aeo withhold` and `aeo lift`.
 #[derive(Debug, Args)]
 pub struct Decision {
     /// Number of one of the operator's authorizations; the decision covers all of them
@@ -49,7 +49,7 @@ pub struct Decision {
     #[arg(long, value_name = "ID")]
     result: Option<String>,
     /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default:
-    /// now, or for the lifting of an extension its start
+    /// now, or the extension's start if you lift an extension
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }
@@ -79,7 +79,7 @@ impl Decision {
     }
 }
 
-/// Says what a decision that was recorded at `time_ms` did to the other operators of its firm.
+/// Prints how the decision recorded at `time_ms` affected the other operators of the same firm.
 fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Option<u64>) {
     let source = Some(&decided.last.operator);
     for row in rows {
@@ -122,13 +122,14 @@ fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Opt
     }
 }
 
-/// Returns the source of the extension that a row's last decision has lifted by itself.
+/// If a row's last decision released the operator from an extension, returns the lookup tag of the
+/// operator whose withholding had been extended.
 fn released_from(row: &WithholdingRow) -> Option<&String> {
     let is_lifting = row.last.action == "lift" && row.last.extends.is_none();
     row.earlier.last().filter(|_| is_lifting)?.extends.as_ref()
 }
 
-/// `aeo erase-grounds`.
+/// The arguments of `aeo erase-grounds`.
 #[derive(Debug, Args)]
 pub struct EraseGrounds {
     /// Number of one of the operator's authorizations
@@ -157,7 +158,7 @@ impl EraseGrounds {
     }
 }
 
-/// `aeo withholdings`.
+/// The arguments of `aeo withholdings`.
 #[derive(Debug, Args)]
 pub struct List {
     /// Only the decisions of this member
@@ -255,7 +256,8 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
     }
 }
 
-/// Returns the reason and the reference of a decision. The placeholders on the ledger mean nothing.
+/// Returns the reason and the reference to print for a decision. If the decision has only
+/// placeholders, an explanation replaces them.
 fn shown_grounds(it: &WithholdingAnswer) -> (String, String) {
     match it.grounds.as_deref() {
         _ if it.extends.is_some() => ("together with a linked operator".into(), String::new()),

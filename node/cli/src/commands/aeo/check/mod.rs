@@ -23,7 +23,7 @@ pub(crate) use self::results::clipped;
 pub(super) use self::results::{cells, note, yes_or_no};
 use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
 pub use self::spellings::SpellingCommand;
-use super::{changes::warn_of_unpermitted, declared};
+use super::{changes::warn_of_unpermitted, declarations};
 use crate::{
     commands::verify,
     exit::Failure,
@@ -33,7 +33,8 @@ use crate::{
     reading,
 };
 
-/// Characters of an entry that are sent. A node reports such a long entry as `too-long`.
+/// Entries are truncated to this many characters. The node still reports a truncated entry as
+/// `too-long`.
 const MAX_SENT_CHARS: usize = 1000;
 
 /// The rows to check.
@@ -42,11 +43,12 @@ struct Manifest {
     entries: Vec<Entry>,
     /// The headings, if the rows have several columns.
     headings: Vec<String>,
-    /// The position of each part's column, if the rows have several columns.
+    /// The column index of each part of an entry (identifier, number, name or country), if the rows
+    /// have several columns.
     columns: Vec<(&'static str, usize)>,
-    /// The first heading of the party that the rows describe.
+    /// The heading of the first column about the checked party, such as the exporter.
     party: Option<String>,
-    /// The requested role, or else that of the party.
+    /// The value of `--role`, or else the role that the party's headings indicate.
     role: Option<SupplyChainRole>,
 }
 
@@ -63,7 +65,7 @@ impl Manifest {
         self.columns.iter().map(part).collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the request. A node of an earlier release takes it if only one column is read.
+    /// Builds the request. A single column is sent as `entries`, which older nodes also accept.
     fn request(&self) -> ListCheck {
         let sent = |text: &String| text.chars().take(MAX_SENT_CHARS).collect::<String>();
         if self.columns.len() <= 1 {
@@ -77,7 +79,7 @@ impl Manifest {
     }
 }
 
-/// `aeo check`.
+/// The arguments of `aeo check`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("input").required(true)))]
 pub struct Check {
@@ -136,8 +138,8 @@ pub struct Check {
     /// Write the proof without the operators' names, for verifiers before release 0.4
     #[arg(long, requires = "proof")]
     bare: bool,
-    /// Also show own and partners' serious findings of the last 90 days on each firm; their owners
-    /// are told of these reads
+    /// Also show own and partners' serious findings of the last 90 days on each firm; these reads
+    /// are reported to their owners
     #[arg(long)]
     findings: bool,
     /// Add every identified operator to your watch list
@@ -160,7 +162,7 @@ impl Check {
     /// Checks the list, and prints or writes its results.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if let Some(file) = &self.declarations {
-            return declared::run(file, self.findings, client, json).await;
+            return declarations::run(file, self.findings, client, json).await;
         }
         let manifest = self.read()?;
         let mut list = manifest.request();
@@ -262,7 +264,8 @@ impl Check {
     }
 }
 
-/// Writes the proof of a list, if a verifier derives the results of `checked` from it.
+/// Fetches the proof of a list, and writes it to `file`. Fails unless verifying the proof gives the
+/// same results as `checked`.
 async fn write_proof(
     client: &Client,
     list: &ListCheck,
@@ -271,11 +274,11 @@ async fn write_proof(
     bare: bool,
 ) -> anyhow::Result<()> {
     let named = if bare { None } else { Some(client.aeo_check_named_proof(list).await) };
-    // A node before release 0.4 discloses no names.
-    let is_known = |it: &Result<_, precinto_client::ClientError>| {
+    // A node before release 0.4 refuses to include names, so fall back to a proof without them.
+    let is_supported = |it: &Result<_, precinto_client::ClientError>| {
         !it.as_ref().is_err_and(|it| it.code() == Some("invalid-parameter"))
     };
-    let bytes = match named.filter(is_known) {
+    let bytes = match named.filter(is_supported) {
         Some(named) => named?,
         None => client.aeo_check_proof(list, false).await?,
     };

@@ -1,4 +1,5 @@
-//! The results of a list, printed or as a table with the manifest's own columns.
+//! Prints the results of a list check, or writes them to a file together with the manifest's
+//! columns.
 
 use std::{collections::BTreeMap, path::Path};
 
@@ -20,10 +21,10 @@ use crate::{
     },
 };
 
-/// Characters of an entry or a name that a printed table shows.
+/// Maximum number of characters in a printed cell.
 const MAX_SHOWN_CHARS: usize = 80;
 
-/// Columns of a manifest that a printed table shows besides those that were read.
+/// Maximum number of a manifest's other columns that are printed beside the checked columns.
 const MAX_SHOWN_COLUMNS: usize = 2;
 
 /// Returns a row's number of findings as a table shows it, or `None` if the row has no number.
@@ -40,8 +41,7 @@ pub(in crate::commands::aeo) fn yes_or_no(yes: bool) -> String {
     String::from(if yes { "yes" } else { "no" })
 }
 
-/// Returns a user's text as a cell of a printed table, whose other rows would be padded to its
-/// length.
+/// Truncates a user's text for a printed table, so that one long cell does not widen every row.
 pub(crate) fn clipped(text: &str) -> String {
     match text.char_indices().nth(MAX_SHOWN_CHARS) {
         Some((end, _)) => output::plain(&text[..end]) + "...",
@@ -108,7 +108,7 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
         let count = findings.then(|| findings_cell(checked, row).unwrap_or_else(|| "-".into()));
         table.row([entry.line.to_string()].into_iter().chain(own).chain(results).chain(count));
         let note = row_note(entry, row);
-        // The rows of one spelling need one decision, and so share their note.
+        // Rows with the same spelling need only one confirmation, so they share one note.
         let key = row.spelling.as_ref().ok_or(entry.line);
         let at = *positions.entry(key).or_insert(notes.len());
         match notes.get_mut(at) {
@@ -124,7 +124,9 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
     }
 }
 
-/// Returns the [`note`] of a row, or else what a decision could not compare or had to derive.
+/// Returns the remarks on a row. An unidentified row gets its [`note`]. For an identified row, the
+/// remarks list the withholdings, explain an indirect match, and name the parts that were not
+/// compared.
 fn row_note(entry: &Entry, row: &CheckRow) -> String {
     let result = &row.result;
     let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());
@@ -185,8 +187,7 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &
     }
 }
 
-/// Warns that an entry that was not found may be the name of an operator whose name the node cannot
-/// show. Whether an entry may be a name that the node could not search for.
+/// Whether an unmatched entry may be an operator's name that was not available to the search.
 fn may_be_unnamed(checked: &CheckAnswer, row: &CheckRow) -> bool {
     checked.unnamed > 0
         && ["none", "similar"].contains(&row.result.matched.as_str())

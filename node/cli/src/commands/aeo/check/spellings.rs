@@ -17,7 +17,7 @@ use crate::{
 
 const PATH: [&str; 3] = ["v1", "aeo", "spellings"];
 
-/// What to do with confirmed spellings.
+/// The subcommands of `aeo spelling`.
 #[derive(Debug, Subcommand)]
 pub enum SpellingCommand {
     /// Confirm that a similar or ambiguous name means one of its candidates, for all later checks
@@ -80,7 +80,7 @@ impl SpellingCommand {
     }
 }
 
-/// Says who decided, and when.
+/// Describes which account confirmed a spelling, and when.
 pub(super) fn describe(it: &ConfirmedSpelling) -> String {
     let time = output::time(it.confirmed_ms);
     format!("{} confirmed the spelling {} at {time} UTC", it.confirmed_by, it.spelling)

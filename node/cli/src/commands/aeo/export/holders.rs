@@ -1,4 +1,4 @@
-//! The private details that an export may contain: those of the member's own holders who consent.
+//! Adds private details to an export. Only the member's own holders who have consented get them.
 
 use std::collections::HashMap;
 
@@ -18,14 +18,14 @@ use crate::output;
 
 const AEO: &str = "aeo";
 
-/// Records of one page: the most that the API returns.
+/// The largest page size that the API allows.
 const PAGE: u32 = 100;
 
-/// Identifiers of one request for lookup tags: the most that the API takes.
-const TAGS: usize = 1000;
+/// Maximum number of identifiers that the API accepts in one request for lookup tags.
+const MAX_TAGS_PER_REQUEST: usize = 1000;
 
 /// An authorization with the details that may be exported.
-pub(super) struct Exported {
+pub(super) struct ExportRow {
     pub(super) standing: StandingAuthorization,
     /// The newer fields of `standing`.
     pub(super) added: additions::Authorization,
@@ -55,8 +55,8 @@ impl Holders {
             let page =
                 client.find_records_with(AEO, query, None, cursor.as_deref(), Some(PAGE)).await?;
             let current = page.records.iter().filter(|it| it.withdrawn.is_none());
-            holders.extend(current.filter_map(|kept| {
-                let record: Value = serde_json::from_str(kept.record.as_ref()?.get()).ok()?;
+            holders.extend(current.filter_map(|stored| {
+                let record: Value = serde_json::from_str(stored.record.as_ref()?.get()).ok()?;
                 Some((normalize_number(record["number"].as_str()?)?, Holder::of(&record)))
             }));
             cursor = page.next;
@@ -66,13 +66,13 @@ impl Holders {
         }
     }
 
-    /// Adds the details to authorizations. A record may have several identifiers, so their lookup
-    /// tags decide.
+    /// Adds the holders' details to authorizations. If a record has several identifiers, the export
+    /// uses the one whose lookup tag the authorization has.
     pub(super) async fn add_to(
         &mut self,
         client: &Client,
         authorizations: Vec<(StandingAuthorization, additions::Authorization)>,
-    ) -> Result<Vec<Exported>, ClientError> {
+    ) -> Result<Vec<ExportRow>, ClientError> {
         let mut all = Vec::with_capacity(authorizations.len());
         let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();
         for (standing, added) in authorizations {
@@ -83,9 +83,9 @@ impl Holders {
             if let (Some(holder), None) = (&holder, &identifier) {
                 candidates.extend(holder.identifiers.iter().map(|it| (all.len(), written(it))));
             }
-            all.push(Exported { standing, added, identifier, holder });
+            all.push(ExportRow { standing, added, identifier, holder });
         }
-        for chunk in candidates.chunks(TAGS) {
+        for chunk in candidates.chunks(MAX_TAGS_PER_REQUEST) {
             let identifiers: Vec<WrittenIdentifier> = chunk.iter().map(|it| it.1.clone()).collect();
             for ((at, candidate), tag) in chunk.iter().zip(tags(client, &identifiers).await?) {
                 let exported = &mut all[*at];
@@ -103,8 +103,8 @@ fn written((scheme, identifier): &(Scheme, String)) -> WrittenIdentifier {
     WrittenIdentifier { scheme: scheme.to_string(), identifier: identifier.clone() }
 }
 
-/// Returns the lookup tags, and none for an identifier that the channel refuses, such as a TIN
-/// beyond its limit.
+/// Returns the lookup tag of each identifier, or `None` for an identifier that the channel refuses,
+/// such as a TIN that is too long.
 async fn tags(
     client: &Client,
     identifiers: &[WrittenIdentifier],

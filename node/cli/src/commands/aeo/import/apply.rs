@@ -1,5 +1,5 @@
-//! Sends the requests of a plan. After a failure, the node plans the row again, and only the same
-//! request is repeated.
+//! Sends the requests of an import plan. After a failure, the node plans the row again, and the
+//! request is retried only if the new plan is the same.
 
 use std::time::{Duration, Instant};
 
@@ -20,32 +20,34 @@ use crate::{
     output::{self, progress::Progress},
 };
 
-/// Rows per request: so many that requests cost little, so few that the progress is seen.
+/// Number of rows in one request. Larger batches have less overhead, but update the progress bar
+/// less often.
 const BATCH: usize = 250;
 
-/// Requests at once: while one is ordered the next is on its way.
+/// Number of concurrent batch requests, so that sending overlaps with consensus.
 const IN_FLIGHT: usize = 4;
 
-/// Changes of status that are in flight together.
+/// Number of concurrent requests that change a status.
 pub(super) const STATUSES_IN_FLIGHT: usize = 16;
 
-/// Rounds in a row without a settled row, after which an import gives up. With their pauses, they
-/// outlast an election.
-pub(super) const MAX_STALLED: u32 = 8;
+/// Number of consecutive rounds without progress after which an import gives up. Together with
+/// their pauses, these rounds last longer than a leader election.
+pub(super) const MAX_STALLED_ROUNDS: u32 = 8;
 
 /// Pause before another round.
 pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
 /// The requests of a row that are not committed yet.
 #[derive(Debug)]
-pub(super) struct Due {
+pub(super) struct PendingRow {
     /// Index of the row.
     pub at: usize,
     /// The grant or the amendment.
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
     pub status: Option<(usize, Box<RawValue>)>,
-    /// The [`kind`] of the conflict that keeps the row's terms out, but not its suspension.
+    /// The [`kind`] of a known conflict that blocks the row's terms. The row's suspension is sent
+    /// nevertheless.
     pub conflict: Option<String>,
 }
 
@@ -54,28 +56,28 @@ pub(super) fn kind(error: &PlannedError) -> &String {
     error.cause.as_ref().unwrap_or(&error.code)
 }
 
-/// What became of a request.
-enum Fate {
+/// The outcome of a request.
+enum Outcome {
     Done,
     /// The outcome is unknown, or the request may succeed later.
-    Open,
+    Unconfirmed,
     Refused(Box<Problem>),
 }
 
-impl From<Result<bool, ClientError>> for Fate {
-    fn from(sent: Result<bool, ClientError>) -> Fate {
+impl From<Result<bool, ClientError>> for Outcome {
+    fn from(sent: Result<bool, ClientError>) -> Outcome {
         match sent {
-            Ok(true) => Fate::Done,
+            Ok(true) => Outcome::Done,
             Err(ClientError::Problem(it)) if !it.retryable && it.code != "duplicate" => {
-                Fate::Refused(it)
+                Outcome::Refused(it)
             }
-            _ => Fate::Open,
+            _ => Outcome::Unconfirmed,
         }
     }
 }
 
 /// A row that is not done, with the ledger's refusal if there was one.
-type Failed = (Due, Option<Box<Problem>>);
+type FailedRow = (PendingRow, Option<Box<Problem>>);
 
 struct Writer<'a> {
     planner: &'a Planner<'a>,
@@ -83,14 +85,15 @@ struct Writer<'a> {
     progress: Progress,
 }
 
-/// Writes the rows. Changes of status come first, so that no suspension waits for a long list.
+/// Writes the rows. Changes of status come first, so that a large import does not delay a
+/// suspension.
 pub(super) async fn write(
     planner: &Planner<'_>,
-    due: Vec<Due>,
+    due: Vec<PendingRow>,
     report: &mut Report,
-    talk: bool,
+    verbose: bool,
 ) -> anyhow::Result<()> {
-    let (statuses, others): (Vec<Due>, Vec<Due>) =
+    let (statuses, others): (Vec<PendingRow>, Vec<PendingRow>) =
         due.into_iter().partition(|it| it.status.is_some());
     let changes = statuses.len();
     let wanted = others.len();
@@ -99,23 +102,23 @@ pub(super) async fn write(
         Writer {
             planner,
             report,
-            progress: Progress::new("Changing statuses", Some(changes), talk),
+            progress: Progress::new("Changing statuses", Some(changes), verbose),
         }
         .settle(statuses)
         .await?;
-        if talk {
+        if verbose {
             report.print_recorded(changes);
         }
     }
     let began = Instant::now();
     let earlier = report.done;
-    Writer { planner, report, progress: Progress::new("Importing", Some(wanted), talk) }
+    Writer { planner, report, progress: Progress::new("Importing", Some(wanted), verbose) }
         .settle(others)
         .await?;
-    if talk {
+    if verbose {
         print_errors(&report.file, &report.refused[foreseen..]);
     }
-    if talk && (wanted > 0 || planner.options.statuses.is_none()) {
+    if verbose && (wanted > 0 || planner.options.statuses.is_none()) {
         let done = report.done - earlier;
         let seconds = began.elapsed().as_secs_f64();
         let rate = done as f64 / seconds.max(0.001);
@@ -129,10 +132,10 @@ pub(super) async fn write(
 
 impl Writer<'_> {
     /// Sends rows until each is done or refused.
-    async fn settle(mut self, mut open: Vec<Due>) -> anyhow::Result<()> {
-        let mut failed = Vec::<Failed>::new();
+    async fn settle(mut self, mut open: Vec<PendingRow>) -> anyhow::Result<()> {
+        let mut failed = Vec::<FailedRow>::new();
         let mut stalled = 0;
-        while stalled <= MAX_STALLED {
+        while stalled <= MAX_STALLED_ROUNDS {
             let before = open.len() + failed.len();
             failed.extend(self.send(std::mem::take(&mut open)).await?);
             if failed.is_empty() {
@@ -161,7 +164,11 @@ impl Writer<'_> {
 
     /// Compares a failed row with its new plan, and returns the row if it is to be sent again.
     /// Another import, or an earlier attempt whose response was lost, may have made the change.
-    fn review(&mut self, (mut due, mut problem): Failed, mut planned: PlannedRow) -> Option<Due> {
+    fn review(
+        &mut self,
+        (mut due, mut problem): FailedRow,
+        mut planned: PlannedRow,
+    ) -> Option<PendingRow> {
         planned.errors.retain(|it| Some(kind(it)) != due.conflict.as_ref());
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
         let status = text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
@@ -211,7 +218,7 @@ impl Writer<'_> {
     }
 
     /// Counts the next request of a row as committed.
-    fn commit(&mut self, due: &mut Due) {
+    fn commit(&mut self, due: &mut PendingRow) {
         let statuses = self.report.statuses.as_deref_mut().unwrap_or_default();
         if due.request.take().is_some() {
             self.report.done += 1;
@@ -225,7 +232,7 @@ impl Writer<'_> {
     }
 
     /// Sends each row once, and returns those that are not done.
-    async fn send(&mut self, mut open: Vec<Due>) -> Result<Vec<Failed>, ClientError> {
+    async fn send(&mut self, mut open: Vec<PendingRow>) -> Result<Vec<FailedRow>, ClientError> {
         let client = &self.planner.client;
         let mut failed = Vec::new();
         let has_statuses = open.first().is_some_and(|it| it.status.is_some());
@@ -233,25 +240,25 @@ impl Writer<'_> {
             if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH, IN_FLIGHT) };
         let mut rest = open.drain(..);
         let batches = std::iter::from_fn(|| {
-            Some(rest.by_ref().take(size).collect::<Vec<Due>>()).filter(|it| !it.is_empty())
+            Some(rest.by_ref().take(size).collect::<Vec<PendingRow>>()).filter(|it| !it.is_empty())
         });
-        let send = |batch: Vec<Due>| async move {
-            let fates = if has_statuses {
+        let send = |batch: Vec<PendingRow>| async move {
+            let outcomes = if has_statuses {
                 vec![change(client, &batch[0]).await]
             } else {
                 write_batch(client, &batch).await?
             };
-            Ok::<_, ClientError>(batch.into_iter().zip(fates))
+            Ok::<_, ClientError>(batch.into_iter().zip(outcomes))
         };
         let mut responses = stream::iter(batches.map(send)).buffer_unordered(in_flight);
         while let Some(response) = responses.next().await {
-            for (mut due, fates) in response? {
+            for (mut due, outcomes) in response? {
                 let mut problem = None;
-                for fate in fates {
-                    match fate {
-                        Fate::Done => self.commit(&mut due),
-                        Fate::Open => {}
-                        Fate::Refused(it) => problem = Some(it),
+                for outcome in outcomes {
+                    match outcome {
+                        Outcome::Done => self.commit(&mut due),
+                        Outcome::Unconfirmed => {}
+                        Outcome::Refused(it) => problem = Some(it),
                     }
                 }
                 failed.extend(
@@ -263,34 +270,35 @@ impl Writer<'_> {
     }
 }
 
-/// Sends a row's requests in order, while they are committed. An overloaded node refuses batches,
-/// but not suspensions.
-async fn change(client: &precinto_client::Client, due: &Due) -> Vec<Fate> {
+/// Sends a row's requests one by one, and stops at the first that is not committed. They are not
+/// batched, because an overloaded node refuses batches but still accepts suspensions.
+async fn change(client: &precinto_client::Client, due: &PendingRow) -> Vec<Outcome> {
     let send = async |request: &RawValue| {
         Ok(client.aeo_send(&request, Some(WAIT)).await?.status == Status::Committed)
     };
-    let mut fates = Vec::new();
+    let mut outcomes = Vec::new();
     for request in due.request.iter().chain(due.status.iter().map(|it| &it.1)) {
-        fates.push(Fate::from(send(request).await));
-        if !matches!(fates.last(), Some(Fate::Done)) {
+        outcomes.push(Outcome::from(send(request).await));
+        if !matches!(outcomes.last(), Some(Outcome::Done)) {
             break;
         }
     }
-    fates
+    outcomes
 }
 
 async fn write_batch(
     client: &precinto_client::Client,
-    batch: &[Due],
-) -> Result<Vec<Vec<Fate>>, ClientError> {
+    batch: &[PendingRow],
+) -> Result<Vec<Vec<Outcome>>, ClientError> {
     let rows: Vec<_> = batch.iter().map(|it| &it.request).collect();
     let mut results = match client.aeo_batch_of(&rows, BatchMode::SkipBad, Some(WAIT)).await {
         Ok(answer) => answer.results.into_iter(),
-        // What a broken connection carried may have been ordered.
+        // The batch may have been committed before the connection broke, so every outcome is
+        // unknown.
         Err(error) if error.retryable() => Vec::new().into_iter(),
         Err(error) => return Err(error),
     };
-    let fate = |_| {
+    let outcome = |_| {
         let result = results
             .next()
             .flatten()
@@ -299,5 +307,5 @@ async fn write_batch(
             .map_err(ClientError::Problem);
         vec![result.map(|it| it.is_some_and(|it| it.height.is_some())).into()]
     };
-    Ok(batch.iter().map(fate).collect())
+    Ok(batch.iter().map(outcome).collect())
 }

@@ -14,8 +14,8 @@ use precinto_import::Remedy;
 use serde::Serialize;
 
 use super::{
-    apply::{MAX_STALLED, PAUSE, STATUSES_IN_FLIGHT},
-    report::shown,
+    apply::{MAX_STALLED_ROUNDS, PAUSE, STATUSES_IN_FLIGHT},
+    report::print_limited,
 };
 use crate::{
     WAIT,
@@ -24,21 +24,21 @@ use crate::{
     remedy::with_flags,
 };
 
-/// Authorizations of one page: the most that the API returns.
+/// The largest page size that the API allows.
 const PAGE: u32 = 100;
 
-/// What a list lacks.
+/// The authorizations that are on the ledger, but missing from the import file.
 #[derive(Debug, Default, Serialize)]
-pub struct Absence {
-    /// Numbers of the authorizations in force that the list lacks; on request, also those of
-    /// suspended ones.
+pub struct MissingFromFile {
+    /// Numbers of the missing authorizations that are in force. With `--report-missing`, the
+    /// suspended ones are included.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing: Option<Vec<String>>,
     /// With `--suspend-missing`: the numbers that the import suspended, or that a dry run would
     /// suspend.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing_suspended: Option<Vec<String>>,
-    /// Whether the user asked for each missing authorization, and not only for their number.
+    /// Whether to print each missing authorization, instead of only their count.
     #[serde(skip)]
     is_listed: bool,
     #[serde(skip)]
@@ -54,19 +54,23 @@ fn number(it: &MissingAuthorization) -> String {
     it.authorization.number.clone()
 }
 
-impl Absence {
-    /// Has the node compare the numbers of a list with the ledger.
+impl MissingFromFile {
+    /// Requests the node's comparison of the file's authorization numbers with the ledger.
     pub(super) async fn read(
         client: &Client,
         listed: ListedNumbers,
         with_suspended: bool,
-    ) -> anyhow::Result<Absence> {
+    ) -> anyhow::Result<MissingFromFile> {
         let mut found = match OPERATORS.shown(client, client.aeo_missing(&listed)).await {
             Err(error)
                 if error.code() == Some("unknown-path") && listed.suspend_missing.is_none() =>
             {
                 let missing = Some(by_listing(client, &listed, with_suspended).await?);
-                return Ok(Absence { missing, is_listed: true, ..Absence::default() });
+                return Ok(MissingFromFile {
+                    missing,
+                    is_listed: true,
+                    ..MissingFromFile::default()
+                });
             }
             found => found?,
         };
@@ -74,7 +78,7 @@ impl Absence {
             .authorizations
             .retain(|it| with_suspended || it.authorization.standing != "suspended");
         let due = found.authorizations.iter().filter(|it| it.request.is_some());
-        Ok(Absence {
+        Ok(MissingFromFile {
             missing: Some(found.authorizations.iter().map(number).collect()),
             missing_suspended: listed.suspend_missing.as_ref().map(|_| due.map(number).collect()),
             is_listed: with_suspended,
@@ -103,7 +107,7 @@ impl Absence {
             )
         };
         if self.is_listed || self.missing_suspended.is_some() {
-            shown(&numbers, line, output::line);
+            print_limited(&numbers, line, output::line);
         }
         let in_force = self
             .found
@@ -129,7 +133,7 @@ impl Absence {
 
     /// Sends the suspensions. After a failure, the node compares again: another import may have
     /// made the change.
-    pub(super) async fn suspend(&mut self, client: &Client, talk: bool) -> anyhow::Result<()> {
+    pub(super) async fn suspend(&mut self, client: &Client, verbose: bool) -> anyhow::Result<()> {
         let Some(suspended) = self.missing_suspended.as_mut().filter(|it| !it.is_empty()) else {
             return Ok(());
         };
@@ -137,7 +141,7 @@ impl Absence {
         open.retain(|it| it.request.is_some());
         let planned = open.len();
         let mut error = None;
-        for attempt in 0..MAX_STALLED {
+        for attempt in 0..MAX_STALLED_ROUNDS {
             let sent =
                 open.iter().map(|it| client.aeo_send(&it.request, Some(WAIT))).collect::<Vec<_>>();
             let results: Vec<_> =
@@ -162,7 +166,7 @@ impl Absence {
         }
         let left: BTreeSet<_> = open.iter().map(number).collect();
         suspended.retain(|it| !left.contains(it));
-        if talk {
+        if verbose {
             output::line(format_args!(
                 "Missing authorizations suspended: {} of {planned}",
                 suspended.len()
@@ -192,7 +196,8 @@ impl Absence {
     }
 }
 
-/// Returns the missing numbers at a node of an earlier release.
+/// Finds the missing numbers by listing all authorizations, for an older node that cannot compare
+/// them itself.
 async fn by_listing(
     client: &Client,
     listed: &ListedNumbers,

@@ -1,17 +1,17 @@
 //! `precinto aeo import`: updates the member's authorizations on the ledger from an import file.
 //!
 //! [`precinto_import::aeo`] reads and checks the whole file. The node then plans every row
-//! (`planning`), and this command shows the plans (`outline`, [`report`]) and sends their requests:
-//! the authorizations (`apply`), and then the company names ([`names`]). A plan has only the
-//! differences from the ledger, so an interrupted import can be repeated.
+//! (`planning`), and this command shows the plans (`write_plan`, [`report`]) and sends their
+//! requests: the authorizations (`apply`), and then the company names ([`names`]). A plan has only
+//! the differences from the ledger, so an interrupted import can be repeated.
 
 mod apply;
-mod asking;
 mod missing;
 pub mod names;
-mod outline;
 mod planning;
+mod prompts;
 pub mod report;
+mod write_plan;
 
 use std::{
     collections::BTreeSet,
@@ -32,7 +32,7 @@ use precinto_import::{
 };
 use precinto_protocol::aeo::ReasonClass;
 
-use self::{missing::Absence, outline::Outline, planning::Planner, report::Report};
+use self::{missing::MissingFromFile, planning::Planner, report::Report, write_plan::WritePlan};
 use crate::{
     draft::{Drafted, Drafting},
     exit::Failure,
@@ -42,7 +42,7 @@ use crate::{
     target::Target,
 };
 
-/// The format of a list, for `--help` and docs/using/CLI.md.
+/// The description of the import file's format, for `--help` and docs/using/CLI.md.
 pub const HELP: &str = "\
 An import file is a table with the columns below in any order: CSV or TSV with any usual separator and encoding, XLSX,
 XLS, ODS, JSON or JSON Lines. Headings and coded values match regardless of case, spaces and accents. Other columns are
@@ -88,7 +88,7 @@ import is idempotent: importing the same file again changes nothing, and you can
 with terms that were amended since is a conflict, unless you specify --restore.
 ";
 
-/// How to import.
+/// The options of `aeo import`.
 #[derive(Debug, Default, clap::Args)]
 pub struct Options {
     /// Compare the file with the ledger and print the differences as they were understood, without
@@ -121,15 +121,15 @@ pub struct Options {
     /// Confirm that the file is complete although it lacks up to this many authorizations
     #[arg(long, value_name = "COUNT", requires = "suspend_missing")]
     expect_missing: Option<usize>,
-    /// Treat a new first day as a renewal or as a correction, in rows whose last day is not later
-    /// too
+    /// Treat a changed first day as a renewal or as a correction; applies to rows that do not also
+    /// have a later last day
     #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
     first_day: Option<String>,
     /// List the authorizations that the file lacks, also the suspended ones
     #[arg(long)]
     report_missing: bool,
-    /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were
-    /// issued so
+    /// Accept Mexican RFCs whose check digit does not fit; check first that they were issued with
+    /// that digit
     #[arg(long)]
     accept_irregular_rfc: bool,
     /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, XLSX
@@ -142,11 +142,10 @@ pub struct Options {
     drafting: Drafting,
 }
 
-/// Checks, compares and imports a list, prints what it found and did, and fails unless all of it is
-/// on the ledger then.
+/// Validates a file, compares it with the ledger, imports the differences and prints a report.
 ///
 /// # Errors
-/// See [`HELP`].
+/// If any row is not on the ledger afterwards. [`HELP`] describes the rules.
 pub async fn run(
     target: &Target,
     file: &Path,
@@ -167,15 +166,16 @@ pub async fn run(
     conclude(&report)
 }
 
-/// The same without the verdict on rows in conflict.
+/// Imports a file like [`run`], but returns the report instead of failing for refused or
+/// conflicting rows.
 ///
 /// # Errors
-/// If the list is bad, or the node cannot be asked.
+/// If the file is invalid, or a request to the node fails.
 pub async fn import(
     target: &Target,
     file: &Path,
     options: &Options,
-    talk: bool,
+    verbose: bool,
 ) -> anyhow::Result<Report> {
     let input = reading::open(file)?.into_inner();
     let mapping = options.reading.mapping()?;
@@ -183,7 +183,7 @@ pub async fn import(
         target,
         &Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping },
         options,
-        talk,
+        verbose,
     )
     .await
 }
@@ -192,14 +192,15 @@ async fn import_table(
     target: &Target,
     table: &Drafted<'_>,
     options: &Options,
-    talk: bool,
+    verbose: bool,
 ) -> anyhow::Result<Report> {
     let offer_draft = || {
-        if talk {
+        if verbose {
             table.offer(options.reading.has_mapping())
         }
     };
-    let (mut list, mapping) = read_asking(table, options, talk).inspect_err(|_| offer_draft())?;
+    let (mut list, mapping) =
+        read_with_prompts(table, options, verbose).inspect_err(|_| offer_draft())?;
     let name = table.path.display().to_string();
     if options.statuses.is_some() && list.columns.iter().all(|(field, _)| field != "status") {
         let message = format!("{name} has no statuses to apply");
@@ -214,7 +215,7 @@ async fn import_table(
             Failure::failed("failed", format!("{name}: {cause}"), hint)
         })?;
     let read_as = reading::describe(&list.head);
-    if talk && options.dry_run {
+    if verbose && options.dry_run {
         output::line(format_args!("{name}: read as {read_as}; days are UTC"));
     }
     reading::print_notices(&name, &list.notices);
@@ -248,15 +249,17 @@ async fn import_table(
         ..Report::default()
     };
     let rows = Arc::new(rows);
-    let mut outline = Outline::new(&rows, options);
+    let mut write_plan = WritePlan::new(&rows, options);
     let planned =
-        plan(target, (table.input, &mapping, sender), &rows, &mut outline, &mut report, talk).await;
+        plan(target, (table.input, &mapping, sender), &rows, &mut write_plan, &mut report, verbose)
+            .await;
     report.errors.sort_by_key(RowError::place);
     if let Some(errors) = &options.errors {
         report::write_errors(errors, &report.errors)?;
     }
     report::print_errors(&report.file, &report.errors);
-    // The errors of the file need no node.
+    // Report invalid rows even if planning failed, unless the node refused the file as a partner's
+    // message.
     let is_refused = |it: &anyhow::Error| {
         it.downcast_ref().and_then(ClientError::code) == Some("partner-message")
     };
@@ -276,27 +279,27 @@ async fn import_table(
     listed.partial = is_partial;
     listed.suspend_missing = planner.options.suspend_missing.clone();
     listed.expect_missing = options.expect_missing;
-    report.absence = Absence::read(&planner.client, listed, options.report_missing).await?;
-    if talk {
+    report.absence = MissingFromFile::read(&planner.client, listed, options.report_missing).await?;
+    if verbose {
         report.print_difference();
     }
     report.print_partners();
     if !options.dry_run {
-        if talk && !report.new.is_empty() {
-            asking::confirm(&report.unknown)?;
-            asking::confirm_partners(report.partners.len())?;
+        if verbose && !report.new.is_empty() {
+            prompts::confirm(&report.unknown)?;
+            prompts::confirm_partners(report.partners.len())?;
         }
-        report.absence.suspend(&planner.client, talk).await?;
-        apply::write(&planner, outline.due, &mut report, talk).await?;
+        report.absence.suspend(&planner.client, verbose).await?;
+        apply::write(&planner, write_plan.due, &mut report, verbose).await?;
         // A name is filed only for an authorization that the ledger has for this operator.
         let refused: BTreeSet<_> = report.refused.iter().map(RowError::place).collect();
-        outline.names.retain(|it| !refused.contains(&it.row.place));
+        write_plan.names.retain(|it| !refused.contains(&it.row.place));
         if let Some(names) = report.names.as_mut().filter(|_| report.unfinished == 0) {
-            names.file_all(&planner.client, &outline.names, talk).await;
+            names.file_all(&planner.client, &write_plan.names, verbose).await;
         }
     }
-    report.print_names(talk);
-    if talk && report.rows < all {
+    report.print_names(verbose);
+    if verbose && report.rows < all {
         output::notice(format_args!(
             "Skipped {} of {all} rows, which are invalid",
             all - report.rows
@@ -305,41 +308,41 @@ async fn import_table(
     Ok(report)
 }
 
-/// Has the node plan all rows, and adds the plans to the outline.
+/// Requests the plan of every row from the node, and adds the plans to `write_plan` and `report`.
 async fn plan<'a>(
     target: &Target,
     (input, mapping, sender): (&'a File, &'a Mapping, Option<String>),
     rows: &'a [precinto_import::aeo::Row],
-    outline: &mut Outline<'_>,
+    write_plan: &mut WritePlan<'_>,
     report: &mut Report,
-    talk: bool,
+    verbose: bool,
 ) -> anyhow::Result<Planner<'a>> {
-    let Options { statuses, restore, no_amend, accept_irregular_rfc, .. } = *outline.options;
+    let Options { statuses, restore, no_amend, accept_irregular_rfc, .. } = *write_plan.options;
     let mut options = ImportOptions::default();
     options.statuses = statuses.map(|it| it.to_string());
     options.restore = restore;
     options.no_amend = no_amend;
-    options.suspend_missing = outline.options.suspend_missing.map(|it| it.to_string());
-    options.first_day = outline.options.first_day.clone();
+    options.suspend_missing = write_plan.options.suspend_missing.map(|it| it.to_string());
+    options.first_day = write_plan.options.first_day.clone();
     options.sender = sender;
     let client = target.client()?;
     let client = if accept_irregular_rfc { client.accepting_irregular_rfc() } else { client };
     let planner = Planner { client, rows, options, input, mapping, accept_irregular_rfc };
-    let mut progress = Progress::new("Planning", Some(rows.len()), talk);
-    let see = |at, planned| {
-        outline.add(at, planned, report);
+    let mut progress = Progress::new("Planning", Some(rows.len()), verbose);
+    let on_plan = |at, planned| {
+        write_plan.add(at, planned, report);
         progress.add(1);
     };
-    planner.each(&Vec::from_iter(0..rows.len()), see).await?;
+    planner.each(&Vec::from_iter(0..rows.len()), on_plan).await?;
     Ok(planner)
 }
 
-/// Reads and checks a list, and asks a person about its remarks. Returns the list, and the mapping
-/// with the answers.
-fn read_asking(
+/// Reads and validates a file, and prompts the user about unrecognized remarks. Returns the rows,
+/// and the mapping extended by the remarks that the user called harmless.
+fn read_with_prompts(
     table: &Drafted<'_>,
     options: &Options,
-    talk: bool,
+    verbose: bool,
 ) -> anyhow::Result<(List, Mapping)> {
     let mut mapping = table.mapping.clone();
     loop {
@@ -349,8 +352,8 @@ fn read_asking(
             Ok(list) => return Ok((list, mapping)),
             Err(error) => error,
         };
-        match error.remedy.as_ref().filter(|it| talk && it.option == "harmless") {
-            Some(it) if asking::are_harmless(&it.values)? => {
+        match error.remedy.as_ref().filter(|it| verbose && it.option == "harmless") {
+            Some(it) if prompts::are_harmless(&it.values)? => {
                 mapping.harmless.extend_from_slice(&it.values)
             }
             _ => return Err(reading::failure(table.path, error)),
@@ -358,8 +361,8 @@ fn read_asking(
     }
 }
 
-/// Reads and checks a list. Scripts rely on the code `failed` for a file that is not a list, and on
-/// `bad-rows` for JSON Lines with missing fields.
+/// Reads and validates a file. Scripts rely on the error codes: `failed` if the file is not an
+/// import file, and `bad-rows` for JSON Lines with missing fields.
 fn read(
     mut input: BufReader<&File>,
     mapping: &Mapping,
@@ -376,7 +379,7 @@ fn read(
     })
 }
 
-/// Whether all of the list is on the ledger.
+/// Fails if any part of the import was refused, is in conflict or is unconfirmed.
 fn conclude(report: &Report) -> anyhow::Result<()> {
     let again = "run the same import again: it resumes where it stopped";
     if report.unfinished > 0 {
@@ -397,7 +400,8 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
     report.absence.conclude()
 }
 
-/// The first operator of a list (scheme and identifier) and its authorization's number.
+/// Returns the operator (scheme and identifier) and the authorization number in the first row of an
+/// import file.
 pub fn first(file: &Path) -> Option<(String, String)> {
     let row = read(BufReader::new(&File::open(file).ok()?), &Mapping::default(), false)
         .ok()?

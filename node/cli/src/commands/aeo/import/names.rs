@@ -1,4 +1,4 @@
-//! The company names of a list, which are filed as private `aeo` records.
+//! Files the company names from an import file as private `aeo` records.
 //!
 //! A name that cannot be filed is reported and does not fail the import: the authorizations do not
 //! depend on it.
@@ -14,56 +14,58 @@ use precinto_import::{
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use super::apply::{MAX_STALLED, PAUSE};
+use super::apply::{MAX_STALLED_ROUNDS, PAUSE};
 use crate::{WAIT, output::progress::Progress};
 
 /// Type of the records that hold names.
 const AEO: &str = "aeo";
 
-/// Records in one filing request.
+/// Number of records in one filing request.
 const BATCH: usize = 100;
 
 /// The names that an import found and filed.
 #[derive(Debug, Default, Serialize)]
 pub struct Names {
-    /// Names of operators that had no `aeo` record.
+    /// Number of names whose operator had no `aeo` record.
     pub new: usize,
     /// Names that differ from the legal name in the operator's record.
     pub to_amend: Vec<Renaming>,
-    /// Names that the operator's record already has.
+    /// Number of names that the operator's record already has.
     pub unchanged: usize,
-    /// Names that were filed.
+    /// Number of names that were filed.
     pub done: usize,
-    /// Names that await a second person's approval.
+    /// Number of names that await four-eyes approval.
     pub proposed: usize,
-    /// Names whose filing is not confirmed.
+    /// Number of names whose filing is not confirmed.
     pub unfinished: usize,
     /// Names that were not filed, by cause.
-    pub not_kept: Vec<NotKept>,
+    pub not_kept: Vec<UnfiledNames>,
 }
 
 /// A name that differs from the legal name in the operator's record.
 #[derive(Debug, Serialize)]
 pub struct Renaming {
-    /// Place of the row.
+    /// Position of the row in the file.
     #[serde(flatten)]
     pub place: Place,
     /// Authorization number.
     pub number: String,
-    /// `name`, or `identifier` if the record only gains the identifier of a merger.
+    /// The field that changes: `name`, or `identifier` if the only change is an identifier added
+    /// after a merger.
     pub field: String,
     /// The name in the record.
     pub from: String,
-    /// The name in the list.
+    /// The name in the import file.
     pub to: String,
 }
 
 /// Names that were not filed for one cause.
 #[derive(Debug, Serialize)]
-pub struct NotKept {
+pub struct UnfiledNames {
     /// Lines of the rows.
     pub lines: Vec<u64>,
-    /// The cause; the first row's, where the node's text differs by row.
+    /// The explanation. If the node's text differs between the rows, this is the text for the first
+    /// row.
     pub reason: String,
     /// The remedy.
     pub hint: String,
@@ -72,7 +74,7 @@ pub struct NotKept {
 }
 
 /// A name that is to be filed.
-pub(super) struct Wanted<'a> {
+pub(super) struct NameToFile<'a> {
     pub row: &'a Row,
     /// The version that the document follows, 0 for a new record; `None` if the node does not
     /// compare documents.
@@ -81,13 +83,14 @@ pub(super) struct Wanted<'a> {
 }
 
 impl Names {
-    /// Counts the plan of a row's name, and returns the name if it is to be filed.
+    /// Adds the planned outcome for a row's name to the counts. Returns the name if it must be
+    /// filed.
     pub(super) fn add<'a>(
         &mut self,
         row: &'a Row,
         planned: PlannedRow,
         restore: bool,
-    ) -> Option<Wanted<'a>> {
+    ) -> Option<NameToFile<'a>> {
         let follows = planned.comparison.map(|it| it.follows(restore));
         let renaming = planned
             .differences
@@ -119,12 +122,17 @@ impl Names {
             _ if planned.document.is_some() => self.new += 1,
             _ => self.unchanged += 1,
         }
-        planned.document.map(|document| Wanted { row, follows: follows.flatten(), document })
+        planned.document.map(|document| NameToFile { row, follows: follows.flatten(), document })
     }
 
     /// Files the names.
-    pub(super) async fn file_all(&mut self, client: &Client, wanted: &[Wanted<'_>], talk: bool) {
-        let mut progress = Progress::new("Filing names", Some(wanted.len()), talk);
+    pub(super) async fn file_all(
+        &mut self,
+        client: &Client,
+        wanted: &[NameToFile<'_>],
+        verbose: bool,
+    ) {
+        let mut progress = Progress::new("Filing names", Some(wanted.len()), verbose);
         for batch in wanted.chunks(BATCH) {
             if self.unfinished > 0 {
                 self.unfinished += batch.len();
@@ -136,9 +144,9 @@ impl Names {
     }
 
     /// Files a batch. Filing is idempotent, so unconfirmed records are sent again.
-    async fn file(&mut self, client: &Client, batch: &[Wanted<'_>]) {
-        let mut open: Vec<&Wanted<'_>> = batch.iter().collect();
-        for _ in 0..=MAX_STALLED {
+    async fn file(&mut self, client: &Client, batch: &[NameToFile<'_>]) {
+        let mut open: Vec<&NameToFile<'_>> = batch.iter().collect();
+        for _ in 0..=MAX_STALLED_ROUNDS {
             let documents: Vec<Box<RawValue>> = open.iter().map(|it| it.document.clone()).collect();
             let follows = open.iter().map(|it| it.follows).collect();
             let options = FilingOptions::new(BatchMode::SkipBad, follows);
@@ -199,7 +207,7 @@ impl Names {
     fn skip(&mut self, row: &Row, cause: &str, reason: &str, hint: &str) {
         match self.not_kept.iter_mut().find(|it| it.cause == cause) {
             Some(known) => known.lines.push(row.place.line),
-            None => self.not_kept.push(NotKept {
+            None => self.not_kept.push(UnfiledNames {
                 lines: vec![row.place.line],
                 reason: reason.into(),
                 hint: hint.into(),

@@ -15,16 +15,16 @@ use precinto_import::{Mapping, Place, aeo::Row};
 
 use crate::exit::Failure;
 
-/// Rows of one request. A node plans them well within a request's deadline.
+/// Number of rows in one request. A node plans this many well within a request's deadline.
 const BATCH: usize = 500;
 
-/// Requests at once.
+/// Number of concurrent requests.
 const IN_FLIGHT: usize = 2;
 
-/// Largest file that the preview of an earlier release reads, in bytes.
+/// Largest file that an older node accepts for a preview, in bytes.
 const MAX_PREVIEW_BYTES: u64 = 32 << 20;
 
-/// A list, and the node that plans its rows.
+/// Requests the plans for the rows of one import file.
 pub(super) struct Planner<'a> {
     pub client: Client,
     pub rows: &'a [Row],
@@ -42,11 +42,11 @@ fn outdated(cause: &str) -> Failure {
 }
 
 impl Planner<'_> {
-    /// Passes the index and the plan of each of these rows to `see`, in their order.
+    /// Plans the rows at `indexes`, and calls `on_plan` with each index and its plan, in order.
     pub(super) async fn each(
         &self,
         indexes: &[usize],
-        mut see: impl FnMut(usize, PlannedRow),
+        mut on_plan: impl FnMut(usize, PlannedRow),
     ) -> anyhow::Result<()> {
         let plan = async |batch: &[usize]| {
             let rows: Vec<&Row> = batch.iter().map(|at| &self.rows[*at]).collect();
@@ -63,10 +63,10 @@ impl Planner<'_> {
                 return Err(outdated("it lacks --reinstate and --keep-suspended").into());
             }
             if code == Some("unknown-path") {
-                return self.by_preview(&indexes[done..], see).await;
+                return self.by_preview(&indexes[done..], on_plan).await;
             }
             for planned in response? {
-                see(indexes[done], planned);
+                on_plan(indexes[done], planned);
                 done += 1;
             }
         }
@@ -76,7 +76,7 @@ impl Planner<'_> {
     async fn by_preview(
         &self,
         indexes: &[usize],
-        mut see: impl FnMut(usize, PlannedRow),
+        mut on_plan: impl FnMut(usize, PlannedRow),
     ) -> anyhow::Result<()> {
         let mut input = self.input;
         let mut file = Vec::new();
@@ -102,7 +102,7 @@ impl Planner<'_> {
         let mut planned: BTreeMap<Place, PlannedRow> =
             planned.into_iter().filter_map(placed).collect();
         for &at in indexes {
-            see(
+            on_plan(
                 at,
                 planned
                     .remove(&self.rows[at].place)

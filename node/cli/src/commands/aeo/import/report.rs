@@ -11,21 +11,21 @@ use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
 
 use super::{
-    missing::Absence,
-    names::{Names, NotKept, Renaming},
+    missing::MissingFromFile,
+    names::{Names, Renaming, UnfiledNames},
 };
 use crate::{
     commands::aeo::scheduled::describe_kept,
     output::{self, error_file::ErrorFile},
 };
 
-/// Lines of one kind that people are shown; `--errors` and `--json` give all.
+/// Maximum number of printed lines of each kind. `--errors` and `--json` have no limit.
 const MAX_SHOWN: usize = 50;
 
-/// A row as the import understood it. Its text is built only for output, because a list may have a
+/// A row as the import interpreted it. Its text is built only for output, because a file may have a
 /// million rows.
 #[derive(Debug)]
-pub struct Understood {
+pub struct InterpretedRow {
     /// All valid rows.
     pub rows: Arc<Vec<Row>>,
     /// Index of the row.
@@ -34,7 +34,7 @@ pub struct Understood {
     pub standing: Option<Standing>,
 }
 
-impl Understood {
+impl InterpretedRow {
     fn row(&self) -> &Row {
         &self.rows[self.at]
     }
@@ -46,7 +46,7 @@ impl Understood {
     }
 }
 
-impl Serialize for Understood {
+impl Serialize for InterpretedRow {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let row = self.row();
         let understood = self.values();
@@ -57,7 +57,7 @@ impl Serialize for Understood {
     }
 }
 
-impl fmt::Display for Understood {
+impl fmt::Display for InterpretedRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let values = self.values();
         let get = |field: &str| values.get(field).map_or("", String::as_str);
@@ -80,19 +80,19 @@ impl fmt::Display for Understood {
 #[derive(Debug, Serialize)]
 pub struct Amendment {
     #[serde(flatten)]
-    pub(super) row: Understood,
+    pub(super) row: InterpretedRow,
     pub(super) changes: Vec<PlannedChange>,
     /// `renewal`, `extension`, `correction` or `consent`; absent for an ordinary amendment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<String>,
-    /// The spans after the row's last day that keep their status.
+    /// The periods after the row's last day whose status the amendment does not change.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) kept: Vec<KeptStatus>,
 }
 
 /// A new row whose number another member has granted to the same operator.
 #[derive(Debug, Serialize)]
-pub struct Repeated {
+pub struct PartnerDuplicate {
     #[serde(flatten)]
     pub(super) place: Place,
     pub(super) number: String,
@@ -108,7 +108,7 @@ pub struct Successor {
     pub(super) successor: String,
 }
 
-/// A row that cannot be done.
+/// A row that conflicts with the ledger.
 #[derive(Debug, Serialize)]
 pub struct Conflict {
     #[serde(flatten)]
@@ -121,16 +121,16 @@ pub struct Conflict {
 /// A row whose status differs from the ledger.
 #[derive(Debug, Serialize)]
 pub struct StatusRow {
-    /// Place of the row.
+    /// Position of the row in the file.
     #[serde(flatten)]
     pub place: Place,
     /// Authorization number.
     pub number: String,
-    /// Stable name of what the import does about it.
+    /// Stable code of the planned action, such as `suspend`.
     pub code: String,
-    /// The same for people.
+    /// The planned action in words.
     pub detail: String,
-    /// The day on which the suspension or reinstatement began that the change ends.
+    /// If the change undoes a suspension or a reinstatement: the day on which that began.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
     /// Whether the plan has a request that changes the status.
@@ -143,64 +143,64 @@ pub struct StatusRow {
     pub done: bool,
 }
 
-/// What an import found and did: the document of `--json`.
+/// The results of an import, which `--json` prints.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Default, Serialize)]
 pub struct Report {
-    /// The list.
+    /// Name of the import file.
     pub file: String,
     /// Format, encoding and heading line of the file.
     pub read_as: String,
     /// Heading of the column that holds each field.
     pub columns: BTreeMap<String, String>,
-    /// Whether it was only compared.
+    /// Whether the file was only compared with the ledger.
     pub dry_run: bool,
-    /// Rows of the list that are as they must be.
+    /// Number of valid rows.
     pub rows: usize,
-    /// What is wrong with the others.
+    /// The errors of the invalid rows.
     pub errors: Vec<RowError>,
     /// Columns that were not read.
     pub unread: Vec<String>,
-    /// The columns about which a person is asked.
+    /// The unrecognized columns about which the user is prompted.
     #[serde(skip)]
     pub unknown: Vec<UnknownColumn>,
-    /// Facts about the reading that the user should check.
+    /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
     /// Lines whose city and country were not read, because they are not a complete address.
     pub unaddressed: Vec<u64>,
     /// With `--statuses`: the rows whose status differed from the ledger.
     pub statuses: Option<Vec<StatusRow>>,
     /// Rows that the ledger did not have.
-    pub new: Vec<Understood>,
+    pub new: Vec<InterpretedRow>,
     /// Rows that differed from the ledger.
     pub to_amend: Vec<Amendment>,
-    /// Rows that were on the ledger as they are.
+    /// Number of rows that already matched the ledger.
     pub unchanged: usize,
-    /// Rows that cannot be done.
+    /// Rows that conflict with the ledger.
     pub conflicts: Vec<Conflict>,
     /// New rows that repeat a partner's authorizations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub partners: Vec<Repeated>,
+    pub partners: Vec<PartnerDuplicate>,
     /// Rows that grant or change a successor.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub successors: Vec<Successor>,
-    /// The authorizations that the list lacks.
+    /// The authorizations that are missing from the file.
     #[serde(flatten)]
-    pub absence: Absence,
-    /// Rows that were granted or amended.
+    pub absence: MissingFromFile,
+    /// Number of rows that were granted or amended.
     pub done: usize,
-    /// Rows that the ledger refused, or would refuse. Those that the plan foresaw are among
-    /// `errors` too.
+    /// Rows that the ledger refused, or would refuse. A refusal that planning predicted is also in
+    /// `errors`.
     pub refused: Vec<RowError>,
-    /// Rows of which it is not known what became of them.
+    /// Number of rows whose outcome is unknown.
     pub unfinished: usize,
-    /// The company names, if the list has any.
+    /// The company names, if the file has any.
     pub names: Option<Names>,
 }
 
 impl Report {
     /// Records a row that cannot be imported.
-    pub fn note_conflict(&mut self, row: &Row, reason: String, hint: String) {
+    pub fn add_conflict(&mut self, row: &Row, reason: String, hint: String) {
         self.conflicts.push(Conflict {
             place: row.place,
             number: row.number.clone(),
@@ -209,8 +209,8 @@ impl Report {
         });
     }
 
-    /// Prints every change of status, beginning with those that undo a decision, and then the rows
-    /// that cause none.
+    /// Prints every change of status, starting with those that undo a decision. Then prints the
+    /// rows whose status differs but is not changed.
     fn print_statuses(&self, statuses: &[StatusRow]) {
         let text = |it: &&StatusRow| {
             let mark = if it.undoes.is_some() { "CHECK: " } else { "" };
@@ -220,7 +220,7 @@ impl Report {
             statuses.iter().partition(|it| it.is_due);
         due.sort_by_key(|it| it.undoes.is_none());
         due.iter().for_each(|it| output::line(format_args!("{}", text(it))));
-        shown(&others, text, output::line);
+        print_limited(&others, text, output::line);
         let count =
             |codes: &[&str]| due.iter().filter(|it| codes.contains(&it.code.as_str())).count();
         output::line(format_args!(
@@ -249,20 +249,21 @@ impl Report {
         }
     }
 
-    /// Prints the names that were not kept, and with `talk` also the other names.
-    pub fn print_names(&self, talk: bool) {
+    /// Prints the names that were not filed. With `verbose`, also prints the changed names and the
+    /// counts.
+    pub fn print_names(&self, verbose: bool) {
         let (file, Some(names)) = (&self.file, &self.names) else { return };
-        for NotKept { lines, reason, hint, .. } in &names.not_kept {
+        for UnfiledNames { lines, reason, hint, .. } in &names.not_kept {
             let rows = rows_from(lines);
             output::notice(format_args!("{file}: names not kept ({rows}): {reason}; {hint}"));
         }
-        if !talk {
+        if !verbose {
             return;
         }
         let renaming = |Renaming { place, number, field, from, to }: &Renaming| {
             format!("{file}:{place}: {number}: to amend: {field} {from:?} -> {to:?}")
         };
-        shown(&names.to_amend, renaming, output::line);
+        print_limited(&names.to_amend, renaming, output::line);
         let filed = if self.dry_run { String::new() } else { format!("; {} filed", names.done) };
         let new = names.new;
         let to_amend = names.to_amend.len();
@@ -280,7 +281,9 @@ impl Report {
 
     /// Warns of rows that repeat a partner's authorizations.
     pub fn print_partners(&self) {
-        let Some(Repeated { place, number, member }) = self.partners.first() else { return };
+        let Some(PartnerDuplicate { place, number, member }) = self.partners.first() else {
+            return;
+        };
         output::notice(format_args!(
             "warning: {} rows of {} have the number and the operator of a partner's authorization, first {number} of {member} on \
              line {place}. A partner's list needs no import, and only an annulment undoes a grant",
@@ -289,7 +292,7 @@ impl Report {
         ));
     }
 
-    /// Prints what the rows mean.
+    /// Prints the differences between the file and the ledger.
     pub fn print_difference(&self) {
         if let Some(statuses) = &self.statuses {
             self.print_statuses(statuses);
@@ -299,11 +302,12 @@ impl Report {
         let successor = |it: &Successor| {
             format!("{}: applies to its successor {}", place(it.place, &it.number), it.successor)
         };
-        shown(&self.successors, successor, output::line);
+        print_limited(&self.successors, successor, output::line);
         if self.dry_run {
-            let new =
-                |it: &Understood| format!("{}: new: {it}", place(it.row().place, &it.row().number));
-            shown(&self.new, new, output::line);
+            let new = |it: &InterpretedRow| {
+                format!("{}: new: {it}", place(it.row().place, &it.row().number))
+            };
+            print_limited(&self.new, new, output::line);
         }
         let amendment = |it: &Amendment| {
             let changes = it.changes.iter().map(|change| match &*change.field {
@@ -324,18 +328,18 @@ impl Report {
             };
             format!("{}: {action}: {changes}{result}", place(row.place, &row.number))
         };
-        shown(&self.to_amend, amendment, output::line);
+        print_limited(&self.to_amend, amendment, output::line);
         // These lines have their own limit, so that ordinary amendments do not hide them.
         let mut kept = Vec::new();
         for it in &self.to_amend {
             let row = place(it.row.row().place, &it.row.row().number);
             kept.extend(it.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
         }
-        shown(&kept, String::clone, output::line);
+        print_limited(&kept, String::clone, output::line);
         let conflict = |it: &Conflict| {
             format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
         };
-        shown(&self.conflicts, conflict, output::notice);
+        print_limited(&self.conflicts, conflict, output::notice);
         self.absence.print(file);
         let counted = self.new.len() + self.to_amend.len() + self.unchanged + self.conflicts.len();
         let others = match self.rows.saturating_sub(counted) {
@@ -353,14 +357,14 @@ impl Report {
     }
 }
 
-/// Prints the columns and the addresses that are not read.
+/// Prints the headings of the ignored columns.
 pub fn print_unread(file: &str, list: &List) {
     if !list.unread.is_empty() {
         output::notice(format_args!("{file}: ignored columns: {}", list.unread.join(", ")));
     }
 }
 
-/// Describes a group of rows by their number and their first line.
+/// Describes a group of rows by their count and their first line.
 fn rows_from(lines: &[u64]) -> String {
     match lines {
         [] => "no rows".into(),
@@ -369,7 +373,7 @@ fn rows_from(lines: &[u64]) -> String {
     }
 }
 
-/// Prints bad rows.
+/// Prints the errors of invalid rows.
 pub fn print_errors(file: &str, errors: &[RowError]) {
     let text = |error: &RowError| {
         let RowError { field, value, reason, hint, remedy, .. } = error;
@@ -378,10 +382,14 @@ pub fn print_errors(file: &str, errors: &[RowError]) {
         let field = if field.is_empty() { String::new() } else { format!("{field}{value} ") };
         format!("{file}:{}: {field}{reason} ({hint})", error.place())
     };
-    shown(errors, text, output::notice);
+    print_limited(errors, text, output::notice);
 }
 
-pub(super) fn shown<T>(all: &[T], text: impl Fn(&T) -> String, print: impl Fn(fmt::Arguments<'_>)) {
+pub(super) fn print_limited<T>(
+    all: &[T],
+    text: impl Fn(&T) -> String,
+    print: impl Fn(fmt::Arguments<'_>),
+) {
     for one in all.iter().take(MAX_SHOWN) {
         print(format_args!("{}", text(one)));
     }

@@ -1,5 +1,5 @@
-//! Asks a person about the columns and remarks that the import does not understand. No list of
-//! status words is complete.
+//! Prompts the user about columns and remarks that the import does not recognize. They might state
+//! a status, because the import cannot know every word for one.
 
 use std::io::{self, BufRead, IsTerminal, Read};
 
@@ -13,18 +13,18 @@ const MAX_REPLY_BYTES: u64 = 4096;
 /// Asks whether each column may be ignored, if the command runs on a terminal.
 ///
 /// # Errors
-/// Unless every reply is yes.
+/// If any reply is not yes.
 pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
-    if is_person() { ask(columns, io::stdin().lock()) } else { Ok(()) }
+    if is_interactive() { ask(columns, io::stdin().lock()) } else { Ok(()) }
 }
 
-/// Asks whether rows that repeat a partner's authorizations are to be granted, if the command runs
-/// on a terminal.
+/// Asks whether to grant rows that duplicate a partner's authorizations, if the command runs on a
+/// terminal.
 ///
 /// # Errors
-/// Unless the reply is yes.
+/// If the reply is not yes.
 pub(super) fn confirm_partners(rows: usize) -> anyhow::Result<()> {
-    if rows == 0 || !is_person() {
+    if rows == 0 || !is_interactive() {
         return Ok(());
     }
     output::notice(format_args!(
@@ -45,10 +45,10 @@ pub(super) fn confirm_partners(rows: usize) -> anyhow::Result<()> {
 /// Asks whether each remark is harmless, if the command runs on a terminal. Returns whether every
 /// reply is yes.
 pub(super) fn are_harmless(remarks: &[String]) -> io::Result<bool> {
-    if is_person() { ask_remarks(remarks, io::stdin().lock()) } else { Ok(false) }
+    if is_interactive() { ask_remarks(remarks, io::stdin().lock()) } else { Ok(false) }
 }
 
-fn is_person() -> bool {
+fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal()
 }
 

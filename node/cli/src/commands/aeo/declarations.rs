@@ -37,8 +37,8 @@ pub(super) async fn run(
     let mut checked = Received::list();
     let mut unpermitted = Unpermitted::default();
     for batch in batches(&documents) {
-        // A text that is not JSON cannot be part of a request. The node refuses the null in its
-        // place.
+        // Invalid JSON would break the whole request. Send null instead, so that the node refuses
+        // only this declaration.
         let text = |it: &Document| {
             RawValue::from_string(if is_fit(&it.text) { it.text.clone() } else { "null".into() })
         };

@@ -1,4 +1,4 @@
-//! Sorts the node's plans into the report and the requests to send.
+//! Turns the node's plan for each row into entries of the report and requests to send.
 
 use std::sync::Arc;
 
@@ -7,23 +7,23 @@ use precinto_import::{Remedy, RowError, aeo::Row};
 
 use super::{
     Options,
-    apply::{Due, kind},
-    names::Wanted,
-    report::{Amendment, Repeated, Report, StatusRow, Successor, Understood},
+    apply::{PendingRow, kind},
+    names::NameToFile,
+    report::{Amendment, InterpretedRow, PartnerDuplicate, Report, StatusRow, Successor},
 };
 use crate::remedy::with_flags;
 
-/// What an import is to write.
-pub(super) struct Outline<'a> {
+/// The authorizations and the names that an import will write.
+pub(super) struct WritePlan<'a> {
     rows: &'a Arc<Vec<Row>>,
     pub options: &'a Options,
-    pub due: Vec<Due>,
-    pub names: Vec<Wanted<'a>>,
+    pub due: Vec<PendingRow>,
+    pub names: Vec<NameToFile<'a>>,
 }
 
-impl<'a> Outline<'a> {
-    pub(super) fn new(rows: &'a Arc<Vec<Row>>, options: &'a Options) -> Outline<'a> {
-        Outline { rows, options, due: Vec::new(), names: Vec::new() }
+impl<'a> WritePlan<'a> {
+    pub(super) fn new(rows: &'a Arc<Vec<Row>>, options: &'a Options) -> WritePlan<'a> {
+        WritePlan { rows, options, due: Vec::new(), names: Vec::new() }
     }
 
     pub(super) fn add(&mut self, at: usize, mut planned: PlannedRow, report: &mut Report) {
@@ -39,7 +39,7 @@ impl<'a> Outline<'a> {
             );
         }
         let partner = planned.partner.take();
-        report.partners.extend(partner.map(|member| Repeated {
+        report.partners.extend(partner.map(|member| PartnerDuplicate {
             place: row.place,
             number: row.number.clone(),
             member,
@@ -51,7 +51,7 @@ impl<'a> Outline<'a> {
             successor: it.to.clone(),
         }));
         let standing = planned.standing.as_ref().and_then(|it| it.parse().ok());
-        let understood = Understood { rows: Arc::clone(self.rows), at, standing };
+        let understood = InterpretedRow { rows: Arc::clone(self.rows), at, standing };
         match planned.verdict.as_deref() {
             Some("new") => report.new.push(understood),
             Some("amend") => {
@@ -87,7 +87,7 @@ impl<'a> Outline<'a> {
         let request = planned.request.take();
         let writes = !self.options.dry_run;
         if writes && (request.is_some() || status.is_some()) {
-            self.due.push(Due { at, request, status, conflict });
+            self.due.push(PendingRow { at, request, status, conflict });
         }
         if row.name.is_some() && is_granted && !is_refused {
             let wanted =
@@ -96,7 +96,8 @@ impl<'a> Outline<'a> {
         }
     }
 
-    /// Reports a row as a conflict, which stops no other row, or as invalid.
+    /// Reports a refused row, either as invalid or as a conflict. A conflict does not stop the
+    /// import of the other rows.
     fn refuse(&self, row: &Row, error: PlannedError, suspends: bool, report: &mut Report) {
         let PlannedError { field, value, mut reason, mut hint, code, cause, remedy, .. } = error;
         let remedy =
@@ -108,10 +109,10 @@ impl<'a> Outline<'a> {
             hint += " (see `precinto aeo alias declare --mode sender` and `precinto aeo annul --reason correction`)";
         }
         if self.options.statuses.is_some() && !is_rejected && code.contains("status") {
-            return report.note_conflict(row, format!("{field} {value:?} {reason}"), hint);
+            return report.add_conflict(row, format!("{field} {value:?} {reason}"), hint);
         }
         if code == "conflict" || suspends {
-            return report.note_conflict(row, reason, with_flags(&hint, remedy.as_deref()));
+            return report.add_conflict(row, reason, with_flags(&hint, remedy.as_deref()));
         }
         if is_rejected {
             reason = format!("is refused by the ledger: {reason} [{code}]");
