@@ -121,7 +121,7 @@ pub(in crate::routes) async fn expand_identifiers(
     let all: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
     if all.len() > MAX_SEARCH_IDENTIFIERS {
         let detail = format!(
-            "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCHED}",
+            "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCH_IDENTIFIERS}",
             all.len()
         );
         return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
@@ -165,7 +165,8 @@ pub(in crate::routes) async fn mentioned(
     let reader = RegisterReader::new(state, caller, Naming::Required).await?;
     let firms = reader.check_all(state, [()], find).await?.1.concat();
     if firms.len() > MAX_MENTIONED_FIRMS {
-        let detail = format!("more than {MAX_MENTIONED} firms have these words in their name");
+        let detail =
+            format!("more than {MAX_MENTIONED_FIRMS} firms have these words in their name");
         return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
             .with_hint("Add further words of the name."));
     }
