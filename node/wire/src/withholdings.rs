@@ -93,7 +93,7 @@ pub struct GroundsErased {
 }
 
 /// An authorization that a withholding concerns.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct WithheldAuthorization {
     /// Id of the member that granted the authorization.
     pub member: String,
@@ -109,7 +109,7 @@ pub struct WithheldAuthorization {
 }
 
 /// A party's last decision on an operator.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct WithholdingRow {
     /// The decision.
     #[serde(flatten)]
