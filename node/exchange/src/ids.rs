@@ -10,7 +10,7 @@ use minicbor::{Decode, Encode};
 use precinto_protocol::{commitment::RecordType, identity::NodeId, records::RecordId};
 use zeroize::{Zeroize, Zeroizing};
 
-use crate::vault::{Sealer, keyed};
+use crate::vault::{Cipher, hmac_with_key};
 
 /// Maximum number of keys per member. The records of any additional key are found through the
 /// vault's index.
@@ -32,13 +32,13 @@ struct IdKey {
 
 impl IdKey {
     fn digest<const N: usize>(&self, domain: &str, reference: &str) -> [u8; N] {
-        let mac = keyed(&self.secret).chain_update(domain).chain_update([0]);
+        let mac = hmac_with_key(&self.secret).chain_update(domain).chain_update([0]);
         let digest: [u8; 32] = mac.chain_update(reference).finalize().into_bytes().into();
         *digest.first_chunk().expect("a digest is longer than an id")
     }
 
-    fn note_sealer(&self) -> Sealer {
-        Sealer::new(&Zeroizing::new(self.digest::<32>("ledger-note", "")))
+    fn note_cipher(&self) -> Cipher {
+        Cipher::new(&Zeroizing::new(self.digest::<32>("ledger-note", "")))
     }
 }
 
@@ -93,12 +93,12 @@ impl IdKeys {
     pub fn encrypt_note(&self, record: RecordId, text: &str) -> Option<Vec<u8>> {
         let mut padded = text.as_bytes().to_vec();
         padded.resize(text.len().next_multiple_of(NOTE_BLOCK_BYTES), b' ');
-        Some(self.0.first()?.note_sealer().seal(&record.0, &padded))
+        Some(self.0.first()?.note_cipher().encrypt(&record.0, &padded))
     }
 
     /// Decrypts a note on this record with whichever key encrypted it.
     pub fn decrypt_note(&self, record: RecordId, note: &[u8]) -> Option<String> {
-        let padded = self.0.iter().find_map(|it| it.note_sealer().open(&record.0, note))?;
+        let padded = self.0.iter().find_map(|it| it.note_cipher().decrypt(&record.0, note))?;
         Some(str::from_utf8(&padded).ok()?.trim_end_matches(' ').to_owned())
     }
 }

@@ -10,18 +10,19 @@
 //!
 //! The vault also holds copies of partners' records. Delivery is pull-based: the ledger lists all
 //! versions and agreements, so a receiver can determine at any time which records it is missing,
-//! and request them ([`Ask`], [`Given`]). An owner needs no outbox, and records only what it has
-//! delivered.
+//! and request them ([`FetchRequest`], [`RecordReply`]). An owner needs no outbox, and records only
+//! what it has delivered.
 //!
 //! ```text
-//!  receiver                                                     owner
-//!  Clerk::due --> Line --> Round --- Ask: records, receipts --> Clerk::give --> stored, then sent
-//!  Clerk::take <------------ Round <--------- Given -------------------'
+//!  receiver                                                           owner
+//!  ExchangeRules::due --> FetchQueue --> FetchRound --FetchRequest--> ExchangeRules::deliver
+//!                                                                       | logs the delivery
+//!  ExchangeRules::receive <------------- FetchRound <--RecordReply------'
 //! ```
-//! [`Clerk`] is the pure decision logic, over one state of a [`Ledger`] and a [`Store`]. [`Line`]
-//! is a fetch queue, [`Round`] one request to an owner's nodes, and a [`Receipt`] a delivery
-//! acknowledgement. The simulator and `precinto-server` (`node/services/exchange`) each supply
-//! threads, timeouts and a network.
+//! [`ExchangeRules`] is the pure decision logic, over one state of a [`Ledger`] and a [`Store`]. A
+//! [`FetchRound`] sends one request to each of an owner's nodes. The next request carries a
+//! [`DeliveryAck`] for each delivered record. The simulator and `precinto-server`
+//! (`node/services/exchange`) each supply threads, timeouts and a network.
 //!
 //! # Invariants
 //! * No content of a record is on the disk in plaintext, not even its search terms.
@@ -34,26 +35,29 @@
 //! Any other crate of ours but `precinto-protocol` and `precinto-durability`.
 #![forbid(unsafe_code)]
 
-mod clerk;
+mod fetch_queue;
 mod ids;
-mod line;
 pub mod memory;
+mod messages;
 mod ports;
-mod release;
 mod round;
+mod rules;
 mod vault;
 
-pub use clerk::{Clerk, Confirmed, Delivery, Due, Proven, Reclaim, Returned, Taken};
+pub use fetch_queue::{FetchQueue, MAX_QUEUED};
 pub use ids::IdKeys;
-pub use line::{Line, MAX_LINE};
-pub use ports::{Ledger, Store};
-pub use release::{
-    Answer, Ask, Given, GivenChunk, LATER, LOST, MAX_GIVEN_BYTES, MAX_WANTED, NOT_HELD, Receipt,
-    Release, Wanted, WantedChunk,
+pub use messages::{
+    ChunkReply, ChunkRequest, DeliveryAck, DeliveryEntry, FetchRequest, LATER, LOST,
+    MAX_RECORD_REPLY_BYTES, MAX_REQUESTED, NOT_HELD, ReceivedAck, RecordReply, VersionRef,
 };
-pub use round::{Answered, Round};
+pub use ports::{Ledger, Store};
+pub use round::{FetchRound, RoundResult};
+pub use rules::{
+    Delivery, ExchangeRules, LastConfirmation, ReceiveOutcome, Reclaim, ReclaimReply,
+    RequiredAction, VerifiedContent,
+};
 pub use vault::{
-    Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, Found, Heard, MAX_FILE_BYTES,
-    MAX_FOUND, MAX_TERMS, Opening, Place, Proposal, ReadBy, Reference, Search, Teller,
-    VAULT_FORMAT, Vault, VaultError,
+    Arrival, CHUNK_BYTES, Defect, DefectKind, Entry, FileState, IndexPosition, MAX_FILE_BYTES,
+    MAX_FOUND, MAX_TERMS, Opening, Proposal, ReadBy, ReceivedReport, Reference, ReportProgress,
+    Search, SearchPage, VAULT_FORMAT, Vault, VaultError,
 };

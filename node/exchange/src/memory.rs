@@ -11,22 +11,22 @@ use precinto_protocol::{
     records::RecordId,
 };
 
-use crate::{Answer, Entry, Receipt, Release, Store, VaultError};
+use crate::{DeliveryAck, DeliveryEntry, Entry, ReceivedAck, Store, VaultError};
 
-type ReleaseKey = (RecordType, RecordId, MemberId, NodeId);
-type ReceiptKey = (MemberId, RecordType, RecordId);
+type DeliveryKey = (RecordType, RecordId, MemberId, NodeId);
+type AckKey = (MemberId, RecordType, RecordId);
 
 #[derive(Default)]
 struct Contents {
     entries: BTreeMap<Hash, Entry>,
-    releases: BTreeMap<ReleaseKey, Release>,
-    receipts: BTreeMap<ReceiptKey, Receipt>,
+    releases: BTreeMap<DeliveryKey, DeliveryEntry>,
+    receipts: BTreeMap<AckKey, DeliveryAck>,
 }
 
 /// The previous value that an unsynced write replaced or deleted.
 enum Undo {
-    Release(ReleaseKey, Release),
-    Receipt(ReceiptKey, Receipt),
+    Delivery(DeliveryKey, DeliveryEntry),
+    Ack(AckKey, DeliveryAck),
 }
 
 #[derive(Default)]
@@ -48,11 +48,12 @@ impl MemoryStore {
     }
 
     /// See [`crate::Vault::holders`].
-    pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<Release> {
+    pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<DeliveryEntry> {
         let disk = self.0.lock();
         let releases = disk.contents.releases.values();
-        let of_it = |it: &&Release| (it.record.record_type, it.record.id) == (record_type, *id);
-        releases.filter(of_it).cloned().collect()
+        let is_same_record =
+            |it: &&DeliveryEntry| (it.record.record_type, it.record.id) == (record_type, *id);
+        releases.filter(is_same_record).cloned().collect()
     }
 
     /// Simulates a power failure by undoing all unsynced writes.
@@ -60,8 +61,8 @@ impl MemoryStore {
         let mut disk = self.0.lock();
         for undo in mem::take(&mut disk.unsynced).into_iter().rev() {
             match undo {
-                Undo::Release(key, release) => drop(disk.contents.releases.insert(key, release)),
-                Undo::Receipt(key, receipt) => drop(disk.contents.receipts.insert(key, receipt)),
+                Undo::Delivery(key, release) => drop(disk.contents.releases.insert(key, release)),
+                Undo::Ack(key, receipt) => drop(disk.contents.receipts.insert(key, receipt)),
             }
         }
     }
@@ -79,75 +80,75 @@ impl Store for MemoryStore {
         Ok(self.0.lock().contents.entries.get(commitment).cloned())
     }
 
-    fn lacks(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
+    fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
         Ok(self.0.lock().contents.entries.get(commitment).map(|entry| entry.withheld.clone()))
     }
 
-    fn note_given(&self, releases: &[Release]) -> Result<(), VaultError> {
-        let noted = &mut self.synced().contents.releases;
+    fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError> {
+        let stored = &mut self.synced().contents.releases;
         for release in releases {
-            let Release { record, member, node, .. } = release;
+            let DeliveryEntry { record, member, node, .. } = release;
             let key = (record.record_type, record.id, member.clone(), *node);
-            let before = noted.get(&key).filter(|it| it.record == *record);
+            let before = stored.get(&key).filter(|it| it.record == *record);
             let answer = before.and_then(|it| it.answer.clone());
             let answer = answer.or_else(|| release.answer.clone());
-            noted.insert(key, Release { answer, ..release.clone() });
+            stored.insert(key, DeliveryEntry { answer, ..release.clone() });
         }
         Ok(())
     }
 
-    fn note_answers(
+    fn record_acks(
         &self,
         (member, node): (&MemberId, NodeId),
-        receipts: Vec<Receipt>,
-        heard_ms: u64,
-    ) -> Result<Vec<Receipt>, VaultError> {
+        receipts: Vec<DeliveryAck>,
+        received_ms: u64,
+    ) -> Result<Vec<DeliveryAck>, VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
         let mut others = Vec::new();
-        for Receipt { record, fault } in receipts {
+        for DeliveryAck { record, fault } in receipts {
             let key = (record.record_type, record.id, member.clone(), node);
-            let noted = contents.releases.get_mut(&key).filter(|it| it.record == record);
-            let Some(release) = noted else {
-                others.push(Receipt { record, fault });
+            let stored = contents.releases.get_mut(&key).filter(|it| it.record == record);
+            let Some(release) = stored else {
+                others.push(DeliveryAck { record, fault });
                 continue;
             };
-            unsynced.push(Undo::Release(key, release.clone()));
-            release.answer = Some(Answer { fault, heard_ms });
+            unsynced.push(Undo::Delivery(key, release.clone()));
+            release.answer = Some(ReceivedAck { fault, received_ms });
         }
         Ok(others)
     }
 
-    fn take(
+    fn store_received(
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[Receipt],
+        receipts: &[DeliveryAck],
         _now_ms: u64,
     ) -> Result<(), VaultError> {
         let contents = &mut self.synced().contents;
         contents.entries.extend(entries.iter().map(|it| (it.commitment, it.clone())));
-        let receipt = |it: &Receipt| (receipt_key(owner, it), it.clone());
+        let receipt = |it: &DeliveryAck| (receipt_key(owner, it), it.clone());
         contents.receipts.extend(receipts.iter().map(receipt));
         Ok(())
     }
 
-    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<Receipt>, VaultError> {
+    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
         let disk = self.0.lock();
         let receipts = disk.contents.receipts.iter().filter(|((to, ..), _)| to == owner);
         Ok(receipts.map(|(_, receipt)| receipt.clone()).take(limit).collect())
     }
 
-    fn forget_receipts(&self, owner: &MemberId, heard: &[Receipt]) -> Result<(), VaultError> {
+    fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
-        for key in heard.iter().map(|it| receipt_key(owner, it)) {
+        for key in confirmed.iter().map(|it| receipt_key(owner, it)) {
             if let Some(receipt) = contents.receipts.remove(&key) {
-                unsynced.push(Undo::Receipt(key, receipt));
+                unsynced.push(Undo::Ack(key, receipt));
             }
         }
         Ok(())
     }
 }
 
-fn receipt_key(owner: &MemberId, receipt: &Receipt) -> ReceiptKey {
+fn receipt_key(owner: &MemberId, receipt: &DeliveryAck) -> AckKey {
     (owner.clone(), receipt.record.record_type, receipt.record.id)
 }

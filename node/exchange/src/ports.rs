@@ -9,7 +9,7 @@ use precinto_protocol::{
     records::Version,
 };
 
-use crate::{Entry, Receipt, Release, Vault, VaultError};
+use crate::{DeliveryAck, DeliveryEntry, Entry, Vault, VaultError};
 
 /// A view of the records and agreements on the ledger. All methods read the same state, at the same
 /// point in time.
@@ -69,33 +69,33 @@ pub trait Store {
 
     /// Returns the fields that the stored copy of a record is missing, as agreements name them;
     /// `None` if no usable copy is stored.
-    fn lacks(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
+    fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
 
-    /// See [`Vault::note_given`].
-    fn note_given(&self, releases: &[Release]) -> Result<(), VaultError>;
+    /// See [`Vault::record_deliveries`].
+    fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError>;
 
-    /// See [`Vault::note_answers`].
-    fn note_answers(
+    /// See [`Vault::record_acks`].
+    fn record_acks(
         &self,
         node: (&MemberId, NodeId),
-        receipts: Vec<Receipt>,
-        heard_ms: u64,
-    ) -> Result<Vec<Receipt>, VaultError>;
+        receipts: Vec<DeliveryAck>,
+        received_ms: u64,
+    ) -> Result<Vec<DeliveryAck>, VaultError>;
 
-    /// See [`Vault::take`].
-    fn take(
+    /// See [`Vault::store_received`].
+    fn store_received(
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[Receipt],
+        receipts: &[DeliveryAck],
         now_ms: u64,
     ) -> Result<(), VaultError>;
 
     /// See [`Vault::receipts`].
-    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<Receipt>, VaultError>;
+    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError>;
 
-    /// See [`Vault::forget_receipts`].
-    fn forget_receipts(&self, owner: &MemberId, heard: &[Receipt]) -> Result<(), VaultError>;
+    /// See [`Vault::remove_acks`].
+    fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError>;
 }
 
 impl Store for Vault {
@@ -103,39 +103,39 @@ impl Store for Vault {
         Vault::get(self, commitment)
     }
 
-    fn lacks(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
-        let is_here = self.has(commitment)? && !self.is_damaged(commitment);
-        is_here.then(|| self.withheld(commitment)).transpose()
+    fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
+        let is_stored = self.has(commitment)? && !self.is_damaged(commitment);
+        is_stored.then(|| self.withheld(commitment)).transpose()
     }
 
-    fn note_given(&self, releases: &[Release]) -> Result<(), VaultError> {
-        Vault::note_given(self, releases)
+    fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError> {
+        Vault::record_deliveries(self, releases)
     }
 
-    fn note_answers(
+    fn record_acks(
         &self,
         node: (&MemberId, NodeId),
-        receipts: Vec<Receipt>,
-        heard_ms: u64,
-    ) -> Result<Vec<Receipt>, VaultError> {
-        Vault::note_answers(self, node, receipts, heard_ms)
+        receipts: Vec<DeliveryAck>,
+        received_ms: u64,
+    ) -> Result<Vec<DeliveryAck>, VaultError> {
+        Vault::record_acks(self, node, receipts, received_ms)
     }
 
-    fn take(
+    fn store_received(
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[Receipt],
+        receipts: &[DeliveryAck],
         now_ms: u64,
     ) -> Result<(), VaultError> {
-        Vault::take(self, owner, entries, receipts, now_ms)
+        Vault::store_received(self, owner, entries, receipts, now_ms)
     }
 
-    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<Receipt>, VaultError> {
+    fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
         Vault::receipts(self, owner, limit)
     }
 
-    fn forget_receipts(&self, owner: &MemberId, heard: &[Receipt]) -> Result<(), VaultError> {
-        Vault::forget_receipts(self, owner, heard)
+    fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError> {
+        Vault::remove_acks(self, owner, confirmed)
     }
 }

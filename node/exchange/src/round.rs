@@ -1,65 +1,65 @@
 //! One request for records, sent to an owner's nodes in turn.
 
-use crate::{Ask, Given, LOST, NOT_HELD};
+use crate::{FetchRequest, LOST, NOT_HELD, RecordReply};
 
 /// A request that is sent to an owner's nodes in turn. Each node is asked only for the records that
 /// the previous nodes did not have, but every node gets all delivery acknowledgements.
 #[derive(Debug)]
-pub struct Round {
-    ask: Ask,
-    given: Vec<Given>,
-    asked: usize,
-    answered: usize,
+pub struct FetchRound {
+    request: FetchRequest,
+    replies: Vec<RecordReply>,
+    queried: usize,
+    replied: usize,
 }
 
 /// The combined replies of an owner's nodes.
 #[derive(Debug)]
-pub struct Answered {
+pub struct RoundResult {
     /// The original request.
-    pub ask: Ask,
+    pub request: FetchRequest,
     /// One reply per record, in the order of the request.
-    pub given: Vec<Given>,
+    pub replies: Vec<RecordReply>,
     /// Whether every queried node replied, and so has received the delivery acknowledgements.
-    pub heard: bool,
+    pub all_replied: bool,
 }
 
-impl Round {
+impl FetchRound {
     /// Starts a round in which no node has been queried yet.
-    pub fn new(ask: Ask) -> Round {
-        let given = vec![Given::Nothing(NOT_HELD.into()); ask.records.len()];
-        Round { ask, given, asked: 0, answered: 0 }
+    pub fn new(request: FetchRequest) -> FetchRound {
+        let replies = vec![RecordReply::Nothing(NOT_HELD.into()); request.records.len()];
+        FetchRound { request, replies, queried: 0, replied: 0 }
     }
 
     /// Returns the request for the next node, with only the records that are still missing.
-    pub fn question(&self) -> Ask {
-        let records = self.open().map(|at| self.ask.records[at]).collect();
-        Ask { records, ..self.ask.clone() }
+    pub fn next_request(&self) -> FetchRequest {
+        let records = self.missing().map(|at| self.request.records[at]).collect();
+        FetchRequest { records, ..self.request.clone() }
     }
 
-    /// Records a node's reply to the last [`question`](Round::question): one item per requested
-    /// record, or `None` if the node did not reply.
-    pub fn hear(&mut self, answer: Option<Vec<Given>>) {
-        self.asked += 1;
+    /// Records a node's reply to the last [`next_request`](FetchRound::next_request): one item per
+    /// requested record, or `None` if the node did not reply.
+    pub fn add_reply(&mut self, answer: Option<Vec<RecordReply>>) {
+        self.queried += 1;
         let Some(answer) = answer else { return };
-        self.answered += 1;
-        let open: Vec<usize> = self.open().collect();
-        for (at, given) in open.into_iter().zip(answer) {
-            if !given.is(NOT_HELD) {
-                self.given[at] = given;
+        self.replied += 1;
+        let missing: Vec<usize> = self.missing().collect();
+        for (at, reply) in missing.into_iter().zip(answer) {
+            if !reply.is(NOT_HELD) {
+                self.replies[at] = reply;
             }
         }
     }
 
     /// Ends the round and returns the combined replies; `None` if no node replied.
-    pub fn end(self) -> Option<Answered> {
-        let Round { ask, given, asked, answered } = self;
-        (answered > 0).then_some(Answered { ask, given, heard: answered == asked })
+    pub fn end(self) -> Option<RoundResult> {
+        let FetchRound { request, replies, queried, replied } = self;
+        (replied > 0).then_some(RoundResult { request, replies, all_replied: replied == queried })
     }
 
     /// Returns the indices of the records that no node has had so far.
-    fn open(&self) -> impl Iterator<Item = usize> {
-        let given = self.given.iter().enumerate();
-        let open = given.filter(|(_, it)| it.is(NOT_HELD) || it.is(LOST));
-        open.map(|(at, _)| at)
+    fn missing(&self) -> impl Iterator<Item = usize> {
+        let replies = self.replies.iter().enumerate();
+        let missing = replies.filter(|(_, it)| it.is(NOT_HELD) || it.is(LOST));
+        missing.map(|(at, _)| at)
     }
 }

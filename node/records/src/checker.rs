@@ -7,8 +7,8 @@ use precinto_protocol::aeo::{Date, Scheme};
 use serde_json::Value;
 
 use crate::{
-    MAX_PROBLEMS, Problem, Schema, Tables, codes::Coded, place::Place, problem::Problems, reading,
-    rules, tables::InForce, terms::HAPPENED, time, violation,
+    MAX_PROBLEMS, Problem, Schema, Tables, codes::CodedFields, json_node::JsonNode, parsing,
+    problem::Problems, rules, tables::TablesInForce, terms::EVENT_TIME_FIELDS, time, violation,
 };
 
 /// A record that satisfies its schema and the rules, or the [disclosed](Record::shown) part of such
@@ -34,8 +34,8 @@ impl Record {
         Record { schema, value }
     }
 
-    pub(crate) fn root(&self) -> Place<'_> {
-        Place::root(&self.value)
+    pub(crate) fn root(&self) -> JsonNode<'_> {
+        JsonNode::root(&self.value)
     }
 }
 
@@ -44,26 +44,26 @@ pub struct Checker {
     tables: Tables,
 }
 
-struct Compiled {
+struct CompiledSchema {
     schema: Value,
     validator: Validator,
-    coded: Coded,
+    coded: CodedFields,
 }
 
-impl Compiled {
+impl CompiledSchema {
     /// Returns the compiled form of a schema. A process compiles each schema once, on first use.
-    fn of(schema: &Schema) -> &'static Compiled {
-        static ALL: [OnceLock<Compiled>; Schema::ALL.len()] =
+    fn of(schema: &Schema) -> &'static CompiledSchema {
+        static ALL: [OnceLock<CompiledSchema>; Schema::ALL.len()] =
             [const { OnceLock::new() }; Schema::ALL.len()];
-        ALL[schema.index()].get_or_init(|| Compiled::new(schema.text))
+        ALL[schema.index()].get_or_init(|| CompiledSchema::new(schema.text))
     }
 
-    fn new(text: &str) -> Compiled {
+    fn new(text: &str) -> CompiledSchema {
         let schema = serde_json::from_str(text).expect("schemas are tested");
-        Compiled { validator: compile(&schema), coded: Coded::of(&schema), schema }
+        CompiledSchema { validator: compile(&schema), coded: CodedFields::of(&schema), schema }
     }
 
-    fn check(&self, value: &Value, tables: &InForce<'_>, problems: &mut Problems) {
+    fn check(&self, value: &Value, tables: &TablesInForce<'_>, problems: &mut Problems) {
         // Most records are valid, and `is_valid` is faster than collecting errors.
         if !self.validator.is_valid(value) {
             // One value may violate several rules, but only one violation is reported.
@@ -81,14 +81,14 @@ impl Compiled {
 /// # Errors
 /// All validation errors, sorted by JSON pointer, up to [`MAX_PROBLEMS`].
 pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
-    static DECLARATION: LazyLock<(Compiled, Tables)> =
-        LazyLock::new(|| (Compiled::new(crate::DECLARATION_SCHEMA), Tables::default()));
+    static DECLARATION: LazyLock<(CompiledSchema, Tables)> =
+        LazyLock::new(|| (CompiledSchema::new(crate::DECLARATION_SCHEMA), Tables::default()));
     let mut problems = Problems::default();
-    let value = reading::read(text, &mut problems);
+    let value = parsing::read(text, &mut problems);
     if let Some(value) = &value {
         let tables = DECLARATION.1.on(Date::LAST);
         DECLARATION.0.check(value, &tables, &mut problems);
-        rules::check_declaration(&Place::root(value), &tables, &mut problems);
+        rules::check_declaration(&JsonNode::root(value), &tables, &mut problems);
     }
     problems.or(value.unwrap_or_default())
 }
@@ -140,11 +140,11 @@ impl Checker {
         normalize: rules::Normalize,
     ) -> Result<Record, Vec<Problem>> {
         let mut problems = Problems::default();
-        let value = reading::read(text, &mut problems);
+        let value = parsing::read(text, &mut problems);
         if let Some(value) = &value {
-            let record = Place::root(value);
+            let record = JsonNode::root(value);
             let tables = self.tables.on(day(&record).unwrap_or(Date::of_ms(now_ms)));
-            Compiled::of(schema).check(value, &tables, &mut problems);
+            CompiledSchema::of(schema).check(value, &tables, &mut problems);
             rules::check(schema.record_type, record, &tables, now_ms, normalize, &mut problems);
         }
         problems.or(Record { schema, value: value.unwrap_or_default() })
@@ -152,8 +152,8 @@ impl Checker {
 }
 
 /// Returns the local date of the event that a record describes, or `None` if it states no date.
-fn day(record: &Place<'_>) -> Option<Date> {
-    HAPPENED.into_iter().find_map(|name| Date::parse(record.text(name)?.get(..10)?))
+fn day(record: &JsonNode<'_>) -> Option<Date> {
+    EVENT_TIME_FIELDS.into_iter().find_map(|name| Date::parse(record.text(name)?.get(..10)?))
 }
 
 fn compile(schema: &Value) -> Validator {

@@ -3,32 +3,37 @@
 use serde_json::Value;
 
 use crate::{
-    place::Way,
+    json_node::JsonPath,
     problem::{Fault, Problems, quoted},
-    tables::InForce,
+    tables::TablesInForce,
 };
 
 /// The coded fields of one schema: the path of each field, and the name of its code list.
-pub(crate) struct Coded(Vec<(Vec<String>, String)>);
+pub(crate) struct CodedFields(Vec<(Vec<String>, String)>);
 
-impl Coded {
+impl CodedFields {
     /// Collects the coded fields of a schema. The schema's definitions must not be recursive.
-    pub(crate) fn of(schema: &Value) -> Coded {
+    pub(crate) fn of(schema: &Value) -> CodedFields {
         let mut found = Vec::new();
         collect(schema, schema, &mut Vec::new(), &mut found);
-        Coded(found)
+        CodedFields(found)
     }
 
     /// Reports each code of a record that is not in its list, or whose table file is missing.
-    pub(crate) fn check(&self, record: &Value, tables: &InForce<'_>, problems: &mut Problems) {
+    pub(crate) fn check(
+        &self,
+        record: &Value,
+        tables: &TablesInForce<'_>,
+        problems: &mut Problems,
+    ) {
         for (names, list) in &self.0 {
-            visit(record, &Way::Root, names, &mut |value, way| {
+            visit(record, &JsonPath::Root, names, &mut |value, path| {
                 let Some(code) = value.as_str() else { return };
                 if let Some(refusal) = tables.refusal(list, code) {
                     let hint = format!("{} {refusal}", quoted(code));
-                    problems.add(way.pointer(), Fault::UnknownCode, hint);
+                    problems.add(path.pointer(), Fault::UnknownCode, hint);
                 } else if let Some(hint) = tables.missing(list) {
-                    problems.add(way.pointer(), Fault::TableMissing, hint);
+                    problems.add(path.pointer(), Fault::TableMissing, hint);
                 }
             });
         }
@@ -63,13 +68,18 @@ fn collect(
 }
 
 /// Calls `call` for every value that matches the path `names`.
-fn visit(value: &Value, way: &Way<'_>, names: &[String], call: &mut impl FnMut(&Value, &Way<'_>)) {
-    let Some((name, rest)) = names.split_first() else { return call(value, way) };
+fn visit(
+    value: &Value,
+    path: &JsonPath<'_>,
+    names: &[String],
+    call: &mut impl FnMut(&Value, &JsonPath<'_>),
+) {
+    let Some((name, rest)) = names.split_first() else { return call(value, path) };
     if name == ENTRIES {
         for (index, entry) in value.as_array().into_iter().flatten().enumerate() {
-            visit(entry, &Way::Entry(way, index), rest, call);
+            visit(entry, &JsonPath::Entry(path, index), rest, call);
         }
     } else if let Some(field) = value.get(name) {
-        visit(field, &Way::Field(way, name), rest, call);
+        visit(field, &JsonPath::Field(path, name), rest, call);
     }
 }

@@ -15,7 +15,7 @@ pub(crate) fn parse(text: &str) -> Option<u128> {
 }
 
 /// Converts an integer to billionths.
-pub(crate) fn whole(number: u64) -> u128 {
+pub(crate) fn from_integer(number: u64) -> u128 {
     u128::from(number) * 10_u128.pow(PLACES as u32)
 }
 
@@ -25,9 +25,9 @@ mod tests {
 
     #[test]
     fn decimals_are_exact() {
-        assert_eq!(parse("12"), Some(whole(12)));
+        assert_eq!(parse("12"), Some(from_integer(12)));
         assert_eq!(parse("0.1").unwrap() + parse("0.2").unwrap(), parse("0.3").unwrap());
-        assert!(parse("640.000000001") > Some(whole(640)));
+        assert!(parse("640.000000001") > Some(from_integer(640)));
         for text in ["", ".", "1.", ".5", "-1", "+1", "1,5", "1e3", "0.0000000001", &"9".repeat(19)]
         {
             assert_eq!(parse(text), None, "{text}");

@@ -14,7 +14,7 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-use crate::{Record, RecordType, place::Place, tables::CATEGORIES};
+use crate::{Record, RecordType, json_node::JsonNode, tables::CATEGORIES};
 
 /// Maps an EU control result code to the finding that training uses. Returns `None` for an unknown
 /// code.
@@ -76,9 +76,9 @@ impl Record {
     /// most [`precinto_protocol::records::MAX_TAGS`]. Operators' identifiers are excluded, because
     /// a tag would reveal to all members which operator a finding concerns.
     pub fn identifiers(&self) -> Vec<(ConsignmentScheme, String)> {
-        let identifier = |place: Place<'_>| {
-            let scheme: ConsignmentScheme = place.text("scheme")?.parse().ok()?;
-            Some((scheme, scheme.normalize(place.text("value")?).ok()?))
+        let identifier = |node: JsonNode<'_>| {
+            let scheme: ConsignmentScheme = node.text("scheme")?.parse().ok()?;
+            Some((scheme, scheme.normalize(node.text("value")?).ok()?))
         };
         let found: BTreeSet<_> =
             self.root().entries("identifiers").filter_map(identifier).collect();
@@ -92,7 +92,7 @@ impl Record {
         let files = record.entries("images").chain(record.entries("spectra"));
         let files = files.chain(record.entries("photos"));
         let files = files.chain(record.field("file")).chain(record.field("manifest"));
-        let digest = |file: Place<'_>| file.text("sha256")?.parse().ok();
+        let digest = |file: JsonNode<'_>| file.text("sha256")?.parse().ok();
         files.filter_map(digest).collect::<BTreeSet<Hash>>().into_iter().collect()
     }
 
@@ -115,14 +115,14 @@ impl Record {
 
     fn operators_in(&self, record_type: RecordType, list: &str) -> Vec<(Scheme, String)> {
         let Some(record) = self.root_of(record_type) else { return Vec::new() };
-        let identifier = |place: Place<'_>| {
-            let scheme: Scheme = place.text("scheme")?.parse().ok()?;
-            Some((scheme, scheme.normalize_stored(place.text("value")?).ok()?))
+        let identifier = |node: JsonNode<'_>| {
+            let scheme: Scheme = node.text("scheme")?.parse().ok()?;
+            Some((scheme, scheme.normalize_stored(node.text("value")?).ok()?))
         };
         record.entries(list).filter_map(identifier).collect()
     }
 
-    fn root_of(&self, record_type: RecordType) -> Option<Place<'_>> {
+    fn root_of(&self, record_type: RecordType) -> Option<JsonNode<'_>> {
         (self.schema().record_type == record_type).then(|| self.root())
     }
 }
@@ -134,7 +134,7 @@ pub fn prompted_by(document: &Value) -> Option<(MemberId, RecordId)> {
 }
 
 /// Returns the HS chapter that all lines share, or 0 if there is no single chapter.
-fn chapter(record: &Place<'_>) -> u8 {
+fn chapter(record: &JsonNode<'_>) -> u8 {
     let chapters: BTreeSet<&str> =
         record.entries("lines").filter_map(|line| line.text("hs")?.get(..2)).collect();
     let only = chapters.first().filter(|_| chapters.len() == 1);
@@ -148,7 +148,7 @@ fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {
 
 /// Returns the annotation level of a record. It is never a consensus, because a consensus needs
 /// another member's agreement on the ledger.
-fn annotation(record: &Place<'_>) -> Annotation {
+fn annotation(record: &JsonNode<'_>) -> Annotation {
     let mut reviews = record.entries("annotations").filter_map(|it| it.text("review")).peekable();
     if reviews.peek().is_none() {
         return Annotation::None;

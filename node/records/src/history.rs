@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, fmt};
 use serde::de::{Deserializer, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;
 
-use crate::{place::below, time};
+use crate::{json_node::child_pointer, time};
 
 /// The filing delay of a record version. The times come from clocks that may differ by some
 /// minutes, so a negative delay counts as zero.
@@ -95,7 +95,7 @@ fn compare(
         (Some(Value::Object(one)), Some(Value::Object(other))) => {
             let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
             for name in names {
-                compare(&below(pointer, name), one.get(name), other.get(name), changes);
+                compare(&child_pointer(pointer, name), one.get(name), other.get(name), changes);
             }
         }
         (Some(Value::Array(one)), Some(Value::Array(other))) => {
@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn delays_are_told_where_both_times_are() {
+    fn a_delay_needs_both_times() {
         let document = |happened: &str| {
             let entered = "2026-03-14T10:30:00+01:00";
             json!({ happened: "2026-03-14T09:30:00+01:00", "entered": entered }).to_string()
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn each_place_that_differs_is_told_once() {
+    fn each_difference_is_reported_once() {
         let before = json!({ "a/b": 1, "same": [{}], "lines": [{ "hs": "01" }, "x"], "gone": {} });
         let after = json!({ "a/b": "1", "same": [{}], "lines": [{ "hs": "02" }], "new": null });
         let change = |pointer: &str, before: Option<Value>, after: Option<Value>| Change {

@@ -1,7 +1,7 @@
 //! "Did you mean" suggestions: the known names that are closest to an input.
 
 /// Maximum number of suggestions.
-const MAX_OFFERED: usize = 3;
+const MAX_SUGGESTIONS: usize = 3;
 
 /// Returns the known names that have `text` as a component (`rut` in `uy-rut`, `pistol` in
 /// `weapon.pistol`). If there are none, returns the names within a small edit distance of `text`,
@@ -10,7 +10,7 @@ pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
     let text = text.to_lowercase();
     let has_part =
         |name: &&&str| name.split(['-', '.', '/']).any(|part| part.eq_ignore_ascii_case(&text));
-    let parts: Vec<_> = known.iter().filter(has_part).take(MAX_OFFERED).copied().collect();
+    let parts: Vec<_> = known.iter().filter(has_part).take(MAX_SUGGESTIONS).copied().collect();
     if !parts.is_empty() {
         return parts;
     }
@@ -22,7 +22,7 @@ pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
         .filter(|(distance, name)| *distance <= (name.len() / 3).max(1))
         .collect();
     close.sort_by_key(|(distance, _)| *distance);
-    close.into_iter().take(MAX_OFFERED).map(|(_, name)| name).collect()
+    close.into_iter().take(MAX_SUGGESTIONS).map(|(_, name)| name).collect()
 }
 
 #[cfg(test)]

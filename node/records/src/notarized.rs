@@ -52,7 +52,7 @@ pub const NOTARIZED: [RecordType; 6] = [
 
 /// The data that the ledger stores for a new record version, apart from its facts.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Stated {
+pub struct VersionHeader {
     /// The record's id.
     pub id: RecordId,
     /// Commitment of the private record.
@@ -142,22 +142,22 @@ impl Facts {
 
     /// Returns the contract method that records a version with these facts, and its encoded
     /// arguments.
-    pub fn call(self, stated: Stated) -> (&'static str, Vec<u8>) {
+    pub fn call(self, header: VersionHeader) -> (&'static str, Vec<u8>) {
         match self {
-            Facts::Control(facts) => call(stated, facts),
-            Facts::Reference(facts) => call(stated, facts),
-            Facts::Details(facts) => call(stated, facts),
-            Facts::Document(facts) => call(stated, facts),
-            Facts::Table(facts) => call(stated, facts),
+            Facts::Control(facts) => call(header, facts),
+            Facts::Reference(facts) => call(header, facts),
+            Facts::Details(facts) => call(header, facts),
+            Facts::Document(facts) => call(header, facts),
+            Facts::Table(facts) => call(header, facts),
             // A model card cannot be corrected; the contract refuses a second card of the same
             // name.
-            Facts::Model(facts) => call(Stated { supersedes: None, ..stated }, facts),
+            Facts::Model(facts) => call(VersionHeader { supersedes: None, ..header }, facts),
         }
     }
 }
 
-fn call<F: minicbor::Encode<()>>(stated: Stated, facts: F) -> (&'static str, Vec<u8>) {
-    let Stated { id, commitment, schema, tags, supersedes, approved_by } = stated;
+fn call<F: minicbor::Encode<()>>(header: VersionHeader, facts: F) -> (&'static str, Vec<u8>) {
+    let VersionHeader { id, commitment, schema, tags, supersedes, approved_by } = header;
     let version = Notarize { id, commitment, schema, tags, facts, approved_by };
     match supersedes {
         None => ("notarize", cbor::encode(&version)),

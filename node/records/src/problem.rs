@@ -104,8 +104,8 @@ impl Problems {
     pub(crate) fn add(&mut self, pointer: impl Into<String>, code: Fault, hint: impl Into<String>) {
         let problem = Problem { pointer: pointer.into(), code, hint: hint.into() };
         let known = self.0.get(&problem.pointer);
-        let news = known.map_or(self.0.len() < MAX_PROBLEMS, |known| code < known.code);
-        if news {
+        let should_insert = known.map_or(self.0.len() < MAX_PROBLEMS, |known| code < known.code);
+        if should_insert {
             self.0.insert(problem.pointer.clone(), problem);
         }
     }

@@ -95,17 +95,17 @@ impl Schema {
     /// entries of an array.
     pub fn has(&self, pointer: &str) -> bool {
         let root: Value = serde_json::from_str(self.text).expect("schemas are tested");
-        let mut place = &root;
+        let mut node = &root;
         for name in pointer.split('/').skip(1) {
             let below = match name {
-                "*" => place.get("items"),
-                name => place.get("properties").and_then(|it| it.get(name)),
+                "*" => node.get("items"),
+                name => node.get("properties").and_then(|it| it.get(name)),
             };
             let Some(below) = below else { return false };
             // Every `$ref` points to a definition in the same file.
             let definition =
                 below.get("$ref").and_then(|it| root.pointer(it.as_str()?.strip_prefix('#')?));
-            place = definition.unwrap_or(below);
+            node = definition.unwrap_or(below);
         }
         !pointer.is_empty()
     }
@@ -121,7 +121,8 @@ impl Schema {
 
     /// Returns the schema's index in [`Schema::ALL`].
     pub(crate) fn index(&self) -> usize {
-        let is_it = |it: &Schema| (it.record_type, it.version) == (self.record_type, self.version);
-        Schema::ALL.iter().position(is_it).expect("there are no others")
+        let is_match =
+            |it: &Schema| (it.record_type, it.version) == (self.record_type, self.version);
+        Schema::ALL.iter().position(is_match).expect("there are no others")
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::decimal;
 
 /// The measures that take goods from their holder.
-const SEIZING: [&str; 2] = ["seized", "destroyed"];
+const SEIZING_MEASURES: [&str; 2] = ["seized", "destroyed"];
 
 /// An exact amount, in billionths of its unit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -15,7 +15,7 @@ pub struct Amount(pub u128);
 
 impl fmt::Display for Amount {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let one = decimal::whole(1);
+        let one = decimal::from_integer(1);
         let text = format!("{}.{:0width$}", self.0 / one, self.0 % one, width = decimal::PLACES);
         f.write_str(text.trim_end_matches('0').trim_end_matches('.'))
     }
@@ -45,7 +45,8 @@ impl<'a> Seized<'a> {
         let Some(measures) = document["measures"].as_array() else {
             return found.is_empty().then_some(found);
         };
-        let is_seized = measures.iter().any(|it| SEIZING.iter().any(|measure| it == measure));
+        let is_seized =
+            measures.iter().any(|it| SEIZING_MEASURES.iter().any(|measure| it == measure));
         Some(if is_seized { found } else { Vec::new() })
     }
 

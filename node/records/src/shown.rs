@@ -23,19 +23,19 @@ impl Record {
         for shown in &disclosure.fields {
             let field = &shown.field;
             let names = field.pointer.split('/').skip(1);
-            *names.fold(&mut root, |place, name| member(place, name)) = value(&field.value);
+            *names.fold(&mut root, |node, name| member(node, name)) = value(&field.value);
         }
-        Some(Record::unchecked(schema, lists(root)))
+        Some(Record::unchecked(schema, restore_arrays(root)))
     }
 }
 
 /// Returns the object member with this escaped name, and creates it if necessary. A disclosed field
 /// is never nested in another one, so no value is overwritten.
-fn member<'v>(place: &'v mut Value, name: &str) -> &'v mut Value {
-    if !place.is_object() {
-        *place = Value::Object(Map::new());
+fn member<'v>(node: &'v mut Value, name: &str) -> &'v mut Value {
+    if !node.is_object() {
+        *node = Value::Object(Map::new());
     }
-    let members = place.as_object_mut().expect("it is one now");
+    let members = node.as_object_mut().expect("it is one now");
     members.entry(name.replace("~1", "/").replace("~0", "~")).or_insert(Value::Null)
 }
 
@@ -51,10 +51,10 @@ fn value(value: &commitment::Value) -> Value {
 }
 
 /// Converts objects whose keys are all numbers into arrays. No schema has numeric field names.
-fn lists(value: Value) -> Value {
+fn restore_arrays(value: Value) -> Value {
     let Value::Object(members) = value else { return value };
     let numbers: Option<Vec<u64>> = members.keys().map(|name| name.parse().ok()).collect();
-    let members = members.into_iter().map(|(name, value)| (name, lists(value)));
+    let members = members.into_iter().map(|(name, value)| (name, restore_arrays(value)));
     match numbers.filter(|it| !it.is_empty()) {
         None => Value::Object(members.collect()),
         Some(numbers) => {

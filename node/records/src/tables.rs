@@ -31,7 +31,7 @@ type Codes = Arc<BTreeSet<String>>;
 pub(crate) type Taxonomy = BTreeMap<String, Option<Codes>>;
 
 /// The lists as they are in force on one day.
-pub(crate) struct InForce<'t> {
+pub(crate) struct TablesInForce<'t> {
     tables: &'t Tables,
     day: Date,
 }
@@ -102,8 +102,8 @@ impl Tables {
         self.taxonomies.get(name)?.get(version)?.as_deref()
     }
 
-    pub(crate) fn on(&self, day: Date) -> InForce<'_> {
-        InForce { tables: self, day }
+    pub(crate) fn on(&self, day: Date) -> TablesInForce<'_> {
+        TablesInForce { tables: self, day }
     }
 }
 
@@ -114,7 +114,7 @@ fn missing_hint(table: &str) -> String {
     )
 }
 
-impl InForce<'_> {
+impl TablesInForce<'_> {
     fn version(&self, list: &str) -> Option<&Option<Codes>> {
         let versions = self.tables.lists.get(list)?;
         // A record names its HS edition, so the edition's first version also applies to earlier

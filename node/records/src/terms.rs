@@ -26,7 +26,7 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-use crate::{Record, RecordType, facts::finding, place::Place, tables::CATEGORIES};
+use crate::{Record, RecordType, facts::finding, json_node::JsonNode, tables::CATEGORIES};
 
 /// Fields whose text is indexed word by word.
 const TEXTS: [&str; 15] = [
@@ -49,7 +49,7 @@ const TEXTS: [&str; 15] = [
 
 /// Fields that hold the time or the date of a record's event. The first one that is present
 /// applies.
-pub(crate) const HAPPENED: [&str; 6] =
+pub(crate) const EVENT_TIME_FIELDS: [&str; 6] =
     ["controlled", "captured", "issued", "effective", "trained", "entered"];
 
 /// Length of an indexed word, in characters. Shorter words are in most texts, and longer ones are
@@ -336,7 +336,7 @@ impl Record {
 
     /// Returns the time of the record's event as Unix time in milliseconds, or 0 if it has none.
     pub fn time_ms(&self) -> u64 {
-        let time = HAPPENED.into_iter().find_map(|name| self.root().text(name));
+        let time = EVENT_TIME_FIELDS.into_iter().find_map(|name| self.root().text(name));
         let day = time.and_then(|time| Some(Date::parse(time)?.start_ms()));
         day.or_else(|| crate::time::parse(time?)).unwrap_or(0)
     }
@@ -373,7 +373,7 @@ impl Record {
 }
 
 /// Adds the route and the other codes by which officers look for a control result.
-fn add_codes(result: &Place<'_>, terms: &mut Terms) {
+fn add_codes(result: &JsonNode<'_>, terms: &mut Terms) {
     let route = &result.value["route"];
     let [departure, destination] = ["departure", "destination"].map(|it| route[it].as_str());
     terms.route(departure, None);
@@ -393,8 +393,8 @@ fn add_codes(result: &Place<'_>, terms: &mut Terms) {
 }
 
 /// Adds the terms for codes and texts at any depth.
-fn walk(place: Place<'_>, terms: &mut Terms) {
-    let Some(fields) = place.value.as_object() else { return };
+fn walk(node: JsonNode<'_>, terms: &mut Terms) {
+    let Some(fields) = node.value.as_object() else { return };
     for (name, value) in fields {
         match (name.as_str(), value) {
             ("hs", Value::String(code)) => {
@@ -415,7 +415,7 @@ fn walk(place: Place<'_>, terms: &mut Terms) {
             _ => {}
         }
         let parts = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-        parts.iter().for_each(|value| walk(Place::root(value), terms));
+        parts.iter().for_each(|value| walk(JsonNode::root(value), terms));
     }
 }
 

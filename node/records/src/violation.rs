@@ -5,7 +5,7 @@ use jsonschema::{ValidationError, error::ValidationErrorKind as Kind};
 use serde_json::Value;
 
 use crate::{
-    place::below,
+    json_node::child_pointer,
     problem::{Fault, Problems, shown},
 };
 
@@ -20,14 +20,14 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::Required { property } => {
             let name = property.as_str().unwrap_or_default();
             let hint = format!("missing: {}", title(schema, rule, name));
-            return problems.add(below(pointer, name), Fault::Missing, hint);
+            return problems.add(child_pointer(pointer, name), Fault::Missing, hint);
         }
         Kind::AdditionalProperties { unexpected } => {
             let fields = node["properties"].as_object().into_iter().flatten();
             let fields: Vec<&str> = fields.map(|(name, _)| name.as_str()).collect();
             let hint = format!("is not a known field; allowed fields: {}", fields.join(", "));
             for name in unexpected {
-                problems.add(below(pointer, name), Fault::UnknownField, hint.as_str());
+                problems.add(child_pointer(pointer, name), Fault::UnknownField, hint.as_str());
             }
             return;
         }

@@ -148,7 +148,7 @@ pub(crate) fn load_codes(
     label: &str,
     layout: Option<Layout>,
 ) -> Result<Result<Codes, String>, Failure> {
-    let _turn = PUBLISHED.lock();
+    let _guard = PUBLISHED.lock();
     Child::start(&[ARGUMENT], &LoadCodes(list, label.into(), layout), file)?.message()
 }
 

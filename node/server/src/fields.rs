@@ -38,31 +38,31 @@ impl fmt::Display for Problems {
 /// A reader for one table. `finish` reports every field that was not read as unknown.
 pub struct Fields<'a> {
     table: Table,
-    place: String,
+    location: String,
     problems: &'a mut Vec<String>,
     /// The names passed to `take`, from which `finish` suggests corrections.
-    asked: Vec<String>,
+    known_names: Vec<String>,
 }
 
 impl<'a> Fields<'a> {
-    /// Creates a reader for `table`. `place` (such as `nodes[2]`) is the prefix of every error
+    /// Creates a reader for `table`. `location` (such as `nodes[2]`) is the prefix of every error
     /// message, and may be empty.
     pub fn new(
         table: Table,
-        place: impl Into<String>,
+        location: impl Into<String>,
         problems: &'a mut Vec<String>,
     ) -> Fields<'a> {
-        Fields { table, place: place.into(), problems, asked: Vec::new() }
+        Fields { table, location: location.into(), problems, known_names: Vec::new() }
     }
 
     /// Records a validation error for `field`.
     pub fn problem(&mut self, field: &str, problem: impl fmt::Display) {
-        let dot = if self.place.is_empty() { "" } else { "." };
-        self.problems.push(format!("{}{dot}{field}: {problem}", self.place));
+        let dot = if self.location.is_empty() { "" } else { "." };
+        self.problems.push(format!("{}{dot}{field}: {problem}", self.location));
     }
 
     fn take(&mut self, field: &str) -> Option<Value> {
-        self.asked.push(field.to_owned());
+        self.known_names.push(field.to_owned());
         let value = self.table.remove(field);
         if value.is_none() {
             self.problem(field, "missing");
@@ -132,11 +132,11 @@ impl<'a> Fields<'a> {
         };
         let mut parsed = Vec::new();
         for (index, item) in items.into_iter().enumerate() {
-            let place = format!("{field}[{index}]");
+            let location = format!("{field}[{index}]");
             match item.as_str().map(str::parse) {
                 Some(Ok(value)) => parsed.push(value),
-                Some(Err(error)) => self.problem(&place, format_args!("{item}: {error}")),
-                None => self.problem(&place, "expected a string"),
+                Some(Err(error)) => self.problem(&location, format_args!("{item}: {error}")),
+                None => self.problem(&location, "expected a string"),
             }
         }
         parsed
@@ -177,7 +177,7 @@ impl<'a> Fields<'a> {
     /// Reports every unread field as unknown, and suggests a similar known name if there is one.
     pub fn finish(mut self) {
         for name in self.names() {
-            match closest(&name, &self.asked).map(str::to_owned) {
+            match closest(&name, &self.known_names).map(str::to_owned) {
                 Some(meant) => {
                     self.problem(&name, format_args!("unknown field; did you mean `{meant}`?"))
                 }
@@ -188,14 +188,14 @@ impl<'a> Fields<'a> {
 }
 
 /// Maximum edit distance between a misspelt name and the suggested name.
-const MISSPELT: usize = 2;
+const MAX_EDIT_DISTANCE: usize = 2;
 
 /// Returns the known name that is closest to `name`, if it is close enough.
 fn closest<'a>(name: &str, known: &'a [String]) -> Option<&'a str> {
     let distances = known.iter().map(|known| (strsim::levenshtein(name, known), known.as_str()));
     let (distance, known) = distances.min()?;
     // Short names are all close to each other.
-    (distance <= MISSPELT.min(known.len() / 2)).then_some(known)
+    (distance <= MAX_EDIT_DISTANCE.min(known.len() / 2)).then_some(known)
 }
 
 /// Generates corrupted configuration files for property tests.
@@ -225,7 +225,7 @@ pub(crate) mod damage {
 
     /// A mutation of one line.
     #[derive(Debug, Clone)]
-    enum Harm {
+    enum Mutation {
         Remove,
         Repeat,
         Value(&'static str),
@@ -234,37 +234,39 @@ pub(crate) mod damage {
     }
 
     /// Returns a strategy that mutates some lines of `text`.
-    pub(crate) fn harmed(text: &str) -> impl Strategy<Value = String> + use<> {
+    pub(crate) fn mutated(text: &str) -> impl Strategy<Value = String> + use<> {
         let lines: Vec<String> = text.lines().map(str::to_owned).collect();
-        let harm = prop_oneof![
-            Just(Harm::Remove),
-            Just(Harm::Repeat),
-            prop::sample::select(VALUES).prop_map(Harm::Value),
-            (0..40_usize).prop_map(Harm::Cut),
-            (0..lines.len()).prop_map(Harm::Move),
+        let mutation = prop_oneof![
+            Just(Mutation::Remove),
+            Just(Mutation::Repeat),
+            prop::sample::select(VALUES).prop_map(Mutation::Value),
+            (0..40_usize).prop_map(Mutation::Cut),
+            (0..lines.len()).prop_map(Mutation::Move),
         ];
-        prop::collection::vec((any::<prop::sample::Index>(), harm), 1..6).prop_map(move |harms| {
-            let mut lines = lines.clone();
-            for (at, harm) in harms {
-                if !lines.is_empty() {
-                    let at = at.index(lines.len());
-                    apply(&mut lines, at, harm);
+        prop::collection::vec((any::<prop::sample::Index>(), mutation), 1..6).prop_map(
+            move |mutations| {
+                let mut lines = lines.clone();
+                for (at, mutation) in mutations {
+                    if !lines.is_empty() {
+                        let at = at.index(lines.len());
+                        apply(&mut lines, at, mutation);
+                    }
                 }
-            }
-            lines.join("\n")
-        })
+                lines.join("\n")
+            },
+        )
     }
 
-    fn apply(lines: &mut Vec<String>, at: usize, harm: Harm) {
-        match harm {
-            Harm::Remove => drop(lines.remove(at)),
-            Harm::Repeat => lines.insert(at, lines[at].clone()),
-            Harm::Value(value) => {
+    fn apply(lines: &mut Vec<String>, at: usize, mutation: Mutation) {
+        match mutation {
+            Mutation::Remove => drop(lines.remove(at)),
+            Mutation::Repeat => lines.insert(at, lines[at].clone()),
+            Mutation::Value(value) => {
                 let name = lines[at].split('=').next().unwrap_or_default();
                 lines[at] = format!("{name}= {value}");
             }
-            Harm::Cut(from) => lines[at] = lines[at].chars().skip(from).collect(),
-            Harm::Move(to) => {
+            Mutation::Cut(from) => lines[at] = lines[at].chars().skip(from).collect(),
+            Mutation::Move(to) => {
                 let line = lines.remove(at);
                 lines.insert(to.min(lines.len()), line);
             }

@@ -45,17 +45,18 @@ pub fn free_in(directory: &Path) -> io::Result<u64> {
     Ok(found.f_bavail.saturating_mul(found.f_frsize))
 }
 
-/// Syncs a finished file, or a directory with all its content, and renames it durably to `place`.
-pub fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {
+/// Syncs a finished file, or a directory with all its content, and renames it durably to
+/// `destination`.
+pub fn publish(unfinished: &Path, destination: &Path) -> io::Result<()> {
     sync(unfinished)?;
-    fs::rename(unfinished, place)?;
-    sync_parent(place)
+    fs::rename(unfinished, destination)?;
+    sync_parent(destination)
 }
 
-/// Syncs the directory that contains `place`.
-pub fn sync_parent(place: &Path) -> io::Result<()> {
-    let place = place.canonicalize()?;
-    File::open(place.parent().unwrap_or(&place))?.sync_all()
+/// Syncs the directory that contains `destination`.
+pub fn sync_parent(destination: &Path) -> io::Result<()> {
+    let destination = destination.canonicalize()?;
+    File::open(destination.parent().unwrap_or(&destination))?.sync_all()
 }
 
 pub(crate) fn sync(path: &Path) -> io::Result<()> {

@@ -13,7 +13,7 @@ fn directory(node: &NodeConfig) -> PathBuf {
 }
 
 /// Records that the node serves a channel.
-pub(crate) fn note(node: &NodeConfig, name: &str) -> io::Result<()> {
+pub(crate) fn record(node: &NodeConfig, name: &str) -> io::Result<()> {
     fs::create_dir_all(directory(node))?;
     fs::write(directory(node).join(name), "")
 }
@@ -32,9 +32,9 @@ pub fn missing(node: &NodeConfig) -> Vec<String> {
 }
 
 /// Returns the error message for a missing channel directory.
-pub fn loss(place: &Path) -> String {
+pub fn loss(location: &Path) -> String {
     format!(
         "{} is missing: bring that directory back, or give the channel up with `precinto channel leave`",
-        place.display()
+        location.display()
     )
 }

@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 use crate::keyfile;
 
 /// Timeout for a program to print its key.
-const PRINTED_WITHIN: Duration = Duration::from_secs(30);
+const PROGRAM_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The source of a key.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -64,7 +64,7 @@ impl KeySource {
         let text = match self {
             KeySource::File => return Ok(None),
             KeySource::Variable(name) => std::env::var(name).map_err(Into::into),
-            KeySource::Program(words) => printed(words),
+            KeySource::Program(words) => run_program(words),
         };
         let key = text.and_then(|text| keyfile::parse(&Zeroizing::new(text)));
         key.map(Some).with_context(|| format!("cannot get the key from {self}"))
@@ -81,11 +81,11 @@ impl KeySource {
 }
 
 /// Runs a program, and returns its standard output.
-fn printed(words: &[String]) -> anyhow::Result<String> {
+fn run_program(words: &[String]) -> anyhow::Result<String> {
     let mut program = Command::new(&words[0]);
     program.args(&words[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut running = program.spawn()?;
-    let until = Instant::now() + PRINTED_WITHIN;
+    let until = Instant::now() + PROGRAM_TIMEOUT;
     let status = loop {
         if let Some(status) = running.try_wait()? {
             break status;
@@ -93,7 +93,7 @@ fn printed(words: &[String]) -> anyhow::Result<String> {
         if Instant::now() > until {
             running.kill()?;
             running.wait()?;
-            bail!("the program did not finish within {} seconds", PRINTED_WITHIN.as_secs());
+            bail!("the program did not finish within {} seconds", PROGRAM_TIMEOUT.as_secs());
         }
         sleep(Duration::from_millis(10));
     };

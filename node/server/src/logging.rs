@@ -15,10 +15,10 @@ use tracing_subscriber::{
 };
 
 /// Environment variable with a log filter that overrides the configured one.
-const FILTER: &str = "PRECINTO_LOG";
+const FILTER_VARIABLE: &str = "PRECINTO_LOG";
 
 /// The default log filter of all commands except a running node.
-const QUIET: &str = "warn";
+const COMMAND_FILTER: &str = "warn";
 
 /// The directories that group modules by subject, each with its parent module. A log target omits
 /// them, so that an operator's filter does not depend on the directory of a module.
@@ -67,7 +67,7 @@ impl FromStr for LogLevel {
 
 /// The node and the member that every log line names.
 #[derive(Debug, Clone)]
-pub struct Whose {
+pub struct NodeLabels {
     /// The node's id.
     pub node: NodeId,
     /// The member that runs the node.
@@ -75,7 +75,7 @@ pub struct Whose {
 }
 
 /// Initializes logging for a running node.
-pub fn of_node(whose: Whose, format: LogFormat, level: &LogLevel) {
+pub fn init_for_node(labels: NodeLabels, format: LogFormat, level: &LogLevel) {
     let log = tracing_subscriber::fmt()
         .with_writer(std::io::stderr)
         .with_env_filter(filter(&level.0))
@@ -83,11 +83,11 @@ pub fn of_node(whose: Whose, format: LogFormat, level: &LogLevel) {
     match format {
         LogFormat::Text => {
             let lines = format::format().with_ansi(false);
-            log.event_format(Text { lines, whose }).init();
+            log.event_format(Text { lines, labels }).init();
         }
         LogFormat::Json => {
             let lines = format::format().json().with_span_list(false);
-            log.fmt_fields(JsonFields::new()).event_format(Machine { lines, whose }).init();
+            log.fmt_fields(JsonFields::new()).event_format(JsonFormatter { lines, labels }).init();
         }
     }
 }
@@ -95,12 +95,16 @@ pub fn of_node(whose: Whose, format: LogFormat, level: &LogLevel) {
 /// Initializes logging for a short-lived command. The command prints its own output, so by default
 /// only warnings and errors are logged.
 pub fn of_command() {
-    tracing_subscriber::fmt().with_env_filter(filter(QUIET)).with_writer(std::io::stderr).init();
+    tracing_subscriber::fmt()
+        .with_env_filter(filter(COMMAND_FILTER))
+        .with_writer(std::io::stderr)
+        .init();
 }
 
 fn filter(otherwise: &str) -> EnvFilter {
-    let chosen =
-        std::env::var(FILTER).ok().and_then(|it| EnvFilter::try_new(with_groups(&it)).ok());
+    let chosen = std::env::var(FILTER_VARIABLE)
+        .ok()
+        .and_then(|it| EnvFilter::try_new(with_groups(&it)).ok());
     chosen.unwrap_or_else(|| EnvFilter::new(with_groups(otherwise)))
 }
 
@@ -128,7 +132,7 @@ fn without_group(line: String, module: &str) -> String {
 
 struct Text {
     lines: format::Format,
-    whose: Whose,
+    labels: NodeLabels,
 }
 
 impl<S, N> FormatEvent<S, N> for Text
@@ -145,17 +149,17 @@ where
         let mut line = String::new();
         self.lines.format_event(context, Writer::new(&mut line), event)?;
         let line = without_group(line, event.metadata().target());
-        let Whose { node, member } = &self.whose;
+        let NodeLabels { node, member } = &self.labels;
         writeln!(writer, "{} {{node={node} member={member}}}", line.trim_end())
     }
 }
 
-struct Machine {
+struct JsonFormatter {
     lines: format::Format<Json>,
-    whose: Whose,
+    labels: NodeLabels,
 }
 
-impl<S, N> FormatEvent<S, N> for Machine
+impl<S, N> FormatEvent<S, N> for JsonFormatter
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'w> FormatFields<'w> + 'static,
@@ -169,7 +173,7 @@ where
         let mut line = String::new();
         self.lines.format_event(context, Writer::new(&mut line), event)?;
         let line = without_group(line, event.metadata().target());
-        let Whose { node, member } = &self.whose;
+        let NodeLabels { node, member } = &self.labels;
         // A member's id is lower-case letters, digits and hyphens: nothing to escape.
         let rest = line.strip_prefix('{').ok_or(fmt::Error)?;
         write!(writer, "{{\"node\":{node},\"member\":\"{member}\",{rest}")
@@ -185,12 +189,12 @@ mod tests {
     #[test]
     fn filters_and_lines_name_a_module_without_its_directory() {
         let mut file = tempfile::tempfile().unwrap();
-        let whose = Whose { node: 1, member: "uy-dna".into() };
+        let labels = NodeLabels { node: 1, member: "uy-dna".into() };
         let log = tracing_subscriber::fmt()
             .with_writer(file.try_clone().unwrap())
             .with_env_filter(with_groups("warn,precinto_server::node::raft=debug"))
             .with_ansi(false)
-            .event_format(Text { lines: format::format().with_ansi(false), whose });
+            .event_format(Text { lines: format::format().with_ansi(false), labels });
         tracing::subscriber::with_default(log.finish(), || {
             tracing::debug!(target: "precinto_server::node::ledger::raft", "shown");
             tracing::debug!(target: "precinto_server::node::ledger::apply", "hidden");

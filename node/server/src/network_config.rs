@@ -115,13 +115,13 @@ impl NetworkConfig {
 
 fn each<T>(
     tables: Vec<Table>,
-    place: &str,
+    location: &str,
     problems: &mut Vec<String>,
     read: impl Fn(&mut Fields<'_>) -> Option<T>,
 ) -> Vec<T> {
     let mut items = Vec::new();
     for (index, table) in tables.into_iter().enumerate() {
-        let mut fields = Fields::new(table, format!("{place}[{index}]"), problems);
+        let mut fields = Fields::new(table, format!("{location}[{index}]"), problems);
         items.extend(read(&mut fields));
         fields.finish();
     }
@@ -227,7 +227,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::fields::damage::harmed;
+    use crate::fields::damage::mutated;
 
     const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -264,7 +264,7 @@ mod tests {
     proptest! {
         /// An invalid file causes a reported error, never a panic.
         #[test]
-        fn a_harmed_file_is_read_or_has_problems(text in harmed(DEV)) {
+        fn a_mutated_file_is_parsed_or_reports_errors(text in mutated(DEV)) {
             let modules = &*MODULES;
             let Ok(table) = text.parse() else { return Ok(()) };
             let mut problems = Vec::new();

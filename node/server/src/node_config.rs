@@ -179,7 +179,7 @@ const MIB: u64 = 1024 * 1024;
 
 /// Minimum reserve, in MiB: the amount that the databases buffer in memory and may have to flush at
 /// one time.
-const LEAST_RESERVE_MIB: u64 = 64;
+const MIN_RESERVE_MIB: u64 = 64;
 
 impl NodeConfig {
     /// Reads and checks `file`.
@@ -295,7 +295,7 @@ impl NodeConfig {
         let log_level = fields.parsed("level");
         fields.finish();
         let mut fields = Fields::new(disk, "disk", &mut problems);
-        let reserve_mib = fields.number("reserve_mib", LEAST_RESERVE_MIB);
+        let reserve_mib = fields.number("reserve_mib", MIN_RESERVE_MIB);
         fields.finish();
         let mut fields = Fields::new(cut_off, "cut_off", &mut problems);
         let cut_off_max_age = fields.number("max_age_seconds", 0).map(Duration::from_secs);
@@ -448,7 +448,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::{fields::damage::harmed, settings::Layered};
+    use crate::{fields::damage::mutated, settings::Layered};
 
     impl NodeConfig {
         pub(super) fn parse(text: &str, base: &Path) -> Result<NodeConfig, Vec<String>> {
@@ -470,7 +470,7 @@ mod tests {
     proptest! {
         /// An invalid file causes a reported error, never a panic.
         #[test]
-        fn a_harmed_file_is_read_or_has_problems(text in harmed(&every_setting())) {
+        fn a_mutated_file_is_parsed_or_reports_errors(text in mutated(&every_setting())) {
             if let Err(problems) = NodeConfig::parse(&text, Path::new("/x")) {
                 prop_assert!(!problems.is_empty());
             }

@@ -75,11 +75,11 @@ pub const SETTINGS: &[Setting] = &[
 
 /// The settings that an additional channel never inherits from its node: its identity and paths,
 /// and the settings that publish its log.
-const OF_EACH_CHANNEL: [&str; 7] =
+const PER_CHANNEL: [&str; 7] =
     ["node", "genesis", "data", "keys", "p2p", "tlog.open", "tlog.witnesses"];
 
 /// The settings and tables of the node's process, which an additional channel cannot override.
-pub const OF_THE_PROCESS: [&str; 12] = [
+pub const PROCESS_WIDE: [&str; 12] = [
     "api",
     "code",
     "key_source",
@@ -118,11 +118,11 @@ impl Layered {
     /// channel, and otherwise from the defaults. A value that should be a table but is not stays
     /// unchanged, so that the parser rejects it.
     pub fn new(mut file: Table, node: Option<&Table>) -> Layered {
-        file.retain(|name, _| node.is_none() || !OF_THE_PROCESS.contains(&name));
+        file.retain(|name, _| node.is_none() || !PROCESS_WIDE.contains(&name));
         let mut layered = Layered { table: file, origins: BTreeMap::new() };
         for &Setting { name, default, .. } in SETTINGS {
             let inherited =
-                node.filter(|_| !OF_EACH_CHANNEL.contains(&name)).and_then(|it| get(it, name));
+                node.filter(|_| !PER_CHANNEL.contains(&name)).and_then(|it| get(it, name));
             if get(&layered.table, name).is_some() {
                 layered.origins.insert(name, Origin::File);
             } else if let Some(value) = inherited {
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_force_is_told_with_its_origin() {
+    fn effective_values_are_shown_with_their_origin() {
         let file = "node = 7\n[log]\nlevel = \"debug\"\n";
         let layered = Layered::new(file.parse().unwrap(), None);
         let text = layered.explain("node.toml");

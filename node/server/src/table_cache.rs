@@ -23,7 +23,7 @@ use crate::decoding::{ARGUMENT, unavailable};
 
 /// Time after which a table is evicted, so that the content of an erased file does not stay in
 /// memory.
-const KEPT_FOR: Duration = Duration::from_secs(300);
+const RETENTION: Duration = Duration::from_secs(300);
 
 const MAX_ENTRIES: usize = 32;
 
@@ -102,7 +102,7 @@ pub(crate) struct Cache<J, T> {
     /// The cached results, oldest first.
     entries: Mutex<VecDeque<Cached<J, T>>>,
     /// Held while a file is in memory, so that concurrent readers of one table decode it once.
-    turn: tokio::sync::Mutex<()>,
+    load_lock: tokio::sync::Mutex<()>,
 }
 
 struct Cached<J, T> {
@@ -114,7 +114,7 @@ struct Cached<J, T> {
 
 impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'static> Cache<J, T> {
     const fn new() -> Self {
-        Cache { entries: Mutex::new(VecDeque::new()), turn: tokio::sync::Mutex::const_new(()) }
+        Cache { entries: Mutex::new(VecDeque::new()), load_lock: tokio::sync::Mutex::const_new(()) }
     }
 
     /// Returns the result of a job for the file with this digest. Awaits `file` only if the result
@@ -129,7 +129,7 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         if let Some(result) = cached() {
             return result;
         }
-        let _turn = self.turn.lock().await;
+        let _guard = self.load_lock.lock().await;
         if let Some(result) = cached() {
             return result;
         }
@@ -152,8 +152,8 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         };
         self.insert(Cached { key, result: result.clone(), bytes, created: Instant::now() });
         tokio::spawn(async move {
-            tokio::time::sleep(KEPT_FOR).await;
-            self.entries.lock().retain(|it| it.created.elapsed() < KEPT_FOR);
+            tokio::time::sleep(RETENTION).await;
+            self.entries.lock().retain(|it| it.created.elapsed() < RETENTION);
         });
         result
     }

@@ -59,9 +59,9 @@ impl Temporary {
         Err(io::Error::other("another process keeps removing the temporary directory"))
     }
 
-    /// Calls `directory_in` for the directory that will contain `place`.
-    pub fn directory_beside(place: &Path) -> io::Result<Temporary> {
-        let parent = place.parent().filter(|it| !it.as_os_str().is_empty());
+    /// Calls `directory_in` for the directory that will contain `destination`.
+    pub fn directory_beside(destination: &Path) -> io::Result<Temporary> {
+        let parent = destination.parent().filter(|it| !it.as_os_str().is_empty());
         Temporary::directory_in(parent.unwrap_or(Path::new(".")))
     }
 
@@ -71,10 +71,10 @@ impl Temporary {
     }
 
     /// Syncs the file or directory and gives it its final name.
-    pub fn publish(self, place: &Path) -> io::Result<()> {
+    pub fn publish(self, destination: &Path) -> io::Result<()> {
         files::sync(&self.path)?;
-        uninterrupted(|| fs::rename(&self.path, place))?;
-        files::sync_parent(place)
+        uninterrupted(|| fs::rename(&self.path, destination))?;
+        files::sync_parent(destination)
     }
 }
 
@@ -95,7 +95,7 @@ pub fn is_temporary(name: &str) -> bool {
 /// Runs a short step that must not run after [`remove_all`], because the step would publish a
 /// directory or create it again.
 pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
-    let _held = PATHS.lock();
+    let _guard = PATHS.lock();
     step()
 }
 

@@ -44,16 +44,16 @@ const VAULT: &str = "vault";
 const LEDGER: &str = "ledger";
 
 /// Interval at which the node looks for a request.
-pub(crate) const POLL_EVERY: Duration = Duration::from_millis(500);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Time in which the node must begin the copy.
-const BEGUN_WITHIN: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Time in which the node must finish the copy.
-const FINISHED_WITHIN: Duration = Duration::from_secs(10 * 60);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 /// Longest time for which a backup may delay the declaration of erasures.
-const KEPT_FOR: Duration = Duration::from_secs(24 * 60 * 60);
+const RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Whether a copy, or a part of one, is in the vault's directory.
 pub(crate) fn exists(vault: &Vault) -> bool {
@@ -69,26 +69,29 @@ pub(crate) fn serve(vault: &Vault) -> io::Result<()> {
 pub(crate) fn serve_ledger(
     directory: &ChannelDirectory,
     ledger: &Ledger,
-    has_room: impl Fn() -> bool,
+    has_space: impl Fn() -> bool,
 ) -> io::Result<()> {
     serve_in(&directory.snapshots(), |to| {
         // The copy flushes the ledger, and a flush that fails ends the node.
-        ensure!(has_room(), "the disk is full");
+        ensure!(has_space(), "the disk is full");
         Ok(ledger.copy_to(&to.join(LEDGER))?)
     })
 }
 
 /// Creates the requested copy, and removes a copy that is no longer requested. Keeps no state in
 /// memory, so a restart has no effect on a request.
-fn serve_in(place: &Path, copy_into: impl FnOnce(&Path) -> anyhow::Result<()>) -> io::Result<()> {
-    let copy = place.join(COPY_DIRECTORY);
+fn serve_in(
+    location: &Path,
+    copy_into: impl FnOnce(&Path) -> anyhow::Result<()>,
+) -> io::Result<()> {
+    let copy = location.join(COPY_DIRECTORY);
     let content = copy.join(CONTENT);
-    let id = match requested(place) {
+    let id = match requested(location) {
         Ok(Some(id)) => id,
         other => return remove(&copy).and(other.map(drop)),
     };
     if let Ok(reply) = fs::metadata(copy.join(&id)) {
-        let is_overdue = reply.modified()?.elapsed().is_ok_and(|age| age > KEPT_FOR);
+        let is_overdue = reply.modified()?.elapsed().is_ok_and(|age| age > RETENTION);
         return if is_overdue { remove(&content) } else { Ok(()) };
     }
     remove(&copy)?;
@@ -130,22 +133,22 @@ struct Request {
 
 impl Request {
     fn new(vault: &Path) -> io::Result<Request> {
-        let place = vault.with_file_name(REQUEST_FILE);
+        let location = vault.with_file_name(REQUEST_FILE);
         let id = keyfile::random::<16>();
-        let paths = [place.clone(), vault.join(COPY_DIRECTORY)].map(Temporary::adopt);
-        let unfinished = Temporary::at(place.with_extension("request.new"))?;
+        let paths = [location.clone(), vault.join(COPY_DIRECTORY)].map(Temporary::adopt);
+        let unfinished = Temporary::at(location.with_extension("request.new"))?;
         let mut file = File::create_new(unfinished.path())?;
         // The node may run as another user.
         file.set_permissions(Permissions::from_mode(0o644))?;
         file.write_all(&id)?;
         file.lock()?;
-        unfinished.publish(&place)?;
+        unfinished.publish(&location)?;
         Ok(Request { id: hex::encode(id), _paths: paths, _locked: file })
     }
 }
 
 /// A vault or a ledger, or a copy of it, that stays unchanged until this value is dropped.
-pub struct Frozen {
+pub struct StableCopy {
     /// Directory to read; `None` if the node has no vault yet.
     pub directory: Option<PathBuf>,
     _request: Option<Request>,
@@ -153,16 +156,16 @@ pub struct Frozen {
 }
 
 /// The exclusive right to request copies of one channel, which prevents concurrent backups.
-pub struct Turn {
+pub struct BackupLock {
     _lock: File,
 }
 
-impl Turn {
+impl BackupLock {
     /// Acquires the lock for the channel in `dir`.
     ///
     /// # Errors
     /// If another backup is running.
-    pub fn take(dir: &Path) -> anyhow::Result<Turn> {
+    pub fn take(dir: &Path) -> anyhow::Result<BackupLock> {
         let turn = File::open(dir).with_context(|| format!("cannot open {}", dir.display()))?;
         match turn.try_lock() {
             Err(TryLockError::WouldBlock) => {
@@ -170,50 +173,50 @@ impl Turn {
             }
             locked => locked.with_context(|| format!("cannot lock {}", dir.display()))?,
         }
-        Ok(Turn { _lock: turn })
+        Ok(BackupLock { _lock: turn })
     }
 
     /// Locks the vault, or waits for the running node's copy.
     ///
     /// # Errors
     /// If the node does not deliver a copy.
-    pub fn vault(&self, vault: &Path) -> anyhow::Result<Frozen> {
+    pub fn vault(&self, vault: &Path) -> anyhow::Result<StableCopy> {
         let name = vault.display();
         let is_empty = match fs::read_dir(vault) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => true,
             listed => listed.with_context(|| format!("cannot read {name}"))?.next().is_none(),
         };
         if is_empty {
-            return Ok(Frozen { directory: None, _request: None, _locks: Vec::new() });
+            return Ok(StableCopy { directory: None, _request: None, _locks: Vec::new() });
         }
-        Frozen::wait(vault, vault, VAULT, || Ok(vault.to_owned()))
+        StableCopy::wait(vault, vault, VAULT, || Ok(vault.to_owned()))
     }
 
     /// Locks the ledger in `data`, or waits for the running node's copy.
     ///
     /// # Errors
     /// If there is no ledger, or the node does not deliver a copy.
-    pub fn ledger(&self, data: &Path) -> anyhow::Result<Frozen> {
+    pub fn ledger(&self, data: &Path) -> anyhow::Result<StableCopy> {
         let directory = ChannelDirectory::new(data);
         // The ledger of a node that lost its Raft log is still worth a backup.
         let locked =
             if directory.exists() { directory.raft_path() } else { directory.ledger_path()? };
-        Frozen::wait(&locked, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
+        StableCopy::wait(&locked, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
     }
 }
 
-impl Frozen {
+impl StableCopy {
     /// Waits for a directory that is safe to read. If the node is stopped, locks the database
     /// `locked` and returns the directory from `original`. If the node is running, requests a copy
-    /// in `place` and returns that copy. `kind` is `VAULT` or `LEDGER`.
+    /// in `location` and returns that copy. `kind` is `VAULT` or `LEDGER`.
     fn wait(
         locked: &Path,
-        place: &Path,
+        location: &Path,
         kind: &str,
         original: impl FnOnce() -> anyhow::Result<PathBuf>,
-    ) -> anyhow::Result<Frozen> {
+    ) -> anyhow::Result<StableCopy> {
         let name = locked.display();
-        let copy = place.join(COPY_DIRECTORY);
+        let copy = location.join(COPY_DIRECTORY);
         let start = Instant::now();
         let mut request: Option<Request> = None;
         loop {
@@ -222,33 +225,33 @@ impl Frozen {
             {
                 // A killed command may have left a request and a copy, and no node is running to
                 // remove the copy.
-                remove(&place.with_file_name(REQUEST_FILE))
+                remove(&location.with_file_name(REQUEST_FILE))
                     .and_then(|()| remove(&copy))
                     .with_context(|| format!("cannot remove {}", copy.display()))?;
                 let directory = Some(original()?);
-                return Ok(Frozen { directory, _request: None, _locks: vec![lock] });
+                return Ok(StableCopy { directory, _request: None, _locks: vec![lock] });
             }
             let pending = match request.take() {
                 Some(pending) => pending,
-                None => Request::new(place)
+                None => Request::new(location)
                     .with_context(|| format!("cannot request a copy of the {kind}"))?,
             };
             if let Ok(failure) = files::read_small_text(&copy.join(&pending.id)) {
                 ensure!(failure.is_empty(), "the node failed to copy the {kind}: {failure}");
                 let directory = Some(copy.join(CONTENT).join(kind));
-                return Ok(Frozen { directory, _request: Some(pending), _locks: Vec::new() });
+                return Ok(StableCopy { directory, _request: Some(pending), _locks: Vec::new() });
             }
             request = Some(pending);
             ensure!(
-                start.elapsed() < BEGUN_WITHIN || copy.exists(),
+                start.elapsed() < START_TIMEOUT || copy.exists(),
                 "the process that has {name} open did not respond within {} seconds. If the node runs an earlier \
                  release, restart the node with this release, or stop the node for the backup",
-                BEGUN_WITHIN.as_secs()
+                START_TIMEOUT.as_secs()
             );
             ensure!(
-                start.elapsed() < FINISHED_WITHIN,
+                start.elapsed() < FINISH_TIMEOUT,
                 "the node did not finish copying the {kind} within {} seconds: see the node's log",
-                FINISHED_WITHIN.as_secs()
+                FINISH_TIMEOUT.as_secs()
             );
             sleep(Duration::from_millis(50));
         }
@@ -282,7 +285,7 @@ mod tests {
     #[test]
     fn a_second_backup_is_refused() {
         let node = tempfile::tempdir().unwrap();
-        let freeze = || Turn::take(node.path());
+        let freeze = || BackupLock::take(node.path());
         let _first = freeze().unwrap();
         assert!(freeze().map(drop).unwrap_err().to_string().contains("another backup"));
     }

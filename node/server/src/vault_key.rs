@@ -43,7 +43,7 @@ impl VaultKey {
     /// # Errors
     /// If there is no key, or the key belongs to another vault.
     pub fn open(&self, directory: &Path) -> anyhow::Result<Vault> {
-        let key = self.present(directory)?;
+        let key = self.current_key(directory)?;
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
                 let before = self.key_before(directory)?.ok_or(VaultError::WrongKey);
@@ -56,7 +56,7 @@ impl VaultKey {
             }
             opened => opened?,
         };
-        self.forget_before()?;
+        self.remove_previous()?;
         Ok(vault)
     }
 
@@ -133,13 +133,13 @@ impl VaultKey {
         fs::rename(&file, &before)?;
         fs::rename(&next, &file)?;
         self.sync()?;
-        self.settle(vault.rotate(&key))
+        self.finish_rotation(vault.rotate(&key))
     }
 
     /// Removes the key that the vault does not use after a rotation attempt.
-    fn settle(&self, rotated: Result<(), VaultError>) -> anyhow::Result<()> {
+    fn finish_rotation(&self, rotated: Result<(), VaultError>) -> anyhow::Result<()> {
         match rotated {
-            Ok(()) => self.forget_before(),
+            Ok(()) => self.remove_previous(),
             // A write that failed may still have reached the disk. The next start determines which
             // key is in use.
             Err(error @ VaultError::Storage(_)) => Err(error).context(format!(
@@ -155,7 +155,7 @@ impl VaultKey {
 
     /// Returns the key that the vault should use. If the source is a file, generates the key for a
     /// new vault.
-    fn present(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
+    fn current_key(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         let [file, before] = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
         if self.source == KeySource::File && !file.exists() {
             if before.exists() {
@@ -195,7 +195,7 @@ impl VaultKey {
     }
 
     /// Removes the previous key's file. The vault must no longer be encrypted with that key.
-    fn forget_before(&self) -> anyhow::Result<()> {
+    fn remove_previous(&self) -> anyhow::Result<()> {
         remove(&self.keys.join(FILE_BEFORE))
     }
 
@@ -218,7 +218,7 @@ mod tests {
 
     /// Creates a node directory with `keys`, and returns it with the key sources and the vault's
     /// path.
-    fn place(source: &str) -> (tempfile::TempDir, VaultKey, PathBuf) {
+    fn fixture(source: &str) -> (tempfile::TempDir, VaultKey, PathBuf) {
         let node = tempfile::tempdir().unwrap();
         let keys = node.path().join("keys");
         let vault = node.path().join("vault");
@@ -234,7 +234,7 @@ mod tests {
 
     #[test]
     fn a_new_file_takes_the_place_of_the_old_one_wherever_the_node_stops() {
-        let (_node, key, directory) = place("file");
+        let (_node, key, directory) = fixture("file");
         let file = |name| fs::read_to_string(key.keys.join(name)).ok();
         let vault = key.open(&directory).unwrap();
         let first = file(FILE).unwrap();
@@ -263,7 +263,7 @@ mod tests {
 
     #[test]
     fn both_keys_are_kept_when_nobody_knows_which_one_the_vault_has() {
-        let (_node, key, directory) = place("file");
+        let (_node, key, directory) = fixture("file");
         let files = || [FILE, FILE_BEFORE].map(|name| fs::read(key.keys.join(name)).ok());
         let vault = key.open(&directory).unwrap();
         fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
@@ -271,8 +271,8 @@ mod tests {
         let both = files();
         // The database is in use, which causes a storage error like that of a failed disk.
         let failed = Vault::open(&directory, &[7; 32]).map(drop);
-        let told = key.settle(failed).unwrap_err().to_string();
-        assert!(told.contains("restart the node"), "{told}");
+        let message = key.finish_rotation(failed).unwrap_err().to_string();
+        assert!(message.contains("restart the node"), "{message}");
         assert!(key.rotate(&vault).is_err(), "not before that");
         assert_eq!(files(), both);
         drop(vault);
@@ -282,7 +282,7 @@ mod tests {
 
     #[test]
     fn a_program_gives_the_key_and_another_one_when_it_is_time() {
-        let (node, mut key, directory) = place("file");
+        let (node, mut key, directory) = fixture("file");
         let printed = node.path().join("key");
         let print = |byte: &str| fs::write(&printed, byte.repeat(32)).unwrap();
         key.source = format!("program cat {}", printed.display()).parse().unwrap();

@@ -7,7 +7,7 @@ use precinto_protocol::{cbor, identity::MemberId};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 
 use super::{ARRIVALS, Vault, VaultError, decode};
-use crate::Wanted;
+use crate::VersionRef;
 
 /// Number of retained arrivals, about 60 MB. A consumer that falls further behind must search for
 /// the records instead.
@@ -24,7 +24,7 @@ pub struct Arrival {
     pub owner: MemberId,
     /// The version that arrived.
     #[n(2)]
-    pub record: Wanted,
+    pub record: VersionRef,
     /// Time of arrival, as Unix time in milliseconds.
     #[n(3)]
     pub arrived_ms: u64,
@@ -65,10 +65,10 @@ impl Vault {
     pub(super) fn number<'r>(
         &self,
         owner: &MemberId,
-        records: impl Iterator<Item = &'r Wanted>,
+        records: impl Iterator<Item = &'r VersionRef>,
         arrived_ms: u64,
         batch: &mut WriteBatch,
-    ) -> Numbered<'_> {
+    ) -> ArrivalGuard<'_> {
         let last = self.last_arrival.lock();
         let mut number = *last;
         for record in records {
@@ -80,18 +80,18 @@ impl Vault {
                 batch.delete_cf(table, old.to_be_bytes());
             }
         }
-        Numbered { last, number }
+        ArrivalGuard { last, number }
     }
 }
 
 /// The lock on the arrival counter, with the value that the counter takes once the batch is
 /// written. Returned by [`Vault::number`].
-pub(super) struct Numbered<'v> {
+pub(super) struct ArrivalGuard<'v> {
     last: MutexGuard<'v, u64>,
     number: u64,
 }
 
-impl Numbered<'_> {
+impl ArrivalGuard<'_> {
     /// Advances the newest number and releases the lock. Call this once the batch is on disk.
     pub(super) fn written(mut self) {
         *self.last = self.number;

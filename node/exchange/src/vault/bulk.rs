@@ -6,7 +6,7 @@ use rocksdb::{
     perf::{PerfStatsLevel, set_perf_stats},
 };
 
-use super::{Entry, KEYS, Place, RECORDS, Vault, VaultError, seal::Sealer};
+use super::{Entry, IndexPosition, KEYS, RECORDS, Vault, VaultError, cipher::Cipher};
 
 /// Number of steps of an iterator that cost about as much as one seek.
 const STEPS_PER_SEEK: usize = 8;
@@ -22,18 +22,18 @@ pub(super) fn uncached() -> ReadOptions {
 }
 
 impl Vault {
-    /// Returns the records at the positions that [`Vault::places`] found, in order. A record that
-    /// cannot be read yields the error of [`Vault::get`].
-    pub fn entries_at(&self, places: &[Place]) -> Vec<Result<Entry, VaultError>> {
+    /// Returns the records at the positions that [`Vault::positions`] found, in order. A record
+    /// that cannot be read yields the error of [`Vault::get`].
+    pub fn entries_at(&self, positions: &[IndexPosition]) -> Vec<Result<Entry, VaultError>> {
         let uncached = uncached();
         let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
-        let mut entries = Vec::with_capacity(places.len());
-        for place in places {
-            if let Some(entry) = self.only_entry_at(place, &mut keys, &uncached) {
+        let mut entries = Vec::with_capacity(positions.len());
+        for position in positions {
+            if let Some(entry) = self.only_entry_at(position, &mut keys, &uncached) {
                 entries.push(Ok(entry));
                 continue;
             }
-            match self.at(*place) {
+            match self.at(*position) {
                 Ok(here) => entries.extend(here.iter().filter_map(|it| self.get(it).transpose())),
                 // The damage hides which record was at this position.
                 Err(error) if error.is_damage() => {}
@@ -46,7 +46,7 @@ impl Vault {
     /// Reads the usual case, one intact record at a position. Returns `None` in every other case.
     fn only_entry_at(
         &self,
-        Place { head, .. }: &Place,
+        IndexPosition { head, .. }: &IndexPosition,
         keys: &mut DBRawIterator<'_>,
         options: &ReadOptions,
     ) -> Option<Entry> {
@@ -55,8 +55,9 @@ impl Vault {
             let (name, wrapped) = keys.item().filter(|(name, _)| name.starts_with(head))?;
             let key = self.ring.read().unwrap(name, wrapped)?;
             // Bypass the iterator's snapshot, so that a record erased meanwhile is not returned.
-            let sealed = self.db.get_pinned_cf_opt(self.table(RECORDS), name, options).ok()??;
-            Entry::unpack(&Sealer::new(&key).open(name, &sealed)?)?
+            let encrypted =
+                self.db.get_pinned_cf_opt(self.table(RECORDS), name, options).ok()??;
+            Entry::unpack(&Cipher::new(&key).decrypt(name, &encrypted)?)?
         };
         keys.next();
         keys.status().ok()?;

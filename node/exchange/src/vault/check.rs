@@ -8,11 +8,12 @@ use rocksdb::IteratorMode;
 use sha2::{Digest, Sha256};
 
 use super::{
-    ARRIVALS, Arrival, DESTROYED, ENDS, FILES, HEARD, Heard, KEYS, LISTS, PARTS, PROPOSALS,
-    Proposal, READERS, READS, RECEIPTS, RECORDS, REFERENCES, RELEASES, ReadBy, TABLES, TELLERS,
-    TERMS, Teller, Vault, VaultError, decode, index, read_end, reads::Unlisted, reference,
+    ARRIVALS, Arrival, DELIVERIES, DESTROYED, EXPIRIES, FILES, KEYS, PARTS, PENDING_ACKS,
+    PROPOSALS, Proposal, READERS, READS, RECEIVED_REPORTS, RECORDS, REFERENCES, REPORT_PROGRESS,
+    REPORTS, ReadBy, ReceivedReport, ReportProgress, TABLES, TERMS, Vault, VaultError, decode,
+    index, parse_expiry_key, reads::UnreportedReads, reference,
 };
-use crate::{Receipt, Release};
+use crate::{DeliveryAck, DeliveryEntry};
 
 /// Class of a [`Defect`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,21 +44,21 @@ pub struct Defect {
 }
 
 /// A defect of the row that is being checked.
-struct Wrong(DefectKind, String);
+struct RowDefect(DefectKind, String);
 
-impl From<VaultError> for Wrong {
-    fn from(error: VaultError) -> Wrong {
+impl From<VaultError> for RowDefect {
+    fn from(error: VaultError) -> RowDefect {
         let kind = match error {
             VaultError::Undecodable(_) => DefectKind::Undecodable,
             VaultError::MissingFile(_) => DefectKind::Missing,
             _ => DefectKind::Damaged,
         };
-        Wrong(kind, error.to_string())
+        RowDefect(kind, error.to_string())
     }
 }
 
-fn ensure(holds: bool, kind: DefectKind, detail: &str) -> Result<(), Wrong> {
-    if holds { Ok(()) } else { Err(Wrong(kind, detail.into())) }
+fn ensure(holds: bool, kind: DefectKind, detail: &str) -> Result<(), RowDefect> {
+    if holds { Ok(()) } else { Err(RowDefect(kind, detail.into())) }
 }
 
 impl Vault {
@@ -68,10 +69,12 @@ impl Vault {
             for row in self.db.iterator_cf(self.table(table), IteratorMode::Start) {
                 let (key, checked) = match row {
                     Ok((key, value)) => (key.to_vec(), self.check_row(table, &key, &value)),
-                    Err(error) => (Vec::new(), Err(Wrong(DefectKind::Unreadable, error.into()))),
+                    Err(error) => {
+                        (Vec::new(), Err(RowDefect(DefectKind::Unreadable, error.into())))
+                    }
                 };
                 rows += 1;
-                if let Err(Wrong(kind, detail)) = checked {
+                if let Err(RowDefect(kind, detail)) = checked {
                     report(Defect { kind, table, key, detail });
                 }
             }
@@ -79,7 +82,7 @@ impl Vault {
         rows
     }
 
-    fn check_row(&self, table: &'static str, key: &[u8], value: &[u8]) -> Result<(), Wrong> {
+    fn check_row(&self, table: &'static str, key: &[u8], value: &[u8]) -> Result<(), RowDefect> {
         let hash = || key.try_into().map(Hash).map_err(|_| VaultError::Undecodable(table));
         let has_key = |valid: bool| valid.then_some(()).ok_or(VaultError::Undecodable(table));
         Ok(match table {
@@ -89,17 +92,17 @@ impl Vault {
             }
             RECORDS => return self.check_record(&hash()?),
             FILES => return self.check_file(&hash()?),
-            TERMS => index::place(key).map(drop),
-            ENDS => has_key(read_end(key).is_some()),
+            TERMS => index::position(key).map(drop),
+            EXPIRIES => has_key(parse_expiry_key(key).is_some()),
             REFERENCES => has_key(key.len() == 64),
-            RELEASES => decode::<Release>(table, value).map(drop),
-            RECEIPTS => decode::<Receipt>(table, value).map(drop),
+            DELIVERIES => decode::<DeliveryEntry>(table, value).map(drop),
+            PENDING_ACKS => decode::<DeliveryAck>(table, value).map(drop),
             DESTROYED => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
-            READS => decode::<Unlisted>(table, value).map(drop),
-            LISTS if key.len() == 8 => decode::<Hash>(table, value).map(drop),
-            LISTS => decode::<ToldList>(table, value).map(drop),
-            TELLERS => decode::<Teller>(table, value).map(drop),
-            HEARD => decode::<Heard>(table, value).map(drop),
+            READS => decode::<UnreportedReads>(table, value).map(drop),
+            REPORTS if key.len() == 8 => decode::<Hash>(table, value).map(drop),
+            REPORTS => decode::<ToldList>(table, value).map(drop),
+            REPORT_PROGRESS => decode::<ReportProgress>(table, value).map(drop),
+            RECEIVED_REPORTS => decode::<ReceivedReport>(table, value).map(drop),
             READERS => decode::<ReadBy>(table, value).map(drop),
             PARTS => decode::<Vec<String>>(table, value).map(drop),
             ARRIVALS => decode::<Arrival>(table, value).map(drop),
@@ -108,9 +111,9 @@ impl Vault {
         }?)
     }
 
-    fn check_record(&self, commitment: &Hash) -> Result<(), Wrong> {
+    fn check_record(&self, commitment: &Hash) -> Result<(), RowDefect> {
         let Some(entry) = self.get(commitment)? else {
-            return Err(Wrong(DefectKind::Missing, "the key of this record is missing".into()));
+            return Err(RowDefect(DefectKind::Missing, "the key of this record is missing".into()));
         };
         let name = format!("{} {} of {}", entry.kind, entry.id, entry.member);
         let is_authentic = entry.commitment == *commitment && entry.opens_commitment();
@@ -121,17 +124,18 @@ impl Vault {
         )?;
         let tokens = self.index_keys(&entry).map(|key| (TERMS, key));
         let files = entry.files.iter().map(|file| (REFERENCES, reference(file, commitment)));
-        let ends = entry.keep_until_ms.map(|end_ms| (ENDS, super::end(end_ms, commitment)));
+        let ends =
+            entry.keep_until_ms.map(|end_ms| (EXPIRIES, super::expiry_key(end_ms, commitment)));
         for (table, key) in tokens.chain(files).chain(ends) {
             if !self.contains(table, &key)? {
                 let detail = format!("the table {table} is missing an entry for {name}");
-                return Err(Wrong(DefectKind::Unindexed, detail));
+                return Err(RowDefect(DefectKind::Unindexed, detail));
             }
         }
         Ok(())
     }
 
-    fn check_file(&self, digest: &Hash) -> Result<(), Wrong> {
+    fn check_file(&self, digest: &Hash) -> Result<(), RowDefect> {
         let mut found = Sha256::new();
         let mut index = 0;
         while let Some(chunk) = self.chunk(digest, index)? {

@@ -29,9 +29,9 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Full`], [`VaultError::Storage`], [`VaultError::File`].
     pub fn copy_to(&self, to: &Path) -> Result<(), VaultError> {
-        self.db.check_room()?;
+        self.db.check_space()?;
         // The lock prevents the removal of a file's content between the checkpoint and its link.
-        let _held = self.references.lock();
+        let _guard = self.references.lock();
         Checkpoint::new(&*self.db)?.create_checkpoint(to)?;
         fs::create_dir(to.join(CONTENTS))?;
         check_headers(to)?;

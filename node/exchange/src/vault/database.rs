@@ -14,12 +14,12 @@ use rocksdb::{
 };
 use rustix::fs::statvfs;
 
-use super::{KEYS, PARTS, RECORDS, RELEASES, TABLES, TERMS, VaultError};
+use super::{DELIVERIES, KEYS, PARTS, RECORDS, TABLES, TERMS, VaultError};
 
 /// Free disk space that a write requires, in bytes. It is far more than any write needs. It is less
 /// than a node's reserve, so a node that has stopped accepting records can still write its
 /// bookkeeping.
-const ROOM_BYTES: u64 = 32 * 1024 * 1024;
+const MIN_FREE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Limit on unflushed writes, over all tables. Keys are random, so each compaction of new files
 /// rewrites the whole next level: a smaller buffer multiplies that work.
@@ -52,18 +52,18 @@ pub(super) enum Durability {
 
 /// The reason why a write failed.
 #[derive(Debug)]
-pub(super) enum NotWritten {
+pub(super) enum WriteError {
     /// There is not enough free disk space.
     Full,
     /// RocksDB returned an error.
     Failed(rocksdb::Error),
 }
 
-impl From<NotWritten> for VaultError {
-    fn from(error: NotWritten) -> VaultError {
+impl From<WriteError> for VaultError {
+    fn from(error: WriteError) -> VaultError {
         match error {
-            NotWritten::Full => VaultError::Full,
-            NotWritten::Failed(error) => VaultError::Storage(error),
+            WriteError::Full => VaultError::Full,
+            WriteError::Failed(error) => VaultError::Storage(error),
         }
     }
 }
@@ -99,18 +99,18 @@ fn table_options(blocks: &BlockBasedOptions) -> Options {
 
 fn tables() -> [(&'static str, Options); TABLES.len()] {
     TABLES.map(|name| {
-        let sealed = [KEYS, RECORDS].contains(&name);
+        let encrypted = [KEYS, RECORDS].contains(&name);
         let mut blocks = portable_blocks();
-        if sealed || [PARTS, RELEASES].contains(&name) {
+        if encrypted || [PARTS, DELIVERIES].contains(&name) {
             // Commitments and ids are random, so a file's key range never excludes a key. Only a
             // Bloom filter lets a lookup skip the file.
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
         }
         let mut table = table_options(&blocks);
         // Encrypted data does not compress.
-        let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
+        let compression = if encrypted { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
-        if sealed || [PARTS, TERMS].contains(&name) {
+        if encrypted || [PARTS, TERMS].contains(&name) {
             table.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_FILES);
         }
         (name, table)
@@ -137,13 +137,13 @@ impl Database {
 
     /// Checks that there is enough free disk space for a write. Succeeds if the file system does
     /// not report its free space.
-    pub(super) fn check_room(&self) -> Result<(), NotWritten> {
+    pub(super) fn check_space(&self) -> Result<(), WriteError> {
         let free =
             statvfs(self.db.path()).map_or(u64::MAX, |it| it.f_bavail.saturating_mul(it.f_frsize));
-        if free < ROOM_BYTES { Err(NotWritten::Full) } else { Ok(()) }
+        if free < MIN_FREE_BYTES { Err(WriteError::Full) } else { Ok(()) }
     }
 
-    pub(super) fn write(&self, batch: WriteBatch) -> Result<(), NotWritten> {
+    pub(super) fn write(&self, batch: WriteBatch) -> Result<(), WriteError> {
         self.write_opt(batch, Durability::Buffered)
     }
 
@@ -151,15 +151,15 @@ impl Database {
         &self,
         batch: WriteBatch,
         durability: Durability,
-    ) -> Result<(), NotWritten> {
-        self.check_room()?;
+    ) -> Result<(), WriteError> {
+        self.check_space()?;
         // RocksDB otherwise counts every key comparison, and nothing reads that count.
         set_perf_stats(PerfStatsLevel::Disable);
         let written = match (durability, &self.watermark) {
             (Durability::Synced, Some(watermark)) => watermark.write_synced(&self.db, batch),
             _ => self.db.write(batch),
         };
-        written.map_err(NotWritten::Failed)
+        written.map_err(WriteError::Failed)
     }
 
     pub(super) fn put_opt(
@@ -167,7 +167,7 @@ impl Database {
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
         durability: Durability,
-    ) -> Result<(), NotWritten> {
+    ) -> Result<(), WriteError> {
         let mut batch = WriteBatch::default();
         batch.put(key, value);
         self.write_opt(batch, durability)
@@ -178,7 +178,7 @@ impl Database {
         table: &impl AsColumnFamilyRef,
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
-    ) -> Result<(), NotWritten> {
+    ) -> Result<(), WriteError> {
         self.put_cf_opt(table, key, value, Durability::Buffered)
     }
 
@@ -188,7 +188,7 @@ impl Database {
         key: impl AsRef<[u8]>,
         value: impl AsRef<[u8]>,
         durability: Durability,
-    ) -> Result<(), NotWritten> {
+    ) -> Result<(), WriteError> {
         let mut batch = WriteBatch::default();
         batch.put_cf(table, key, value);
         self.write_opt(batch, durability)
@@ -198,7 +198,7 @@ impl Database {
         &self,
         table: &impl AsColumnFamilyRef,
         key: impl AsRef<[u8]>,
-    ) -> Result<(), NotWritten> {
+    ) -> Result<(), WriteError> {
         self.delete_cf_opt(table, key, Durability::Buffered)
     }
 
@@ -207,7 +207,7 @@ impl Database {
         table: &impl AsColumnFamilyRef,
         key: impl AsRef<[u8]>,
         durability: Durability,
-    ) -> Result<(), NotWritten> {
+    ) -> Result<(), WriteError> {
         let mut batch = WriteBatch::default();
         batch.delete_cf(table, key);
         self.write_opt(batch, durability)

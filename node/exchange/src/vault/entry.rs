@@ -97,14 +97,14 @@ impl Entry {
     /// Decompresses and decodes the output of a [`Packer`].
     pub(super) fn unpack(packed: &[u8]) -> Option<Entry> {
         let mut unpacker = Decompressor::new();
-        let mut room = 4 * packed.len().max(64);
+        let mut capacity = 4 * packed.len().max(64);
         loop {
-            let mut content = Zeroizing::new(vec![0; room]);
+            let mut content = Zeroizing::new(vec![0; capacity]);
             match unpacker.deflate_decompress(packed, &mut content) {
                 // Authenticated decryption proves that this vault encoded the entry, so a check for
                 // canonical form would only cost time.
                 Ok(size) => return minicbor::decode(&content[..size]).ok(),
-                Err(DecompressionError::InsufficientSpace) => room *= 2,
+                Err(DecompressionError::InsufficientSpace) => capacity *= 2,
                 Err(DecompressionError::BadData) => return None,
             }
         }
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_come_back_however_small_they_became() {
+    fn entries_round_trip_at_any_compression_ratio() {
         let mut packer = Packer::new();
         for text in [String::new(), "{}".into(), "a".repeat(1024 * 1024)] {
             let entry = entry(text);

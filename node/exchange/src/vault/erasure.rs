@@ -19,8 +19,8 @@ use rocksdb::{
 };
 
 use super::{
-    ENDS, FILES, KEYS, PARTS, RECORDS, REFERENCES, Synced, TABLES, TERMS, Vault, VaultError, end,
-    index, reference,
+    EXPIRIES, FILES, KEYS, PARTS, RECORDS, REFERENCES, Synced, TABLES, TERMS, Vault, VaultError,
+    expiry_key, index, reference,
 };
 
 /// In the default table: present while no file of the database contains an erased key or token.
@@ -34,7 +34,7 @@ const SECRET_TABLES: [&str; 3] = [DEFAULT_COLUMN_FAMILY_NAME, KEYS, TERMS];
 
 /// Time in which RocksDB must delete a replaced file. It keeps the file while a search still reads
 /// it.
-const DELETED_WITHIN: Duration = Duration::from_secs(30);
+const DELETE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Vault {
     /// Deletes one record as [`Vault::destroy_all`] does. Returns whether the vault had it.
@@ -51,7 +51,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn destroy_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
-        let _held = self.references.lock();
+        let _guard = self.references.lock();
         let mut batch = WriteBatch::default();
         let mut count = 0;
         let mut files = BTreeSet::new();
@@ -94,7 +94,7 @@ impl Vault {
                     batch.delete_cf(self.table(TERMS), key);
                 }
                 if let Some(end_ms) = entry.keep_until_ms {
-                    batch.delete_cf(self.table(ENDS), end(end_ms, commitment));
+                    batch.delete_cf(self.table(EXPIRIES), expiry_key(end_ms, commitment));
                 }
                 entry.files
             }
@@ -166,12 +166,12 @@ impl Vault {
         }
         for row in tokens {
             let (key, _) = row?;
-            let place = index::place(&key)?;
-            if heads.binary_search(&place.head).is_err() {
+            let position = index::position(&key)?;
+            if heads.binary_search(&position.head).is_err() {
                 // Check again under the lock: the record may have arrived since the keys were
                 // listed.
                 let _ring = self.ring.write();
-                if self.at(place)?.is_empty() {
+                if self.at(position)?.is_empty() {
                     self.db.delete_cf(self.table(TERMS), key)?;
                 }
             }
@@ -209,7 +209,7 @@ impl Vault {
     /// uses.
     fn wait_until_deleted(&self, mut files: BTreeSet<String>) -> Result<(), VaultError> {
         let tables = [&TABLES[..], &[DEFAULT_COLUMN_FAMILY_NAME]].concat();
-        let deadline = Instant::now() + DELETED_WITHIN;
+        let deadline = Instant::now() + DELETE_TIMEOUT;
         loop {
             let live = self.live_files(&tables)?;
             // RocksDB may keep the empty write-ahead log of an earlier run for hours.

@@ -19,8 +19,9 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
 
 use super::{
-    FILES, KEYS, REFERENCES, Synced, Vault, VaultError, reference,
-    seal::{OVERHEAD_BYTES, Sealer, random},
+    FILES, KEYS, REFERENCES, Synced, Vault, VaultError,
+    cipher::{Cipher, OVERHEAD_BYTES, random},
+    reference,
 };
 
 /// Size of a chunk's content, in bytes. The last chunk of a file may be shorter. Chunks are small
@@ -73,15 +74,15 @@ fn chunks_of(bytes: u64) -> u32 {
 }
 
 /// A file that is being written, with the running digest of the chunks so far.
-struct Writing {
+struct FileWriter {
     file: File,
     chunks: u32,
     digest: Sha256,
 }
 
-impl Writing {
-    fn add(&mut self, sealed: &[u8], content: &[u8]) -> io::Result<()> {
-        self.file.write_all(sealed)?;
+impl FileWriter {
+    fn add(&mut self, encrypted: &[u8], content: &[u8]) -> io::Result<()> {
+        self.file.write_all(encrypted)?;
         self.digest.update(content);
         self.chunks += 1;
         Ok(())
@@ -90,7 +91,7 @@ impl Writing {
 
 /// Files that are being written.
 #[derive(Default)]
-pub(super) struct Unfinished(Mutex<BTreeMap<Hash, Arc<Mutex<Option<Writing>>>>>);
+pub(super) struct OpenWriters(Mutex<BTreeMap<Hash, Arc<Mutex<Option<FileWriter>>>>>);
 
 impl Vault {
     /// Returns the storage state of the file with this SHA-256.
@@ -145,14 +146,14 @@ impl Vault {
         if let Some(state) = self.file(digest)?.filter(|state| state.complete) {
             return Ok(state);
         }
-        self.db.check_room()?;
-        let writing = {
+        self.db.check_space()?;
+        let writer = {
             let mut unfinished = self.unfinished.0.lock();
             unfinished.entry(*digest).or_default().clone()
         };
         // A concurrent writer of the same file waits here, and then finds the chunk already stored.
-        let mut writing = writing.lock();
-        let mut row = self.row_of(digest, origin, bytes, &mut writing)?;
+        let mut writer = writer.lock();
+        let mut row = self.row_of(digest, origin, bytes, &mut writer)?;
         if row.complete {
             return Ok(FileState { bytes, chunks: row.chunks(), complete: true });
         }
@@ -160,10 +161,10 @@ impl Vault {
             self.db.put_cf_opt(self.table(FILES), digest.as_bytes(), cbor::encode(&row), Synced)?;
         }
         let key = self.file_key(digest)?;
-        if writing.is_none() {
-            *writing = Some(self.resume(digest, &key)?);
+        if writer.is_none() {
+            *writer = Some(self.resume(digest, &key)?);
         }
-        let open = writing.as_mut().expect("it was set");
+        let open = writer.as_mut().expect("it was set");
         if index >= open.chunks && open.chunks < row.chunks() {
             let rest = bytes - u64::from(open.chunks) * CHUNK_BYTES as u64;
             if index != open.chunks || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
@@ -171,16 +172,16 @@ impl Vault {
                     "chunks must be sent in order, and every chunk except the last must have 262144 bytes",
                 ));
             }
-            if let Err(error) = open.add(&key.seal(&name(digest, index), content), content) {
+            if let Err(error) = open.add(&key.encrypt(&name(digest, index), content), content) {
                 // The chunk may be partly written. The next attempt reopens the file at the end of
                 // its last whole chunk.
-                *writing = None;
+                *writer = None;
                 return Err(error.into());
             }
         }
         let state = FileState { bytes, chunks: open.chunks, complete: open.chunks == row.chunks() };
         if state.complete {
-            let done = writing.take().expect("it was set");
+            let done = writer.take().expect("it was set");
             self.finish(digest, row, done)?;
         }
         Ok(state)
@@ -207,9 +208,9 @@ impl Vault {
         let before = u64::from(index) * CHUNK_BYTES as u64;
         let length = (state.bytes - before).min(CHUNK_BYTES as u64) as usize;
         file.seek(SeekFrom::Start(u64::from(index) * (CHUNK_BYTES + OVERHEAD_BYTES) as u64))?;
-        let mut sealed = vec![0; length + OVERHEAD_BYTES];
-        file.read_exact(&mut sealed)?;
-        Ok(Some(key.open(&name(digest, index), &sealed).ok_or_else(lost)?.to_vec()))
+        let mut encrypted = vec![0; length + OVERHEAD_BYTES];
+        file.read_exact(&mut encrypted)?;
+        Ok(Some(key.decrypt(&name(digest, index), &encrypted).ok_or_else(lost)?.to_vec()))
     }
 
     /// Whether the content of a file was found damaged, or was complete and now has the wrong
@@ -233,7 +234,7 @@ impl Vault {
         index: u32,
         content: &[u8],
     ) -> Result<(), VaultError> {
-        let _held = self.references.lock();
+        let _guard = self.references.lock();
         if self.is_referred_to(digest, &[])? {
             self.add_from(digest, Some(owner), bytes, index, content)?;
         }
@@ -266,10 +267,10 @@ impl Vault {
         Ok(self.db.get([COMMON, digest.as_bytes()].concat())?.is_some())
     }
 
-    /// Whether any record other than those in `but` refers to a file.
-    pub(super) fn is_referred_to(&self, file: &Hash, but: &[Hash]) -> Result<bool, VaultError> {
+    /// Whether any record other than those in `except` refers to a file.
+    pub(super) fn is_referred_to(&self, file: &Hash, except: &[Hash]) -> Result<bool, VaultError> {
         for commitment in self.referring(file) {
-            if !but.contains(&commitment?) {
+            if !except.contains(&commitment?) {
                 return Ok(true);
             }
         }
@@ -308,10 +309,10 @@ impl Vault {
 
     /// Removes the content of a file whose row is deleted. A concurrent writer must start again.
     pub(super) fn remove_content(&self, digest: &Hash) -> Result<(), VaultError> {
-        let writing = self.unfinished.0.lock().remove(digest);
-        let mut writing = writing.as_ref().map(|it| it.lock());
-        if let Some(writing) = &mut writing {
-            **writing = None;
+        let writer = self.unfinished.0.lock().remove(digest);
+        let mut writer = writer.as_ref().map(|it| it.lock());
+        if let Some(writer) = &mut writer {
+            **writer = None;
         }
         self.unlink(digest)
     }
@@ -347,14 +348,14 @@ impl Vault {
         digest: &Hash,
         origin: Option<&str>,
         bytes: u64,
-        writing: &mut Option<Writing>,
+        writer: &mut Option<FileWriter>,
     ) -> Result<Row, VaultError> {
         match self.row(digest)? {
             Some(row) if row.bytes == bytes && !self.is_content_lost(digest, &row) => Ok(row),
             // Either the content is lost, or two senders disagree about the size. The digest will
             // show whether the new size is right.
             Some(_) => {
-                *writing = None;
+                *writer = None;
                 self.unlink(digest)?;
                 self.begin(digest, origin, bytes)
             }
@@ -376,26 +377,28 @@ impl Vault {
     }
 
     /// Opens a file at the end of its last whole chunk.
-    fn resume(&self, digest: &Hash, key: &Sealer) -> Result<Writing, VaultError> {
+    fn resume(&self, digest: &Hash, key: &Cipher) -> Result<FileWriter, VaultError> {
         // A restored vault may have the row of an unfinished file, and no contents at all.
         fs::create_dir_all(&self.files)?;
         let path = self.path(digest);
         let file =
             OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
-        let mut written = Writing { file, chunks: 0, digest: Sha256::new() };
-        let mut sealed = vec![0; CHUNK_BYTES + OVERHEAD_BYTES];
-        while written.file.read_exact(&mut sealed).is_ok() {
-            let Some(content) = key.open(&name(digest, written.chunks), &sealed) else { break };
+        let mut written = FileWriter { file, chunks: 0, digest: Sha256::new() };
+        let mut encrypted = vec![0; CHUNK_BYTES + OVERHEAD_BYTES];
+        while written.file.read_exact(&mut encrypted).is_ok() {
+            let Some(content) = key.decrypt(&name(digest, written.chunks), &encrypted) else {
+                break;
+            };
             written.digest.update(&content);
             written.chunks += 1;
         }
-        let end = u64::from(written.chunks) * sealed.len() as u64;
+        let end = u64::from(written.chunks) * encrypted.len() as u64;
         written.file.set_len(end)?;
         written.file.seek(SeekFrom::Start(end))?;
         Ok(written)
     }
 
-    fn finish(&self, digest: &Hash, row: Row, written: Writing) -> Result<(), VaultError> {
+    fn finish(&self, digest: &Hash, row: Row, written: FileWriter) -> Result<(), VaultError> {
         let mut unfinished = self.unfinished.0.lock();
         unfinished.remove(digest);
         let found: [u8; 32] = written.digest.finalize().into();
@@ -419,7 +422,7 @@ impl Vault {
         self.read(FILES, digest.as_bytes())
     }
 
-    fn file_key(&self, digest: &Hash) -> Result<Sealer, VaultError> {
+    fn file_key(&self, digest: &Hash) -> Result<Cipher, VaultError> {
         self.key(digest)?.ok_or(VaultError::Damaged(*digest))
     }
 

@@ -11,7 +11,7 @@ use rocksdb::{DB, ErrorKind, Options};
 
 use super::{
     Synced, TABLES, VaultError,
-    database::{Database, NotWritten},
+    database::{Database, WriteError},
     ring::RING,
 };
 
@@ -80,7 +80,7 @@ pub(super) fn mark(db: &Database) -> Result<(), VaultError> {
     }
     match db.put_opt(MARKER, VERSION.to_be_bytes(), Synced) {
         // A vault on a full disk must stay readable. The next start writes the marker.
-        Ok(()) | Err(NotWritten::Full) => Ok(()),
+        Ok(()) | Err(WriteError::Full) => Ok(()),
         Err(error) => Err(error.into()),
     }
 }

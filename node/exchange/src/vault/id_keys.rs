@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use super::{
     Synced, Vault, VaultError,
-    seal::{Sealer, derive},
+    cipher::{Cipher, derive},
 };
 use crate::IdKeys;
 
@@ -28,7 +28,7 @@ impl Vault {
     pub fn id_keys(&self) -> Result<Option<IdKeys>, VaultError> {
         let read = |row: Vec<u8>| match row.is_empty() {
             true => Ok(IdKeys::default()),
-            false => decrypt(&self.id_sealer(), &row).ok_or(VaultError::Undecodable("default")),
+            false => decrypt(&self.id_cipher(), &row).ok_or(VaultError::Undecodable("default")),
         };
         self.db.get(ID_KEYS)?.map(read).transpose()
     }
@@ -38,28 +38,28 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`].
     pub fn store_id_keys(&self, keys: &IdKeys) -> Result<(), VaultError> {
-        Ok(self.db.put_opt(ID_KEYS, encrypt(&self.id_sealer(), keys), Synced)?)
+        Ok(self.db.put_opt(ID_KEYS, encrypt(&self.id_cipher(), keys), Synced)?)
     }
 
     /// Encrypts keys with the present vault key, for a copy outside the vault.
     pub fn encrypt_id_keys(&self, keys: &IdKeys) -> Vec<u8> {
-        encrypt(&self.ring.read().seal, keys)
+        encrypt(&self.ring.read().cipher, keys)
     }
 
     /// Decrypts a copy from outside the vault; `None` if it was encrypted with another vault key.
     pub fn decrypt_id_keys(&self, copy: &[u8]) -> Option<IdKeys> {
-        decrypt(&self.ring.read().seal, copy)
+        decrypt(&self.ring.read().cipher, copy)
     }
 
-    fn id_sealer(&self) -> Sealer {
-        Sealer::new(&derive(&self.ring.read().ids, "precinto/id-keys"))
+    fn id_cipher(&self) -> Cipher {
+        Cipher::new(&derive(&self.ring.read().ids, "precinto/id-keys"))
     }
 }
 
-fn encrypt(sealer: &Sealer, keys: &IdKeys) -> Vec<u8> {
-    sealer.seal(ID_KEYS, &Zeroizing::new(cbor::encode(keys)))
+fn encrypt(cipher: &Cipher, keys: &IdKeys) -> Vec<u8> {
+    cipher.encrypt(ID_KEYS, &Zeroizing::new(cbor::encode(keys)))
 }
 
-fn decrypt(sealer: &Sealer, bytes: &[u8]) -> Option<IdKeys> {
-    cbor::decode(&sealer.open(ID_KEYS, bytes)?).ok()
+fn decrypt(cipher: &Cipher, bytes: &[u8]) -> Option<IdKeys> {
+    cbor::decode(&cipher.decrypt(ID_KEYS, bytes)?).ok()
 }

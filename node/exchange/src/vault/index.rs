@@ -1,9 +1,9 @@
 //! The search index, which finds records without storing their terms in plaintext.
 //!
 //! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the
-//! token, then the record's [`Place`] (its sort position, newest first). A record has the same
-//! position under all of its terms, so testing for another term takes one lookup. A record has a
-//! dozen terms or more, so every byte of a row counts that many times.
+//! token, then the record's [`IndexPosition`] (its sort position, newest first). A record has the
+//! same position under all of its terms, so testing for another term takes one lookup. A record has
+//! a dozen terms or more, so every byte of a row counts that many times.
 
 use std::collections::HashMap;
 
@@ -12,7 +12,7 @@ use precinto_protocol::{hash::Hash, records::RecordId};
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-use super::{Entry, TERMS, VaultError, seal::keyed};
+use super::{Entry, TERMS, VaultError, cipher::hmac_with_key};
 
 /// Length of a token. Two different terms get the same token with a probability of 1 in 2^64.
 pub(super) const TOKEN_BYTES: usize = 8;
@@ -30,17 +30,17 @@ const MAX_TIME_MS: u64 = (1 << (8 * TIME_BYTES)) - 1;
 /// have the same time and their commitments start with the same 8 bytes, which takes about 2^32
 /// attempts to arrange. A search that finds one of them then also finds the other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Place {
+pub struct IndexPosition {
     /// Time of the record, as Unix time in milliseconds.
     pub time_ms: u64,
     /// The first 8 bytes of its commitment.
     pub head: [u8; 8],
 }
 
-impl Place {
-    pub(super) fn new(time_ms: u64, commitment: &Hash) -> Place {
+impl IndexPosition {
+    pub(super) fn new(time_ms: u64, commitment: &Hash) -> IndexPosition {
         let head = commitment.as_bytes().first_chunk();
-        Place { time_ms, head: *head.expect("a commitment is longer than its head") }
+        IndexPosition { time_ms, head: *head.expect("a commitment is longer than its head") }
     }
 }
 
@@ -54,23 +54,23 @@ impl Index {
     /// Returns the prefix of the index keys of all records that have this kind and term. Every
     /// record has the empty term.
     pub(super) fn token(&self, kind: &str, term: &str) -> [u8; TOKEN_BYTES] {
-        token(keyed(&self.0), kind, term)
+        token(hmac_with_key(&self.0), kind, term)
     }
 
     /// Returns all keys of these records. A term that several records share is hashed once.
     pub(super) fn keys(&self, entries: &[Entry]) -> Vec<[u8; KEY_BYTES]> {
-        let mac = keyed(&self.0);
+        let mac = hmac_with_key(&self.0);
         let mut tokens = HashMap::new();
         let mut keys = Vec::new();
         for entry in entries {
             let kind = entry.kind.as_str();
-            let place = Place::new(entry.time_ms, &entry.commitment);
+            let position = IndexPosition::new(entry.time_ms, &entry.commitment);
             for term in entry.terms.iter().map(String::as_str).chain([""]) {
                 let known = tokens.entry((kind, term));
-                keys.push(key(known.or_insert_with(|| token(mac.clone(), kind, term)), &place));
+                keys.push(key(known.or_insert_with(|| token(mac.clone(), kind, term)), &position));
             }
             let own = token(mac.clone(), kind, &record_term(&entry.member, &entry.id));
-            keys.push(key(&own, &place));
+            keys.push(key(&own, &position));
         }
         keys
     }
@@ -88,24 +88,24 @@ pub(super) fn record_term(member: &str, id: &RecordId) -> String {
     format!("{member} {id}")
 }
 
-pub(super) fn key(token: &[u8; TOKEN_BYTES], place: &Place) -> [u8; KEY_BYTES] {
-    let time = (MAX_TIME_MS - place.time_ms.min(MAX_TIME_MS)).to_be_bytes();
+pub(super) fn key(token: &[u8; TOKEN_BYTES], position: &IndexPosition) -> [u8; KEY_BYTES] {
+    let time = (MAX_TIME_MS - position.time_ms.min(MAX_TIME_MS)).to_be_bytes();
     let mut key = [0; KEY_BYTES];
     key[..TOKEN_BYTES].copy_from_slice(token);
     key[TOKEN_BYTES..][..TIME_BYTES].copy_from_slice(&time[8 - TIME_BYTES..]);
-    key[TOKEN_BYTES + TIME_BYTES..].copy_from_slice(&place.head);
+    key[TOKEN_BYTES + TIME_BYTES..].copy_from_slice(&position.head);
     key
 }
 
-/// Returns the smallest key that is greater than the key of `place`.
-pub(super) fn key_after(token: &[u8; TOKEN_BYTES], place: &Place) -> Vec<u8> {
-    [&key(token, place)[..], &[0]].concat()
+/// Returns the smallest key that is greater than the key of `position`.
+pub(super) fn key_after(token: &[u8; TOKEN_BYTES], position: &IndexPosition) -> Vec<u8> {
+    [&key(token, position)[..], &[0]].concat()
 }
 
 /// Decodes the position at the end of an index key.
-pub(super) fn place(key: &[u8]) -> Result<Place, VaultError> {
+pub(super) fn position(key: &[u8]) -> Result<IndexPosition, VaultError> {
     let parts = key.split_last_chunk().filter(|(rest, _)| rest.len() == TOKEN_BYTES + TIME_BYTES);
     let (rest, head) = parts.ok_or(VaultError::Undecodable(TERMS))?;
     let time = rest[TOKEN_BYTES..].iter().fold(0, |time, byte| time << 8 | u64::from(*byte));
-    Ok(Place { time_ms: MAX_TIME_MS - time, head: *head })
+    Ok(IndexPosition { time_ms: MAX_TIME_MS - time, head: *head })
 }

@@ -7,7 +7,7 @@ use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::Membe
 use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
 
 use super::{Entry, Vault, VaultError, decode};
-use crate::{Store, Wanted};
+use crate::{Store, VersionRef};
 
 /// Key prefix in the default table, followed by a record. The row holds the record and the
 /// commitment of its lost version.
@@ -37,14 +37,16 @@ impl Vault {
     pub fn mark_lost(
         &self,
         owner: &MemberId,
-        versions: &[Wanted],
+        versions: &[VersionRef],
     ) -> Result<Vec<RecordRef>, VaultError> {
         let mut losses = self.losses.lock();
         let mut batch = WriteBatch::default();
         let mut marked = Vec::new();
-        for &Wanted { record_type, id, commitment } in versions {
+        for &VersionRef { record_type, id, commitment } in versions {
             let record = RecordRef { owner: owner.clone(), record_type, id };
-            if losses.get(&record) != Some(&commitment) && self.lacks(&commitment)?.is_none() {
+            if losses.get(&record) != Some(&commitment)
+                && self.missing_fields(&commitment)?.is_none()
+            {
                 batch.put(key(&record), cbor::encode(&(&record, commitment)));
                 marked.push((record, commitment));
             }
@@ -61,9 +63,9 @@ impl Vault {
         self.losses.lock().get(record) == Some(commitment)
     }
 
-    /// Passes the marked records to `see`, sorted by owner.
-    pub fn each_lost(&self, see: impl FnMut(&RecordRef)) {
-        self.losses.lock().keys().for_each(see);
+    /// Passes the marked records to `visit`, sorted by owner.
+    pub fn each_lost(&self, visit: impl FnMut(&RecordRef)) {
+        self.losses.lock().keys().for_each(visit);
     }
 
     /// Removes a record's mark if `is_obsolete` holds for the marked commitment.

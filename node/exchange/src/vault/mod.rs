@@ -3,13 +3,15 @@
 //! Each record has its own key, which a key of the vault's [`ring`] wraps. Three tables hold the
 //! records: wrapped keys, encrypted records, and the search [`index`]. Others hold [`files`],
 //! accesses at this node ([`reads`]) and at partners ([`readers`]), changes that await approval
-//! ([`proposals`]), and deliveries ([`trail`], [`arrivals`]).
+//! ([`proposals`]), and deliveries ([`deliveries`], [`arrivals`]).
 
 mod arrivals;
 mod bulk;
 mod check;
+mod cipher;
 mod copy;
 mod database;
+mod deliveries;
 mod entry;
 mod erasure;
 mod files;
@@ -23,11 +25,9 @@ mod readers;
 mod reads;
 mod reindex;
 mod ring;
-mod seal;
 mod search;
 #[cfg(test)]
 mod tests;
-mod trail;
 mod uploads;
 
 use std::{
@@ -43,25 +43,25 @@ use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
 use zeroize::Zeroize;
 
-pub(crate) use self::seal::{Sealer, keyed};
+pub(crate) use self::cipher::{Cipher, hmac_with_key};
 pub use self::{
     arrivals::Arrival,
     check::{Defect, DefectKind},
     entry::{Entry, Opening},
     files::{CHUNK_BYTES, FileState, MAX_FILE_BYTES, Reference},
     format::VERSION as VAULT_FORMAT,
-    index::Place,
+    index::IndexPosition,
     proposals::Proposal,
-    readers::{Heard, ReadBy, Teller},
-    search::{Found, MAX_FOUND, Search},
+    readers::{ReadBy, ReceivedReport, ReportProgress},
+    search::{MAX_FOUND, Search, SearchPage},
 };
 use self::{
+    cipher::random,
     database::{Database, Durability::Synced},
     entry::Packer,
-    files::Unfinished,
+    files::OpenWriters,
     index::Index,
     ring::Ring,
-    seal::random,
 };
 
 /// Maximum number of search terms per record. It limits how much of a long record is searchable.
@@ -71,10 +71,10 @@ pub const MAX_TERMS: usize = 512;
 const KEYS: &str = "keys";
 const RECORDS: &str = "records";
 const TERMS: &str = "terms";
-/// [`crate::Release`]s by record and member.
-const RELEASES: &str = "releases";
-/// [`crate::Receipt`]s that the owners have not received yet.
-const RECEIPTS: &str = "receipts";
+/// [`crate::DeliveryEntry`]s by record and member.
+const DELIVERIES: &str = "releases";
+/// [`crate::DeliveryAck`]s that the owners have not received yet.
+const PENDING_ACKS: &str = "receipts";
 /// Erased records whose erasure is not declared yet.
 const DESTROYED: &str = "destroyed";
 /// Files by digest: [`files`].
@@ -85,26 +85,41 @@ const REFERENCES: &str = "references";
 /// Local reads of other members' records that are not in an access report yet.
 const READS: &str = "reads";
 /// Access reports for the owners, by period: [`reads`].
-const LISTS: &str = "lists";
-/// [`Teller`]s by node.
-const TELLERS: &str = "tellers";
-/// [`Heard`] by transaction.
-const HEARD: &str = "heard";
+const REPORTS: &str = "lists";
+/// [`ReportProgress`]s by node.
+const REPORT_PROGRESS: &str = "tellers";
+/// [`ReceivedReport`] by transaction.
+const RECEIVED_REPORTS: &str = "heard";
 /// [`ReadBy`] rows: reads of this member's records at other members. They are keyed like
-/// [`crate::Release`]s, then newest first.
+/// [`crate::DeliveryEntry`]s, then newest first.
 const READERS: &str = "readers";
 /// [`Entry::withheld`] of partially delivered records, by commitment.
 const PARTS: &str = "parts";
 /// The ends of retention periods. A key is [`Entry::keep_until_ms`] followed by the commitment, and
 /// has no value.
-const ENDS: &str = "ends";
+const EXPIRIES: &str = "ends";
 /// [`Arrival`]s by number.
 const ARRIVALS: &str = "arrivals";
 /// [`Proposal`]s by record.
 const PROPOSALS: &str = "proposals";
 const TABLES: [&str; 17] = [
-    KEYS, RECORDS, TERMS, RELEASES, RECEIPTS, DESTROYED, FILES, REFERENCES, READS, LISTS, TELLERS,
-    HEARD, READERS, PARTS, ENDS, ARRIVALS, PROPOSALS,
+    KEYS,
+    RECORDS,
+    TERMS,
+    DELIVERIES,
+    PENDING_ACKS,
+    DESTROYED,
+    FILES,
+    REFERENCES,
+    READS,
+    REPORTS,
+    REPORT_PROGRESS,
+    RECEIVED_REPORTS,
+    READERS,
+    PARTS,
+    EXPIRIES,
+    ARRIVALS,
+    PROPOSALS,
 ];
 
 /// Subdirectory of the vault that holds the contents of files.
@@ -193,7 +208,7 @@ pub struct Vault {
     index: Index,
     /// Directory of the files' contents.
     files: PathBuf,
-    unfinished: Unfinished,
+    unfinished: OpenWriters,
     /// Held while records with files are added and while records are erased, so that a file is
     /// never removed while a record refers to it.
     references: Mutex<()>,
@@ -260,7 +275,7 @@ impl Vault {
             db,
             index: Index::new(ring.terms()),
             ring: RwLock::new(ring),
-            unfinished: Unfinished::default(),
+            unfinished: OpenWriters::default(),
             references: Mutex::default(),
             erasures: AtomicU64::default(),
             wiping: Mutex::default(),
@@ -284,7 +299,7 @@ impl Vault {
     /// Stores records atomically with the other writes in `batch`.
     fn write(&self, entries: &[Entry], mut batch: WriteBatch) -> Result<(), VaultError> {
         let with_files = entries.iter().any(|entry| !entry.files.is_empty());
-        let _held = with_files.then(|| self.references.lock());
+        let _guard = with_files.then(|| self.references.lock());
         let ring = self.ring.read();
         self.add(entries, &ring, &mut batch);
         self.db.write_opt(batch, Synced)?;
@@ -302,8 +317,8 @@ impl Vault {
             let name = entry.commitment.as_bytes();
             let mut key = random::<32>();
             batch.put_cf(self.table(KEYS), name, ring.wrap(name, &key));
-            let sealed = Sealer::new(&key).seal(name, &packer.pack(entry));
-            batch.put_cf(self.table(RECORDS), name, sealed);
+            let encrypted = Cipher::new(&key).encrypt(name, &packer.pack(entry));
+            batch.put_cf(self.table(RECORDS), name, encrypted);
             for file in &entry.files {
                 batch.put_cf(self.table(REFERENCES), reference(file, &entry.commitment), []);
             }
@@ -312,7 +327,7 @@ impl Vault {
                 false => batch.put_cf(self.table(PARTS), name, cbor::encode(&entry.withheld)),
             }
             if let Some(end_ms) = entry.keep_until_ms {
-                batch.put_cf(self.table(ENDS), end(end_ms, &entry.commitment), []);
+                batch.put_cf(self.table(EXPIRIES), expiry_key(end_ms, &entry.commitment), []);
             }
             key.zeroize();
         }
@@ -340,28 +355,29 @@ impl Vault {
         Ok(self.read(PARTS, commitment.as_bytes())?.unwrap_or_default())
     }
 
-    /// Passes at most `limit` records whose retention period has ended to `see`. The caller must
+    /// Passes at most `limit` records whose retention period has ended to `visit`. The caller must
     /// erase them before it asks for more.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn each_ended(
+    pub fn each_expired(
         &self,
         now_ms: u64,
         limit: usize,
-        mut see: impl FnMut(Entry),
+        mut visit: impl FnMut(Entry),
     ) -> Result<(), VaultError> {
         let mut seen = 0;
-        for item in self.db.iterator_cf(self.table(ENDS), IteratorMode::Start) {
+        for item in self.db.iterator_cf(self.table(EXPIRIES), IteratorMode::Start) {
             let (key, _) = item?;
-            let (end_ms, commitment) = read_end(&key).ok_or(VaultError::Undecodable(ENDS))?;
+            let (end_ms, commitment) =
+                parse_expiry_key(&key).ok_or(VaultError::Undecodable(EXPIRIES))?;
             if end_ms > now_ms || seen == limit {
                 break;
             }
             match self.get(&commitment) {
                 Ok(Some(entry)) if entry.keep_until_ms == Some(end_ms) => {
                     seen += 1;
-                    see(entry);
+                    visit(entry);
                     continue;
                 }
                 // Stale row: the record is gone, or was stored again with a different end time.
@@ -369,7 +385,7 @@ impl Vault {
                 Err(VaultError::Damaged(_)) => drop(self.destroy(&commitment)?),
                 Err(error) => return Err(error),
             }
-            self.db.delete_cf(self.table(ENDS), key)?;
+            self.db.delete_cf(self.table(EXPIRIES), key)?;
         }
         Ok(())
     }
@@ -391,8 +407,8 @@ impl Vault {
         let name = commitment.as_bytes();
         let uncached = bulk::uncached();
         let Some(key) = self.key(commitment)? else { return Ok(None) };
-        let sealed = self.db.get_pinned_cf_opt(self.table(RECORDS), name, &uncached)?;
-        let open = || Entry::unpack(&key.open(name, &sealed?)?);
+        let encrypted = self.db.get_pinned_cf_opt(self.table(RECORDS), name, &uncached)?;
+        let open = || Entry::unpack(&key.decrypt(name, &encrypted?)?);
         open().map(Some).ok_or(VaultError::Damaged(*commitment))
     }
 
@@ -408,7 +424,7 @@ impl Vault {
     }
 
     /// Reads and decodes a row.
-    fn read<T: Stored>(
+    fn read<T: CborRow>(
         &self,
         table: &'static str,
         key: impl AsRef<[u8]>,
@@ -421,11 +437,11 @@ impl Vault {
     }
 }
 
-fn end(end_ms: u64, commitment: &Hash) -> Vec<u8> {
+fn expiry_key(end_ms: u64, commitment: &Hash) -> Vec<u8> {
     [&end_ms.to_be_bytes()[..], commitment.as_bytes()].concat()
 }
 
-fn read_end(key: &[u8]) -> Option<(u64, Hash)> {
+fn parse_expiry_key(key: &[u8]) -> Option<(u64, Hash)> {
     let (end_ms, commitment) = key.split_first_chunk()?;
     Some((u64::from_be_bytes(*end_ms), Hash(commitment.try_into().ok()?)))
 }
@@ -435,10 +451,10 @@ fn reference(file: &Hash, commitment: &Hash) -> Vec<u8> {
 }
 
 /// A type that rows hold as CBOR.
-trait Stored: for<'b> Decode<'b, ()> + Encode<()> {}
+trait CborRow: for<'b> Decode<'b, ()> + Encode<()> {}
 
-impl<T: for<'b> Decode<'b, ()> + Encode<()>> Stored for T {}
+impl<T: for<'b> Decode<'b, ()> + Encode<()>> CborRow for T {}
 
-fn decode<T: Stored>(table: &'static str, bytes: &[u8]) -> Result<T, VaultError> {
+fn decode<T: CborRow>(table: &'static str, bytes: &[u8]) -> Result<T, VaultError> {
     cbor::decode(bytes).map_err(|_| VaultError::Undecodable(table))
 }

@@ -13,14 +13,14 @@ use precinto_protocol::{
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{PROPOSALS, Synced, Vault, VaultError, decode};
-use crate::Wanted;
+use crate::VersionRef;
 
 /// A change that one person of the member requests, and that a second person must approve.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Proposal {
     /// The version to file or to withdraw.
     #[n(0)]
-    pub record: Wanted,
+    pub record: VersionRef,
     /// The reason for a withdrawal; `None` if the proposal is not a withdrawal.
     #[n(1)]
     pub withdrawal: Option<WithdrawalReason>,
@@ -75,7 +75,7 @@ impl Vault {
         record_type: RecordType,
         id: &RecordId,
     ) -> Result<Option<Proposal>, VaultError> {
-        Ok(self.noted(PROPOSALS, &key(record_type, id), 1)?.pop())
+        Ok(self.rows_with_prefix(PROPOSALS, &key(record_type, id), 1)?.pop())
     }
 
     /// Returns at most `limit` pending proposals for a record type, sorted by record id and

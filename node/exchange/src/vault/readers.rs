@@ -11,16 +11,18 @@ use precinto_protocol::{
 };
 use rocksdb::WriteBatch;
 
-use super::{HEARD, READERS, Synced, TELLERS, Vault, VaultError, trail::release_key};
+use super::{
+    READERS, RECEIVED_REPORTS, REPORT_PROGRESS, Synced, Vault, VaultError, deliveries::delivery_key,
+};
 
 /// Maximum number of report entries returned for one record at one node. It covers several months
 /// of daily reads.
 const MAX_SHOWN: usize = 200;
 
 /// A period raises an alarm if its reads exceed the usual count by this factor. The usual count is
-/// taken to be at least `USUAL`.
-const UNUSUAL: u64 = 10;
-const USUAL: u64 = 100;
+/// taken to be at least `MIN_USUAL_READS`.
+const ALARM_FACTOR: u64 = 10;
+const MIN_USUAL_READS: u64 = 100;
 
 /// Maximum number of training reads of one record in one period that raises no alarm. Each training
 /// run reads every record once, so this limits runs and not records.
@@ -28,54 +30,54 @@ const USUAL_TRAINING_RUNS: u32 = 50;
 
 /// Progress in collecting access reports from one node of another member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
-pub struct Teller {
+pub struct ReportProgress {
     /// Number of the node's notarized periods that need no further request.
     #[n(0)]
-    pub asked: u64,
+    pub requested: u64,
     /// Number of those periods for which the node had no report, or a report that differs from the
     /// notarized one.
     #[n(1)]
-    pub untold: u64,
+    pub unreported: u64,
     /// End of the last reported period, in ledger time (Unix time in milliseconds); 0 before the
     /// first report.
     #[n(2)]
-    pub told_ms: u64,
+    pub reported_ms: u64,
     /// Moving average of the ordinary reads per period.
     #[n(3)]
     usual: u64,
 }
 
-impl Teller {
+impl ReportProgress {
     /// Starts tracking a node that has already notarized `notarized` periods. Only the reports of
     /// later periods are requested.
-    pub fn new(notarized: u64) -> Teller {
-        Teller { asked: notarized, ..Teller::default() }
+    pub fn new(notarized: u64) -> ReportProgress {
+        ReportProgress { requested: notarized, ..ReportProgress::default() }
     }
 
     /// Records the report of a period. Returns whether it has far more reads than usual.
-    pub fn told(&mut self, until_ms: u64, reads: &[Reads]) -> bool {
+    pub fn add_report(&mut self, until_ms: u64, reads: &[Reads]) -> bool {
         let ordinary = reads.iter().filter(|it| !it.is_training());
         let count: u64 = ordinary.map(|it| u64::from(it.count)).sum();
-        let is_unusual = count > UNUSUAL * self.usual.max(USUAL)
+        let is_unusual = count > ALARM_FACTOR * self.usual.max(MIN_USUAL_READS)
             || reads.iter().any(|it| it.is_training() && it.count > USUAL_TRAINING_RUNS);
-        self.asked += 1;
-        self.told_ms = until_ms;
+        self.requested += 1;
+        self.reported_ms = until_ms;
         self.usual = (7 * self.usual + count) / 8;
         is_unusual
     }
 
     /// Records a period for which the node had no report, or a report that differs from the
     /// notarized one.
-    pub fn told_nothing(&mut self) {
-        self.asked += 1;
-        self.untold += 1;
+    pub fn add_missing_report(&mut self) {
+        self.requested += 1;
+        self.unreported += 1;
     }
 }
 
 /// A node's access report for one period. With it, an owner can prove to others what the node
 /// notarized.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Heard {
+pub struct ReceivedReport {
     /// The member that the reporting node belongs to.
     #[n(0)]
     pub member: MemberId,
@@ -110,16 +112,24 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn teller(&self, node: NodeId) -> Result<Option<Teller>, VaultError> {
-        self.read(TELLERS, node.to_be_bytes())
+    pub fn report_progress(&self, node: NodeId) -> Result<Option<ReportProgress>, VaultError> {
+        self.read(REPORT_PROGRESS, node.to_be_bytes())
     }
 
     /// Stores the progress in collecting a node's access reports.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn set_teller(&self, node: NodeId, teller: &Teller) -> Result<(), VaultError> {
-        Ok(self.db.put_cf(self.table(TELLERS), node.to_be_bytes(), cbor::encode(teller))?)
+    pub fn set_report_progress(
+        &self,
+        node: NodeId,
+        progress: &ReportProgress,
+    ) -> Result<(), VaultError> {
+        Ok(self.db.put_cf(
+            self.table(REPORT_PROGRESS),
+            node.to_be_bytes(),
+            cbor::encode(progress),
+        )?)
     }
 
     /// Stores a node's access report, and indexes it under each record that was delivered to the
@@ -127,24 +137,24 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn hear(
+    pub fn store_report(
         &self,
-        teller: &Teller,
-        heard: &Heard,
+        progress: &ReportProgress,
+        report: &ReceivedReport,
         reads: Vec<Reads>,
     ) -> Result<(), VaultError> {
-        let Heard { member, reading, transaction, .. } = heard;
+        let ReceivedReport { member, reading, transaction, .. } = report;
         let node = reading.node;
         let until_ms = reading.until_ms;
         let mut batch = WriteBatch::default();
-        batch.put_cf(self.table(TELLERS), node.to_be_bytes(), cbor::encode(teller));
-        batch.put_cf(self.table(HEARD), transaction.0.as_bytes(), cbor::encode(heard));
+        batch.put_cf(self.table(REPORT_PROGRESS), node.to_be_bytes(), cbor::encode(progress));
+        batch.put_cf(self.table(RECEIVED_REPORTS), transaction.0.as_bytes(), cbor::encode(report));
         for reads in reads {
             let holders = self.holders(reads.record_type, &reads.id)?;
             if !holders.iter().any(|it| it.member == *member) {
                 continue;
             }
-            let at = release_key(reads.record_type, &reads.id, (member, node));
+            let at = delivery_key(reads.record_type, &reads.id, (member, node));
             // The time is inverted, so that the newest period sorts first.
             let key = [at, (!until_ms).to_be_bytes().into(), cbor::encode(&reads)].concat();
             let read_by = ReadBy { reads, until_ms, transaction: *transaction };
@@ -158,8 +168,11 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn heard(&self, transaction: &TransactionId) -> Result<Option<Heard>, VaultError> {
-        self.read(HEARD, transaction.0.as_bytes())
+    pub fn received_report(
+        &self,
+        transaction: &TransactionId,
+    ) -> Result<Option<ReceivedReport>, VaultError> {
+        self.read(RECEIVED_REPORTS, transaction.0.as_bytes())
     }
 
     /// Returns the reported reads of a record at a member's node, newest first.
@@ -172,7 +185,7 @@ impl Vault {
         id: &RecordId,
         node: (&MemberId, NodeId),
     ) -> Result<Vec<ReadBy>, VaultError> {
-        self.noted(READERS, &release_key(record_type, id, node), MAX_SHOWN)
+        self.rows_with_prefix(READERS, &delivery_key(record_type, id, node), MAX_SHOWN)
     }
 }
 
@@ -185,10 +198,10 @@ mod tests {
     #[test]
     fn training_reads_have_an_alarm_threshold_of_their_own() {
         let runs = |count| vec![Reads { count, ..Reads::training(RecordId([1; 16])) }; 5_000];
-        let mut teller = Teller::new(0);
-        assert!(!teller.told(1, &runs(USUAL_TRAINING_RUNS)));
-        assert!(teller.told(2, &runs(USUAL_TRAINING_RUNS + 1)));
+        let mut progress = ReportProgress::new(0);
+        assert!(!progress.add_report(1, &runs(USUAL_TRAINING_RUNS)));
+        assert!(progress.add_report(2, &runs(USUAL_TRAINING_RUNS + 1)));
         let ordinary = Reads { roles: vec![Role::Analyst], count: 1_001, ..runs(1)[0].clone() };
-        assert!(teller.told(3, &[ordinary]), "training did not raise the usual level");
+        assert!(progress.add_report(3, &[ordinary]), "training did not raise the usual level");
     }
 }

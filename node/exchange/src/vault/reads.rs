@@ -12,18 +12,20 @@ use precinto_protocol::{
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{LISTS, READS, Synced, Vault, VaultError, decode, seal::random, trail::owner_key};
+use super::{
+    READS, REPORTS, Synced, Vault, VaultError, cipher::random, decode, deliveries::owner_key,
+};
 
 /// Maximum number of entries in an access report, which must fit into a peer message. The rest go
 /// into the next report.
 const MAX_LISTED: usize = 20_000;
 
 /// Time for which owners can request an access report, in milliseconds: 30 days.
-const KEPT_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+const RETENTION_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 /// Reads that are not in an access report yet.
 #[derive(Encode, Decode)]
-pub(super) struct Unlisted {
+pub(super) struct UnreportedReads {
     /// Time of the first of these reads, as Unix time in milliseconds.
     #[n(0)]
     since_ms: u64,
@@ -36,15 +38,19 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn note_reads(&self, read: &[(MemberId, Reads)], now_ms: u64) -> Result<(), VaultError> {
-        let _held = self.reading.lock();
+    pub fn record_reads(&self, read: &[(MemberId, Reads)], now_ms: u64) -> Result<(), VaultError> {
+        let _guard = self.reading.lock();
         let mut batch = WriteBatch::default();
         for (owner, reads) in read {
-            let key = unlisted_key(owner, reads);
-            let before: Option<Unlisted> = self.read(READS, &key)?;
+            let key = unreported_key(owner, reads);
+            let before: Option<UnreportedReads> = self.read(READS, &key)?;
             let (since_ms, count) = before.map_or((now_ms, 0), |it| (it.since_ms, it.reads.count));
             let reads = Reads { count: count.saturating_add(reads.count), ..reads.clone() };
-            batch.put_cf(self.table(READS), key, cbor::encode(&Unlisted { since_ms, reads }));
+            batch.put_cf(
+                self.table(READS),
+                key,
+                cbor::encode(&UnreportedReads { since_ms, reads }),
+            );
         }
         Ok(self.db.write(batch)?)
     }
@@ -54,29 +60,29 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn list_reads(
+    pub fn build_reports(
         &self,
         until_ms: u64,
         owners: &BTreeSet<MemberId>,
     ) -> Result<Hash, VaultError> {
-        let _held = self.reading.lock();
+        let _guard = self.reading.lock();
         let mut batch = WriteBatch::default();
         let mut lists = BTreeMap::new();
         for owner in owners {
-            let mut reads = self.longest_unlisted(owner)?;
+            let mut reads = self.oldest_unreported(owner)?;
             for it in &reads {
-                batch.delete_cf(self.table(READS), unlisted_key(owner, it));
+                batch.delete_cf(self.table(READS), unreported_key(owner, it));
             }
             reads.sort_unstable();
             lists.insert(owner.clone(), ReadingList { salt: random(), reads });
         }
-        let (root, told) = reading::tell(&lists);
-        batch.put_cf(self.table(LISTS), until_ms.to_be_bytes(), cbor::encode(&root));
-        for (owner, list) in told {
-            batch.put_cf(self.table(LISTS), list_key(until_ms, owner), cbor::encode(&list));
+        let (root, reports) = reading::tell(&lists);
+        batch.put_cf(self.table(REPORTS), until_ms.to_be_bytes(), cbor::encode(&root));
+        for (owner, list) in reports {
+            batch.put_cf(self.table(REPORTS), report_key(until_ms, owner), cbor::encode(&list));
         }
-        let oldest = until_ms.saturating_sub(KEPT_MS).to_be_bytes();
-        batch.delete_range_cf(self.table(LISTS), [0; 8], oldest);
+        let oldest = until_ms.saturating_sub(RETENTION_MS).to_be_bytes();
+        batch.delete_range_cf(self.table(REPORTS), [0; 8], oldest);
         self.db.write_opt(batch, Synced)?;
         Ok(root)
     }
@@ -85,25 +91,30 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn newest_lists(&self) -> Result<Option<(u64, Hash)>, VaultError> {
-        let last = self.db.iterator_cf(self.table(LISTS), IteratorMode::End).next().transpose()?;
+    pub fn newest_reports(&self) -> Result<Option<(u64, Hash)>, VaultError> {
+        let last =
+            self.db.iterator_cf(self.table(REPORTS), IteratorMode::End).next().transpose()?;
         let Some((key, _)) = last else { return Ok(None) };
-        let period = *key.first_chunk::<8>().ok_or(VaultError::Undecodable(LISTS))?;
-        Ok(self.read(LISTS, period)?.map(|root| (u64::from_be_bytes(period), root)))
+        let period = *key.first_chunk::<8>().ok_or(VaultError::Undecodable(REPORTS))?;
+        Ok(self.read(REPORTS, period)?.map(|root| (u64::from_be_bytes(period), root)))
     }
 
     /// Returns an owner's access report for the period that ended at `until_ms`, if it is stored.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn list(&self, until_ms: u64, owner: &MemberId) -> Result<Option<ToldList>, VaultError> {
-        self.read(LISTS, list_key(until_ms, owner))
+    pub fn report_for(
+        &self,
+        until_ms: u64,
+        owner: &MemberId,
+    ) -> Result<Option<ToldList>, VaultError> {
+        self.read(REPORTS, report_key(until_ms, owner))
     }
 
     /// Returns the oldest unreported reads of an owner's records, so that every read is eventually
     /// reported. Ordinary reads come first: a large training run must not delay their report.
-    fn longest_unlisted(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
-        let mut longest = BTreeMap::new();
+    fn oldest_unreported(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
+        let mut oldest = BTreeMap::new();
         let prefix = owner_key(owner);
         let from = IteratorMode::From(&prefix, Direction::Forward);
         for row in self.db.iterator_cf(self.table(READS), from) {
@@ -111,20 +122,20 @@ impl Vault {
             if !key.starts_with(&prefix) {
                 break;
             }
-            let Unlisted { since_ms, reads } = decode(READS, &value)?;
-            longest.insert((reads.is_training(), since_ms, key), reads);
-            if longest.len() > MAX_LISTED {
-                longest.pop_last();
+            let UnreportedReads { since_ms, reads } = decode(READS, &value)?;
+            oldest.insert((reads.is_training(), since_ms, key), reads);
+            if oldest.len() > MAX_LISTED {
+                oldest.pop_last();
             }
         }
-        Ok(longest.into_values().collect())
+        Ok(oldest.into_values().collect())
     }
 }
 
-fn unlisted_key(owner: &MemberId, reads: &Reads) -> Vec<u8> {
+fn unreported_key(owner: &MemberId, reads: &Reads) -> Vec<u8> {
     [owner_key(owner), cbor::encode(&Reads { count: 0, ..reads.clone() })].concat()
 }
 
-fn list_key(until_ms: u64, owner: &MemberId) -> Vec<u8> {
+fn report_key(until_ms: u64, owner: &MemberId) -> Vec<u8> {
     [&until_ms.to_be_bytes()[..], owner.as_bytes()].concat()
 }

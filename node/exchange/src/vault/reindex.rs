@@ -7,7 +7,7 @@
 
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError, format};
+use super::{Cipher, Entry, KEYS, Packer, RECORDS, TERMS, Vault, VaultError, format};
 
 /// Keys in the default table, one per format with new terms. Each row holds the key at which
 /// indexing continues. It is empty when indexing is complete, and absent before it starts.
@@ -43,7 +43,7 @@ impl Vault {
         }
         // These locks exclude erasures and writes: the batch must not bring back an erased or
         // replaced record.
-        let _held = self.references.lock();
+        let _guard = self.references.lock();
         let ring = self.ring.write();
         let from = self.db.get(POSITION)?.unwrap_or_default();
         let mode = IteratorMode::From(&from, Direction::Forward);
@@ -52,15 +52,18 @@ impl Vault {
         let mut packer = Packer::new();
         for row in rows.by_ref().take(STEP) {
             let (name, wrapped) = row?;
-            let sealed = match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from)
-            {
-                Err(error) if error.is_damage() => None,
-                sealed => sealed?,
-            };
+            let encrypted =
+                match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from) {
+                    Err(error) if error.is_damage() => None,
+                    encrypted => encrypted?,
+                };
             // The key of a file has no record. A damaged record gets its terms when it is replaced.
-            let Some((key, sealed)) = ring.unwrap(&name, &wrapped).zip(sealed) else { continue };
-            let key = Sealer::new(&key);
-            let Some(mut entry) = key.open(&name, &sealed).and_then(|it| Entry::unpack(&it)) else {
+            let Some((key, encrypted)) = ring.unwrap(&name, &wrapped).zip(encrypted) else {
+                continue;
+            };
+            let key = Cipher::new(&key);
+            let Some(mut entry) = key.decrypt(&name, &encrypted).and_then(|it| Entry::unpack(&it))
+            else {
                 continue;
             };
             let mut missing = terms(&entry);
@@ -68,7 +71,7 @@ impl Vault {
             if !missing.is_empty() {
                 entry.terms.extend(missing);
                 entry.terms.sort_unstable();
-                batch.put_cf(self.table(RECORDS), &name, key.seal(&name, &packer.pack(&entry)));
+                batch.put_cf(self.table(RECORDS), &name, key.encrypt(&name, &packer.pack(&entry)));
                 self.index_keys(&entry).for_each(|it| batch.put_cf(self.table(TERMS), it, []));
             }
         }

@@ -13,9 +13,9 @@ use zeroize::Zeroizing;
 
 use super::{
     KEYS, Synced, Vault, VaultError,
+    cipher::{Cipher, derive, random},
     database::Database,
     id_keys::ID_KEYS,
-    seal::{Sealer, derive, random},
 };
 
 /// Key in the default table for the encrypted ring.
@@ -23,17 +23,17 @@ pub(super) const RING: &[u8] = b"ring";
 
 /// Number of keys that are re-wrapped per batch. A batch blocks other access to records for a few
 /// milliseconds.
-const REWRAPPED_AT_ONCE: usize = 1000;
+const REWRAP_BATCH: usize = 1000;
 
 type Key = Zeroizing<[u8; 32]>;
 
 /// The vault's keys for wrapping record keys, hashing search terms and deriving record ids.
 pub(super) struct Ring {
     /// The cipher that encrypts the ring, derived from the node's key.
-    pub(super) seal: Sealer,
+    pub(super) cipher: Cipher,
     wrapping: Key,
     /// The previous wrapping key, retained until all keys are re-wrapped.
-    before: Option<Key>,
+    previous: Option<Key>,
     terms: Key,
     pub(super) ids: Key,
 }
@@ -43,42 +43,42 @@ impl Ring {
     /// its vault but not its key finds its records on the ledger under the same ids.
     fn new(key: &[u8; 32]) -> Ring {
         Ring {
-            seal: sealer(key),
+            cipher: ring_cipher(key),
             wrapping: derive(key, "precinto/vault-keys"),
-            before: None,
+            previous: None,
             terms: derive(key, "precinto/vault-terms"),
             ids: derive(key, "precinto/record-ids"),
         }
     }
 
-    fn open(key: &[u8; 32], sealed: &[u8]) -> Option<Ring> {
-        let seal = sealer(key);
-        let keys = seal.open(RING, sealed)?;
+    fn open(key: &[u8; 32], encrypted: &[u8]) -> Option<Ring> {
+        let cipher = ring_cipher(key);
+        let keys = cipher.decrypt(RING, encrypted)?;
         let own = |key: &[u8; 32]| Zeroizing::new(*key);
-        let (wrapping, terms, ids, before) = match keys.as_chunks().0 {
+        let (wrapping, terms, ids, previous) = match keys.as_chunks().0 {
             [wrapping, terms, ids] => (wrapping, terms, ids, None),
-            [wrapping, terms, ids, before] => (wrapping, terms, ids, Some(own(before))),
+            [wrapping, terms, ids, previous] => (wrapping, terms, ids, Some(own(previous))),
             _ => return None,
         };
-        Some(Ring { seal, wrapping: own(wrapping), before, terms: own(terms), ids: own(ids) })
+        Some(Ring { cipher, wrapping: own(wrapping), previous, terms: own(terms), ids: own(ids) })
     }
 
-    fn sealed(&self) -> Vec<u8> {
-        let keys = [&self.wrapping, &self.terms, &self.ids].into_iter().chain(&self.before);
+    fn encrypted(&self) -> Vec<u8> {
+        let keys = [&self.wrapping, &self.terms, &self.ids].into_iter().chain(&self.previous);
         let keys: Zeroizing<Vec<u8>> =
             Zeroizing::new(keys.flat_map(|key| key.iter().copied()).collect());
-        self.seal.seal(RING, &keys)
+        self.cipher.encrypt(RING, &keys)
     }
 
     /// Wraps the key of the record or file with this name.
     pub(super) fn wrap(&self, name: &[u8], key: &[u8; 32]) -> Vec<u8> {
-        Sealer::new(&self.wrapping).seal(name, key)
+        Cipher::new(&self.wrapping).encrypt(name, key)
     }
 
     /// Unwraps the key of a record or file; `None` if the wrapped key is damaged.
     pub(super) fn unwrap(&self, name: &[u8], wrapped: &[u8]) -> Option<Key> {
-        let open = |key: &Key| Sealer::new(key).open(name, wrapped);
-        let key = open(&self.wrapping).or_else(|| self.before.as_ref().and_then(open))?;
+        let open = |key: &Key| Cipher::new(key).decrypt(name, wrapped);
+        let key = open(&self.wrapping).or_else(|| self.previous.as_ref().and_then(open))?;
         Some(Zeroizing::new(key.as_slice().try_into().ok()?))
     }
 
@@ -88,18 +88,18 @@ impl Ring {
     }
 }
 
-fn sealer(key: &[u8; 32]) -> Sealer {
-    Sealer::new(&derive(key, "precinto/vault-ring"))
+fn ring_cipher(key: &[u8; 32]) -> Cipher {
+    Cipher::new(&derive(key, "precinto/vault-ring"))
 }
 
 /// Loads the ring of a vault, or creates and stores one if there is none.
 pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
     match db.get(RING)? {
-        Some(sealed) => Ring::open(key, &sealed).ok_or(VaultError::WrongKey),
+        Some(encrypted) => Ring::open(key, &encrypted).ok_or(VaultError::WrongKey),
         None => {
             let ring = Ring::new(key);
             let mut batch = WriteBatch::default();
-            batch.put(RING, ring.sealed());
+            batch.put(RING, ring.encrypted());
             batch.put(ID_KEYS, []);
             db.write_opt(batch, Synced)?;
             Ok(ring)
@@ -115,20 +115,20 @@ impl Vault {
     /// [`VaultError::SameKey`], [`VaultError::Rewrapping`], [`VaultError::Storage`].
     pub fn rotate(&self, key: &[u8; 32]) -> Result<(), VaultError> {
         let mut ring = self.ring.write();
-        if Ring::open(key, &ring.sealed()).is_some() {
+        if Ring::open(key, &ring.encrypted()).is_some() {
             return Err(VaultError::SameKey);
         }
-        if ring.before.is_some() {
+        if ring.previous.is_some() {
             return Err(VaultError::Rewrapping);
         }
         let next = Ring {
-            seal: sealer(key),
+            cipher: ring_cipher(key),
             wrapping: Zeroizing::new(random()),
-            before: Some(ring.wrapping.clone()),
+            previous: Some(ring.wrapping.clone()),
             terms: ring.terms.clone(),
             ids: ring.ids.clone(),
         };
-        self.db.put_opt(RING, next.sealed(), Synced)?;
+        self.db.put_opt(RING, next.encrypted(), Synced)?;
         *ring = next;
         Ok(())
     }
@@ -140,14 +140,14 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn rewrap(&self) -> Result<usize, VaultError> {
-        if self.ring.read().before.is_none() {
+        if self.ring.read().previous.is_none() {
             return Ok(0);
         }
         let mut from = Vec::new();
         let mut count = 0;
         loop {
             let mode = IteratorMode::From(&from, Direction::Forward);
-            let rows = self.db.iterator_cf(self.table(KEYS), mode).take(REWRAPPED_AT_ONCE);
+            let rows = self.db.iterator_cf(self.table(KEYS), mode).take(REWRAP_BATCH);
             let names = rows.map(|row| Ok(row?.0)).collect::<Result<Vec<_>, VaultError>>()?;
             let Some(last) = names.last() else { break };
             from = [&last[..], &[0]].concat();
@@ -156,11 +156,11 @@ impl Vault {
         }
         {
             let mut ring = self.ring.write();
-            let before = ring.before.take();
+            let previous = ring.previous.take();
             let mut batch = WriteBatch::default();
-            batch.put(RING, ring.sealed());
+            batch.put(RING, ring.encrypted());
             if let Err(error) = self.write_erasure(batch) {
-                ring.before = before;
+                ring.previous = previous;
                 return Err(error);
             }
         }
@@ -184,12 +184,12 @@ impl Vault {
     }
 
     /// Returns the cipher of a record or file; `None` if no key has this name.
-    pub(super) fn key(&self, name: &Hash) -> Result<Option<Sealer>, VaultError> {
+    pub(super) fn key(&self, name: &Hash) -> Result<Option<Cipher>, VaultError> {
         let ring = self.ring.read();
         let Some(wrapped) = self.db.get_cf(self.table(KEYS), name.as_bytes())? else {
             return Ok(None);
         };
         let key = ring.unwrap(name.as_bytes(), &wrapped).ok_or(VaultError::Damaged(*name))?;
-        Ok(Some(Sealer::new(&key)))
+        Ok(Some(Cipher::new(&key)))
     }
 }

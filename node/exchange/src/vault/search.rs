@@ -5,7 +5,7 @@ use rocksdb::{DBIterator, Direction, IteratorMode, ReadOptions};
 
 use super::{
     Entry, RECORDS, TERMS, Vault, VaultError,
-    index::{self, Place, TOKEN_BYTES, record_term},
+    index::{self, IndexPosition, TOKEN_BYTES, record_term},
 };
 
 /// Maximum number of records in one page of results.
@@ -27,7 +27,7 @@ pub struct Search {
     /// Latest record time, inclusive.
     pub until_ms: u64,
     /// Cursor: the search continues after this position.
-    pub after: Option<Place>,
+    pub after: Option<IndexPosition>,
     /// Maximum number of results: 1 to [`MAX_FOUND`].
     pub limit: usize,
     /// Whether the order is reversed.
@@ -37,11 +37,11 @@ pub struct Search {
 /// A page of records, newest first unless the search reverses the order. It may include records
 /// that are not on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Found {
+pub struct SearchPage {
     /// The commitments of the records.
     pub commitments: Vec<Hash>,
     /// Cursor for the next page; `None` if there are no more results.
-    pub next: Option<Place>,
+    pub next: Option<IndexPosition>,
 }
 
 impl Vault {
@@ -59,7 +59,7 @@ impl Vault {
         let token = self.index.token(kind, &record_term(member, id));
         let mut versions = Vec::new();
         for item in self.scan(&token, &token) {
-            for commitment in self.at(index::place(&item?.0)?)? {
+            for commitment in self.at(index::position(&item?.0)?)? {
                 // Skip other records that share the position: the caller may be about to erase the
                 // results.
                 match self.get(&commitment) {
@@ -76,17 +76,17 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn find(&self, search: &Search) -> Result<Found, VaultError> {
+    pub fn find(&self, search: &Search) -> Result<SearchPage, VaultError> {
         let mut commitments = Vec::new();
-        let next = self.each_match(search, |place| {
-            match self.at(place) {
+        let next = self.each_match(search, |position| {
+            match self.at(position) {
                 // The damage hides which record was at this position.
                 Err(error) if error.is_damage() => {}
                 here => commitments.extend(here?),
             }
             Ok(commitments.len())
         })?;
-        Ok(Found { commitments, next })
+        Ok(SearchPage { commitments, next })
     }
 
     /// Like [`Vault::find`], but reads only the index. Returns the positions for
@@ -94,60 +94,64 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn places(&self, search: &Search) -> Result<(Vec<Place>, Option<Place>), VaultError> {
-        let mut places = Vec::new();
-        let next = self.each_match(search, |place| {
-            places.push(place);
-            Ok(places.len())
+    pub fn positions(
+        &self,
+        search: &Search,
+    ) -> Result<(Vec<IndexPosition>, Option<IndexPosition>), VaultError> {
+        let mut positions = Vec::new();
+        let next = self.each_match(search, |position| {
+            positions.push(position);
+            Ok(positions.len())
         })?;
-        Ok((places, next))
+        Ok((positions, next))
     }
 
-    /// Like [`Vault::places`], for the records that have all terms of any of the `lookups` instead
-    /// of [`Search::terms`].
+    /// Like [`Vault::positions`], for the records that have all terms of any of the `lookups`
+    /// instead of [`Search::terms`].
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn places_of_any(
+    pub fn positions_of_any(
         &self,
         search: &Search,
         lookups: &[Vec<String>],
-    ) -> Result<(Vec<Place>, Option<Place>), VaultError> {
-        let order = |place: &Place| match search.oldest_first {
-            true => (place.time_ms, !u64::from_be_bytes(place.head)),
-            false => (!place.time_ms, u64::from_be_bytes(place.head)),
+    ) -> Result<(Vec<IndexPosition>, Option<IndexPosition>), VaultError> {
+        let order = |position: &IndexPosition| match search.oldest_first {
+            true => (position.time_ms, !u64::from_be_bytes(position.head)),
+            false => (!position.time_ms, u64::from_be_bytes(position.head)),
         };
-        let mut places = Vec::new();
+        let mut positions = Vec::new();
         let mut ends = Vec::new();
         for terms in lookups {
-            let (found, end) = self.places(&Search { terms: terms.clone(), ..search.clone() })?;
-            places.extend(found);
+            let (found, end) =
+                self.positions(&Search { terms: terms.clone(), ..search.clone() })?;
+            positions.extend(found);
             ends.extend(end);
         }
-        places.sort_unstable_by_key(order);
-        places.dedup();
+        positions.sort_unstable_by_key(order);
+        positions.dedup();
         // The page ends where it is full, or where the first lookup stopped.
-        ends.extend(places.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
+        ends.extend(positions.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
         let next = ends.into_iter().min_by_key(order);
-        places.retain(|it| next.is_none_or(|end| order(it) <= order(&end)));
-        Ok((places, next))
+        positions.retain(|it| next.is_none_or(|end| order(it) <= order(&end)));
+        Ok((positions, next))
     }
 
-    /// Passes the matching positions to `see`, which returns the number of results so far. Returns
-    /// [`Found::next`].
+    /// Passes the matching positions to `visit`, which returns the number of results so far.
+    /// Returns [`SearchPage::next`].
     fn each_match(
         &self,
         search: &Search,
-        mut see: impl FnMut(Place) -> Result<usize, VaultError>,
-    ) -> Result<Option<Place>, VaultError> {
+        mut visit: impl FnMut(IndexPosition) -> Result<usize, VaultError>,
+    ) -> Result<Option<IndexPosition>, VaultError> {
         let mut tokens: Vec<_> =
             search.terms.iter().map(|term| self.index.token(&search.kind, term)).collect();
         if tokens.is_empty() {
             tokens.push(self.index.token(&search.kind, ""));
         }
         let (first, others) = tokens.split_first().expect("there is one at least");
-        let newest = Place { time_ms: search.until_ms, head: [0; 8] };
-        let oldest = Place { time_ms: search.from_ms, head: [0xff; 8] };
+        let newest = IndexPosition { time_ms: search.until_ms, head: [0; 8] };
+        let oldest = IndexPosition { time_ms: search.from_ms, head: [0xff; 8] };
         let rows = match (search.oldest_first, search.after) {
             (false, Some(after)) => self.scan(first, &index::key_after(first, &after)),
             (false, None) => self.scan(first, &index::key(first, &newest)),
@@ -155,30 +159,33 @@ impl Vault {
             (true, None) => self.scan_back(first, index::key_after(first, &oldest)),
         };
         for (step, item) in rows.enumerate() {
-            let place = index::place(&item?.0)?;
+            let position = index::position(&item?.0)?;
             let is_past_end = match search.oldest_first {
-                true => place.time_ms > search.until_ms,
-                false => place.time_ms < search.from_ms,
+                true => position.time_ms > search.until_ms,
+                false => position.time_ms < search.from_ms,
             };
             if is_past_end {
                 return Ok(None);
             }
             let mut has_all = true;
             for token in others {
-                let key = index::key(token, &place);
+                let key = index::key(token, &position);
                 has_all = has_all && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
             }
-            let is_full = has_all && see(place)? >= search.limit.clamp(1, MAX_FOUND);
+            let is_full = has_all && visit(position)? >= search.limit.clamp(1, MAX_FOUND);
             if is_full || step + 1 >= MAX_STEPS {
-                return Ok(Some(place));
+                return Ok(Some(position));
             }
         }
         Ok(None)
     }
 
-    /// Returns the commitments at a position: usually one, unless they collide as [`Place`]
+    /// Returns the commitments at a position: usually one, unless they collide as [`IndexPosition`]
     /// describes.
-    pub(super) fn at(&self, Place { head, .. }: Place) -> Result<Vec<Hash>, VaultError> {
+    pub(super) fn at(
+        &self,
+        IndexPosition { head, .. }: IndexPosition,
+    ) -> Result<Vec<Hash>, VaultError> {
         let from = IteratorMode::From(&head, Direction::Forward);
         let mut commitments = Vec::new();
         for row in self.db.iterator_cf(self.table(RECORDS), from) {
@@ -208,7 +215,7 @@ impl Vault {
     /// Iterates over a token's index rows, starting at the key `from`.
     fn scan(&self, token: &[u8; TOKEN_BYTES], from: &[u8]) -> DBIterator<'_> {
         let mut options = ReadOptions::default();
-        let last = Place { time_ms: 0, head: [0xff; 8] };
+        let last = IndexPosition { time_ms: 0, head: [0xff; 8] };
         options.set_iterate_upper_bound(index::key_after(token, &last));
         let mode = IteratorMode::From(from, Direction::Forward);
         self.db.iterator_cf_opt(self.table(TERMS), options, mode)

@@ -30,7 +30,7 @@ use precinto_protocol::{
 };
 
 use super::*;
-use crate::{Answer, Receipt, Release, Wanted};
+use crate::{DeliveryAck, DeliveryEntry, ReceivedAck, VersionRef};
 
 const KEY: [u8; 32] = [7; 32];
 
@@ -88,7 +88,7 @@ fn one_proposal_about_a_record_waits_until_it_is_decided() {
     let by = OnBehalf { pseudonym: [1; 16], role: Role::Inspector };
     let proposal = |record_type, id, commitment| {
         let record =
-            Wanted { record_type, id: RecordId([id; 16]), commitment: Hash([commitment; 32]) };
+            VersionRef { record_type, id: RecordId([id; 16]), commitment: Hash([commitment; 32]) };
         Proposal {
             record,
             withdrawal: None,
@@ -207,8 +207,8 @@ proptest! {
     }
 }
 
-fn wanted(number: u8) -> Wanted {
-    Wanted {
+fn wanted(number: u8) -> VersionRef {
+    VersionRef {
         record_type: RecordType::ControlResult,
         id: RecordId([number; 16]),
         commitment: Hash([number; 32]),
@@ -218,7 +218,7 @@ fn wanted(number: u8) -> Wanted {
 #[test]
 fn an_owner_knows_who_has_a_record_and_what_became_of_it() {
     let (_directory, vault) = new_vault();
-    let release = |number, member: &str| Release {
+    let release = |number, member: &str| DeliveryEntry {
         record: wanted(number),
         member: member.into(),
         node: 2,
@@ -229,18 +229,20 @@ fn an_owner_knows_who_has_a_record_and_what_became_of_it() {
     let mut given = [release(1, "br-rfb"), release(1, "br-rfb"), release(2, "br-rfb")];
     // Another node of the same member has its own copy, and acknowledges it separately.
     given[1].node = 7;
-    vault.note_given(&given).unwrap();
-    let receipt = |number, fault: Option<&str>| Receipt {
+    vault.record_deliveries(&given).unwrap();
+    let receipt = |number, fault: Option<&str>| DeliveryAck {
         record: wanted(number),
         fault: fault.map(str::to_owned),
     };
     // Acknowledgements of an undelivered record and of an older version have no effect.
-    let older = Receipt { record: Wanted { commitment: Hash::ZERO, ..wanted(2) }, fault: None };
+    let older =
+        DeliveryAck { record: VersionRef { commitment: Hash::ZERO, ..wanted(2) }, fault: None };
     let receipts = vec![receipt(1, Some("wrong-commitment")), receipt(3, None), older];
-    vault.note_answers((&"br-rfb".into(), 2), receipts, 5).unwrap();
+    vault.record_acks((&"br-rfb".into(), 2), receipts, 5).unwrap();
 
     let fault = Some("wrong-commitment".to_owned());
-    let answered = Release { answer: Some(Answer { fault, heard_ms: 5 }), ..given[0].clone() };
+    let answered =
+        DeliveryEntry { answer: Some(ReceivedAck { fault, received_ms: 5 }), ..given[0].clone() };
     let holders = vault.holders(RecordType::ControlResult, &RecordId([1; 16])).unwrap();
     assert_eq!(holders, [answered, given[1].clone()]);
 }
@@ -251,14 +253,16 @@ fn receipts_are_kept_until_their_owner_has_heard_them() {
     let owner = "br".to_owned();
     let other = "br-rfb".to_owned();
     let fault = |number| (number == 2).then(|| "wrong-commitment".to_owned());
-    let receipts = [1, 2].map(|it| Receipt { record: wanted(it), fault: fault(it) });
+    let receipts = [1, 2].map(|it| DeliveryAck { record: wanted(it), fault: fault(it) });
     let entry = Entry { member: owner.clone(), ..entry(1, 5, &[]) };
-    vault.take(&owner, std::slice::from_ref(&entry), &receipts, 7).unwrap();
-    vault.take(&other, &[], &[Receipt { record: wanted(3), fault: None }], 8).unwrap();
+    vault.store_received(&owner, std::slice::from_ref(&entry), &receipts, 7).unwrap();
+    vault
+        .store_received(&other, &[], &[DeliveryAck { record: wanted(3), fault: None }], 8)
+        .unwrap();
     assert!(vault.has(&entry.commitment).unwrap());
     assert_eq!(vault.receipts(&owner, 1).unwrap(), receipts[..1]);
     assert_eq!(vault.receipts(&other, 9).unwrap().len(), 1);
-    vault.forget_receipts(&owner, &receipts[..1]).unwrap();
+    vault.remove_acks(&owner, &receipts[..1]).unwrap();
     assert_eq!(vault.receipts(&owner, 9).unwrap(), receipts[1..]);
     let arrived = |from| -> Vec<_> {
         let arrivals = vault.arrivals(from, 9).unwrap();
@@ -274,13 +278,13 @@ fn receipts_are_kept_until_their_owner_has_heard_them() {
 fn a_node_that_was_given_a_vault_says_that_it_has_what_is_in_it() {
     let (_directory, vault) = new_vault();
     let owner = "br-rfb".to_owned();
-    let receipts = [1, 2].map(|it| Receipt { record: wanted(it), fault: None });
-    vault.take(&owner, &[entry(1, 5, &[])], &receipts, 7).unwrap();
+    let receipts = [1, 2].map(|it| DeliveryAck { record: wanted(it), fault: None });
+    vault.store_received(&owner, &[entry(1, 5, &[])], &receipts, 7).unwrap();
     let told = |node| {
-        vault.owe_receipts(node).unwrap();
-        let owed = vault.receipts(&owner, 9).unwrap();
-        vault.forget_receipts(&owner, &owed).unwrap();
-        owed
+        vault.queue_all_acks(node).unwrap();
+        let pending_acks = vault.receipts(&owner, 9).unwrap();
+        vault.remove_acks(&owner, &pending_acks).unwrap();
+        pending_acks
     };
     assert_eq!(told(2), receipts);
     assert_eq!(told(2), []);
@@ -395,28 +399,28 @@ fn what_was_read_is_in_one_list_and_the_lists_are_there_after_a_restart() {
     let [owner, other] = ["br", "br-rfb"].map(str::to_owned);
     let owners = BTreeSet::from([owner.clone(), other.clone()]);
     let open = |vault: &Vault, until_ms, root, owner| {
-        let told = vault.list(until_ms, owner).unwrap().unwrap();
+        let told = vault.report_for(until_ms, owner).unwrap().unwrap();
         told.open(owner, &root).unwrap().reads
     };
     let read = (owner.clone(), reads(1, 1));
-    vault.note_reads(&[read.clone(), (owner.clone(), reads(2, 1))], 5).unwrap();
-    vault.note_reads(std::slice::from_ref(&read), 6).unwrap();
-    let first = vault.list_reads(1_000, &owners).unwrap();
+    vault.record_reads(&[read.clone(), (owner.clone(), reads(2, 1))], 5).unwrap();
+    vault.record_reads(std::slice::from_ref(&read), 6).unwrap();
+    let first = vault.build_reports(1_000, &owners).unwrap();
     assert_eq!(open(&vault, 1_000, first, &owner), [reads(1, 2), reads(2, 1)]);
     assert_eq!(open(&vault, 1_000, first, &other), []);
 
-    vault.note_reads(&[read], 7).unwrap();
-    let second = vault.list_reads(2_000, &owners).unwrap();
+    vault.record_reads(&[read], 7).unwrap();
+    let second = vault.build_reports(2_000, &owners).unwrap();
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    assert_eq!(vault.newest_lists().unwrap(), Some((2_000, second)));
+    assert_eq!(vault.newest_reports().unwrap(), Some((2_000, second)));
     assert_eq!(open(&vault, 1_000, first, &owner).len(), 2);
     assert_eq!(open(&vault, 2_000, second, &owner), [reads(1, 1)], "the others were told before");
 
     const MONTH_MS: u64 = 30 * 24 * 60 * 60 * 1000;
-    vault.list_reads(2_000 + MONTH_MS, &owners).unwrap();
-    assert_eq!(vault.list(1_000, &owner).unwrap(), None);
-    assert!(vault.list(2_000, &owner).unwrap().is_some());
+    vault.build_reports(2_000 + MONTH_MS, &owners).unwrap();
+    assert_eq!(vault.report_for(1_000, &owner).unwrap(), None);
+    assert!(vault.report_for(2_000, &owner).unwrap().is_some());
 }
 
 #[test]
@@ -424,7 +428,7 @@ fn an_owner_finds_who_read_a_record_that_it_has_given() {
     let (_directory, vault) = new_vault();
     let member = "br-rfb".to_owned();
     let node = 7;
-    let given = Release {
+    let given = DeliveryEntry {
         record: wanted(1),
         member: member.clone(),
         node,
@@ -432,25 +436,25 @@ fn an_owner_finds_who_read_a_record_that_it_has_given() {
         given_ms: 1,
         answer: None,
     };
-    vault.note_given(&[given]).unwrap();
-    let mut teller = Teller::new(4);
+    vault.record_deliveries(&[given]).unwrap();
+    let mut progress = ReportProgress::new(4);
     for until_ms in [1_000, 2_000] {
         let read = vec![reads(1, 3), reads(2, 1)];
         let list = ReadingList { salt: [0; 32], reads: read.clone() };
         let lists = BTreeMap::from([("uy-dna".into(), list)]);
         let (root, told) = reading::tell(&lists);
-        let heard = Heard {
+        let report = ReceivedReport {
             member: member.clone(),
             reading: Reading { node, until_ms, root },
             transaction: TransactionId(Hash([until_ms as u8; 32])),
             list: told[0].1.clone(),
         };
-        assert!(!teller.told(until_ms, &read));
-        vault.hear(&teller, &heard, read).unwrap();
-        assert_eq!(vault.heard(&heard.transaction).unwrap(), Some(heard));
+        assert!(!progress.add_report(until_ms, &read));
+        vault.store_report(&progress, &report, read).unwrap();
+        assert_eq!(vault.received_report(&report.transaction).unwrap(), Some(report));
     }
-    let teller = vault.teller(node).unwrap().unwrap();
-    assert_eq!((teller.asked, teller.untold, teller.told_ms), (6, 0, 2_000));
+    let progress = vault.report_progress(node).unwrap().unwrap();
+    assert_eq!((progress.requested, progress.unreported, progress.reported_ms), (6, 0, 2_000));
     let readers = |record, node| -> Vec<_> {
         let id = RecordId([record; 16]);
         let found = vault.readers(RecordType::ControlResult, &id, (&member, node)).unwrap();
@@ -462,8 +466,8 @@ fn an_owner_finds_who_read_a_record_that_it_has_given() {
 
 #[test]
 fn far_more_reads_than_usual_are_noticed_until_they_are_usual() {
-    let mut teller = Teller::default();
-    let mut is_noticed = |count| teller.told(1, &[reads(1, count)]);
+    let mut progress = ReportProgress::default();
+    let mut is_noticed = |count| progress.add_report(1, &[reads(1, count)]);
     assert!(!is_noticed(1_000), "too few to matter");
     assert!((0..50).all(|_| !is_noticed(1_000)));
     assert!(is_noticed(20_000));
@@ -471,7 +475,7 @@ fn far_more_reads_than_usual_are_noticed_until_they_are_usual() {
 }
 
 #[test]
-fn all_that_is_here_of_a_record_is_found_and_what_was_given_for_a_time_ends() {
+fn all_stored_versions_are_found_and_copies_expire() {
     let (_directory, vault) = new_vault();
     let first = entry(1, 5, &[]);
     let attempt = Entry { commitment: Hash([2; 32]), keep_until_ms: Some(9), ..first.clone() };
@@ -480,7 +484,7 @@ fn all_that_is_here_of_a_record_is_found_and_what_was_given_for_a_time_ends() {
     assert_eq!(versions(), [first.commitment, attempt.commitment]);
     let ended = |now_ms| {
         let mut ended = Vec::new();
-        vault.each_ended(now_ms, 9, |it| ended.push(it.commitment)).unwrap();
+        vault.each_expired(now_ms, 9, |it| ended.push(it.commitment)).unwrap();
         ended
     };
     assert_eq!(ended(8), []);

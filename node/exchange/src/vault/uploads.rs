@@ -17,7 +17,7 @@ const EXPIRING_SINCE: &[u8] = b"uploads-since";
 impl Vault {
     /// Iterates over the files that no stored document refers to, starting after the digest
     /// `after`. An item may be a [`VaultError::Storage`].
-    pub fn unnamed_files(
+    pub fn unreferenced_files(
         &self,
         after: Option<Hash>,
     ) -> impl Iterator<Item = Result<Hash, VaultError>> {
@@ -65,8 +65,8 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
-    pub fn remove_unnamed(&self, file: &Hash) -> Result<bool, VaultError> {
-        let _held = self.references.lock();
+    pub fn remove_unreferenced(&self, file: &Hash) -> Result<bool, VaultError> {
+        let _guard = self.references.lock();
         if self.is_referred_to(file, &[])? || self.file(file)?.is_none() {
             return Ok(false);
         }

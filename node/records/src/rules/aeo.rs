@@ -1,13 +1,13 @@
 //! Rules of operators' details.
 
 use crate::{
-    place::Place,
+    json_node::JsonNode,
     problem::{Fault, Problems},
 };
 
 /// Checks that the first name is the legal name. Authorizations are issued to that name, and
 /// partners show it beside the authorization number.
-pub(super) fn check(record: &Place<'_>, problems: &mut Problems) {
+pub(super) fn check(record: &JsonNode<'_>, problems: &mut Problems) {
     let first = record.entries("names").next();
     if let Some(first) = first.filter(|it| it.text("kind").is_some_and(|kind| kind != "legal")) {
         problems.add(

@@ -8,12 +8,12 @@ use super::{
 };
 use crate::{
     decimal,
-    place::Place,
+    json_node::JsonNode,
     problem::{Fault, Problems, quoted},
 };
 
-pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
-    let images: Vec<Place<'_>> = record.entries("images").collect();
+pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
+    let images: Vec<JsonNode<'_>> = record.entries("images").collect();
     for annotation in record.entries("annotations") {
         let index = annotation.number("image").and_then(|index| usize::try_from(index).ok());
         match index.map(|index| images.get(index)) {
@@ -33,7 +33,7 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
 }
 
 /// Checks that a list of answers has each annotator once, because the review counts its entries.
-fn check_answers(record: &Place<'_>, problems: &mut Problems) {
+fn check_answers(record: &JsonNode<'_>, problems: &mut Problems) {
     if record.field("answers").is_none() {
         return;
     }
@@ -46,13 +46,14 @@ fn check_answers(record: &Place<'_>, problems: &mut Problems) {
     }
 }
 
-fn check_shape(annotation: &Place<'_>, image: &Place<'_>, problems: &mut Problems) {
+fn check_shape(annotation: &JsonNode<'_>, image: &JsonNode<'_>, problems: &mut Problems) {
     let Some(shape) = annotation.field("shape") else { return };
     let sides = image.number("width").zip(image.number("height"));
     let Some((width, height)) = sides else { return };
-    let inside = |x: u128, y: u128| x <= decimal::whole(width) && y <= decimal::whole(height);
+    let inside =
+        |x: u128, y: u128| x <= decimal::from_integer(width) && y <= decimal::from_integer(height);
     let outside = format!("is outside the image, which is {width} by {height} pixels");
-    let corner = |place: &Place<'_>| number(place, "x").zip(number(place, "y"));
+    let corner = |node: &JsonNode<'_>| number(node, "x").zip(number(node, "y"));
     if let Some(a_box) = shape.field("box") {
         check_positive(&a_box, "width", problems);
         check_positive(&a_box, "height", problems);
@@ -63,7 +64,7 @@ fn check_shape(annotation: &Place<'_>, image: &Place<'_>, problems: &mut Problem
             problems.add(a_box.pointer, Fault::OutsideImage, outside.as_str());
         }
     }
-    let points: Vec<Place<'_>> = shape.entries("polygon").collect();
+    let points: Vec<JsonNode<'_>> = shape.entries("polygon").collect();
     let mut corners = Vec::new();
     for point in &points {
         match corner(point) {
@@ -94,11 +95,11 @@ fn are_on_one_line(points: &[(i128, i128)]) -> bool {
 /// Checks that the consensus and the adjudication refer to existing annotations and agree with
 /// their review status. Also checks the adjudication's time, and that its author wrote no contested
 /// annotation.
-fn check_consensus(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
+fn check_consensus(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     let ids = check_unique(record.entries("annotations"), "id", problems);
     let by_id = record.entries("annotations").filter_map(|it| Some((it.text("id")?, it)));
-    let by_id: BTreeMap<&str, Place<'_>> = by_id.collect();
-    let annotation = |id: &Place<'_>| by_id.get(id.value.as_str()?);
+    let by_id: BTreeMap<&str, JsonNode<'_>> = by_id.collect();
+    let annotation = |id: &JsonNode<'_>| by_id.get(id.value.as_str()?);
     for id in record.entries("consensus") {
         if annotation(&id).is_some_and(|it| it.text("review") == Some("rejected")) {
             problems.add(id.pointer.as_str(), Fault::Contradiction, "this annotation was rejected");

@@ -8,7 +8,7 @@ use precinto_protocol::records::{Category, Finding};
 use super::{check_known, check_times, check_unique};
 use crate::{
     facts::finding,
-    place::Place,
+    json_node::JsonNode,
     problem::{Fault, Problems, quoted},
     tables::CATEGORIES,
 };
@@ -26,7 +26,7 @@ const CONSEQUENCES: [&str; 6] =
 /// Declared fields whose `found` value has the same format, so that the two can be compared.
 const COMPARABLE: [&str; 5] = ["hs", "national_code", "description", "origin", "net_mass"];
 
-pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
+pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     check_times(record, "controlled", now_ms, problems);
     match record.text("result").and_then(finding) {
         Some(finding @ (Finding::Conforming | Finding::NotVerified)) => {
@@ -54,7 +54,7 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
 
 /// Checks a result that reports a discrepancy: it lists at least one irregularity, and only minor
 /// ones if the result is minor.
-fn check_irregular(record: &Place<'_>, finding: Finding, problems: &mut Problems) {
+fn check_irregular(record: &JsonNode<'_>, finding: Finding, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     if record.entries("irregularities").next().is_none() {
         let hint = format!("missing: result {result} requires at least one irregularity");
@@ -70,14 +70,14 @@ fn check_irregular(record: &Place<'_>, finding: Finding, problems: &mut Problems
 }
 
 /// Checks a result that reports no irregularity: no other field may state or imply one.
-fn check_regular(record: &Place<'_>, problems: &mut Problems) {
+fn check_regular(record: &JsonNode<'_>, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     let irregularities = record.field("irregularities");
     let irregularities =
         irregularities.filter(|it| it.value.as_array().is_some_and(|it| !it.is_empty()));
     let wrong = verdicts(record).filter(|it| it.text("verdict") == Some("wrong"));
     let is_consequence =
-        |it: &Place<'_>| it.value.as_str().is_some_and(|it| CONSEQUENCES.contains(&it));
+        |it: &JsonNode<'_>| it.value.as_str().is_some_and(|it| CONSEQUENCES.contains(&it));
     let contradicting = irregularities
         .into_iter()
         .chain(record.entries("measures").filter(is_consequence))
@@ -93,7 +93,7 @@ fn check_regular(record: &Place<'_>, problems: &mut Problems) {
 
 /// Checks a result that reports goods as declared: it needs a physical control, and no seal may be
 /// broken or missing.
-fn check_conforming(record: &Place<'_>, problems: &mut Problems) {
+fn check_conforming(record: &JsonNode<'_>, problems: &mut Problems) {
     if !has_control(record, PHYSICAL) {
         let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";
         problems.add(record.at("controls"), Fault::Contradiction, hint);
@@ -104,13 +104,13 @@ fn check_conforming(record: &Place<'_>, problems: &mut Problems) {
     }
 }
 
-fn has_control(record: &Place<'_>, types: &[&str]) -> bool {
+fn has_control(record: &JsonNode<'_>, types: &[&str]) -> bool {
     let mut controls = record.entries("controls").filter_map(|it| it.value.as_str());
     controls.any(|control| types.contains(&control))
 }
 
 /// Checks that the listed controls support the author's method.
-fn check_method(record: &Place<'_>, problems: &mut Problems) {
+fn check_method(record: &JsonNode<'_>, problems: &mut Problems) {
     let Some(author) = record.field("author") else { return };
     let (needed, what) = match author.text("method") {
         Some("goods" | "laboratory") => (PHYSICAL, "a control of the goods (40 to 45)"),
@@ -123,7 +123,7 @@ fn check_method(record: &Place<'_>, problems: &mut Problems) {
     }
 }
 
-fn check_lines(record: &Place<'_>, problems: &mut Problems) {
+fn check_lines(record: &JsonNode<'_>, problems: &mut Problems) {
     let lines = check_unique(record.entries("lines"), "line", problems);
     let suspicions = record.field("selection").map(|it| it.entries("suspicions"));
     for entry in record.entries("irregularities").chain(suspicions.into_iter().flatten()) {
@@ -133,7 +133,7 @@ fn check_lines(record: &Place<'_>, problems: &mut Problems) {
         let Some(checked) = line.field("checked") else { continue };
         for name in COMPARABLE {
             let found = checked.field(name).and_then(|it| it.field("found"));
-            let same = |it: &Place<'_>| line.value.get(name) == Some(it.value);
+            let same = |it: &JsonNode<'_>| line.value.get(name) == Some(it.value);
             if let Some(found) = found.filter(same) {
                 let hint = "equals the declared value, so the declaration was correct";
                 problems.add(found.pointer, Fault::Contradiction, hint);
@@ -143,7 +143,7 @@ fn check_lines(record: &Place<'_>, problems: &mut Problems) {
 }
 
 /// Returns the verdicts on the fields of all lines.
-fn verdicts<'r>(record: &Place<'r>) -> impl Iterator<Item = Place<'r>> {
+fn verdicts<'r>(record: &JsonNode<'r>) -> impl Iterator<Item = JsonNode<'r>> {
     let checked = record.entries("lines").filter_map(|line| line.field("checked"));
     checked.flat_map(|checked| {
         let names = checked.value.as_object().into_iter().flat_map(|fields| fields.keys());
@@ -153,7 +153,7 @@ fn verdicts<'r>(record: &Place<'r>) -> impl Iterator<Item = Place<'r>> {
 
 /// Checks that a suspicion is marked `right` if and only if the suspected type is among the
 /// irregularities.
-fn check_suspicions(record: &Place<'_>, problems: &mut Problems) {
+fn check_suspicions(record: &JsonNode<'_>, problems: &mut Problems) {
     // Line numbers by irregularity type. `None` means that an irregularity names no line.
     let mut irregularities = BTreeMap::<&str, BTreeSet<Option<u64>>>::new();
     for it in record.entries("irregularities") {

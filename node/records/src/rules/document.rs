@@ -4,11 +4,11 @@ use precinto_protocol::aeo::{DAY_MS, Date};
 
 use super::check_unique;
 use crate::{
-    place::Place,
+    json_node::JsonNode,
     problem::{Fault, Problems},
 };
 
-pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
+pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     let date = |name| record.text(name).and_then(Date::parse);
     // Allow one more day, because eastern time zones are up to 14 hours ahead of UTC.
     if date("issued").is_some_and(|issued| issued > Date::of_ms(now_ms.saturating_add(DAY_MS))) {

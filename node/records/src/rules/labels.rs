@@ -1,10 +1,11 @@
 //! Rules of labels: each must be in the published taxonomy that the record names.
 
 use crate::{
-    MAX_PROBLEMS, nearest,
-    place::Place,
+    MAX_PROBLEMS,
+    json_node::JsonNode,
+    nearest,
     problem::{Fault, Problems, quoted},
-    tables::InForce,
+    tables::TablesInForce,
 };
 
 /// Maximum length of a label, in bytes. The schema stage already reports longer labels.
@@ -17,7 +18,7 @@ const MAX_COMPARED: usize = 1000;
 /// Maximum number of labels that a hint lists.
 const MAX_LISTED: usize = 20;
 
-pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Problems) {
+pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems: &mut Problems) {
     let Some(taxonomy) = record.field("taxonomy") else { return };
     let named = taxonomy.text("table").zip(taxonomy.text("version"));
     let Some((table, version)) = named else { return };
@@ -37,14 +38,14 @@ pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Pro
     let written = record.entries("annotations").filter_map(|it| Some((it.text("label")?, it)));
     let unknown = written.filter(|(it, _)| it.len() <= MAX_BYTES && !labels.contains(*it));
     for (label, annotation) in unknown.take(MAX_PROBLEMS) {
-        let instead = instead(label, &known);
-        let hint = format!("{} is not a label of {table} {version}; {instead}", quoted(label));
+        let advice = advice(label, &known);
+        let hint = format!("{} is not a label of {table} {version}; {advice}", quoted(label));
         problems.add(annotation.at("label"), Fault::UnknownCode, hint);
     }
 }
 
 /// Returns advice for an unknown label: similar labels, all labels, or how to download them.
-fn instead(label: &str, known: &[&str]) -> String {
+fn advice(label: &str, known: &[&str]) -> String {
     let near = if known.len() <= MAX_COMPARED { nearest(label, known) } else { Vec::new() };
     if !near.is_empty() {
         format!("did you mean {}?", near.join(" or "))

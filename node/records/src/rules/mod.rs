@@ -6,9 +6,9 @@
 
 mod aeo;
 mod annotations;
+mod common;
 mod control_result;
 mod document;
-mod everywhere;
 mod labels;
 mod reference_data;
 mod units;
@@ -18,27 +18,27 @@ use std::collections::BTreeSet;
 use precinto_protocol::{aeo::Scheme, records::Month};
 use serde_json::Value;
 
-pub(crate) use self::everywhere::{HS_EDITIONS, Normalize};
+pub(crate) use self::common::{HS_EDITIONS, Normalize};
 use crate::{
     RecordType,
-    place::Place,
+    json_node::JsonNode,
     problem::{Fault, Problems, shown},
-    tables::InForce,
+    tables::TablesInForce,
     time,
 };
 
 /// Allowed clock skew between the author of a record and the validating node, in milliseconds.
-const CLOCKS_APART_MS: u64 = 5 * 60 * 1000;
+const MAX_CLOCK_SKEW_MS: u64 = 5 * 60 * 1000;
 
 pub(crate) fn check(
     record_type: RecordType,
-    record: Place<'_>,
-    tables: &InForce<'_>,
+    record: JsonNode<'_>,
+    tables: &TablesInForce<'_>,
     now_ms: u64,
     normalize: Normalize,
     problems: &mut Problems,
 ) {
-    everywhere::check(&record, tables, normalize, problems);
+    common::check(&record, tables, normalize, problems);
     match record_type {
         RecordType::ControlResult => control_result::check(&record, now_ms, problems),
         RecordType::ReferenceData => reference_data::check(&record, tables, now_ms, problems),
@@ -50,17 +50,17 @@ pub(crate) fn check(
 
 /// Checks a declaration: its identifiers, its HS codes and the numbers of its lines.
 pub(crate) fn check_declaration(
-    declaration: &Place<'_>,
-    tables: &InForce<'_>,
+    declaration: &JsonNode<'_>,
+    tables: &TablesInForce<'_>,
     problems: &mut Problems,
 ) {
-    everywhere::check(declaration, tables, Scheme::normalize_lenient, problems);
+    common::check(declaration, tables, Scheme::normalize_lenient, problems);
     check_unique(declaration.entries("lines"), "line", problems);
 }
 
 /// Checks the event time (the field named by `happened`) and the entry time. Neither may be in the
 /// future, the event must not be before 1990, and the entry must not be before the event.
-fn check_times(record: &Place<'_>, happened: &str, now_ms: u64, problems: &mut Problems) {
+fn check_times(record: &JsonNode<'_>, happened: &str, now_ms: u64, problems: &mut Problems) {
     check_past(record, happened, now_ms, problems);
     let month = record.text(happened).and_then(|time| time.get(..7)?.parse::<Month>().ok());
     if month.is_some_and(|month| month < Month::FIRST) {
@@ -71,11 +71,11 @@ fn check_times(record: &Place<'_>, happened: &str, now_ms: u64, problems: &mut P
 }
 
 /// Checks that a time is not in the future.
-fn check_past(place: &Place<'_>, name: &str, now_ms: u64, problems: &mut Problems) {
-    let time_ms = place.text(name).and_then(time::parse);
-    if time_ms.is_some_and(|time_ms| time_ms > now_ms.saturating_add(CLOCKS_APART_MS)) {
+fn check_past(node: &JsonNode<'_>, name: &str, now_ms: u64, problems: &mut Problems) {
+    let time_ms = node.text(name).and_then(time::parse);
+    if time_ms.is_some_and(|time_ms| time_ms > now_ms.saturating_add(MAX_CLOCK_SKEW_MS)) {
         problems.add(
-            place.at(name),
+            node.at(name),
             Fault::InFuture,
             "is in the future: check the date and the time zone",
         );
@@ -84,21 +84,21 @@ fn check_past(place: &Place<'_>, name: &str, now_ms: u64, problems: &mut Problem
 
 /// Checks that `time` is not before `earlier`, the value of the field `name`.
 fn check_order(
-    time: Option<Place<'_>>,
+    time: Option<JsonNode<'_>>,
     (name, earlier): (&str, Option<&str>),
     problems: &mut Problems,
 ) {
     let Some(time) = time else { return };
     let later_ms = time.value.as_str().and_then(time::parse);
     let times = later_ms.zip(earlier.and_then(time::parse));
-    if times.is_some_and(|(later_ms, earlier_ms)| later_ms + CLOCKS_APART_MS < earlier_ms) {
+    if times.is_some_and(|(later_ms, earlier_ms)| later_ms + MAX_CLOCK_SKEW_MS < earlier_ms) {
         problems.add(time.pointer, Fault::TooEarly, format!("is before {name}"));
     }
 }
 
 /// Checks that the field `name` is unique among the entries, and returns its values as JSON text.
 fn check_unique<'r>(
-    entries: impl Iterator<Item = Place<'r>>,
+    entries: impl Iterator<Item = JsonNode<'r>>,
     name: &str,
     problems: &mut Problems,
 ) -> BTreeSet<String> {
@@ -115,7 +115,7 @@ fn check_unique<'r>(
 
 /// Checks that a reference to an entry is among the values that [`check_unique`] returned.
 fn check_known(
-    reference: Option<Place<'_>>,
+    reference: Option<JsonNode<'_>>,
     known: &BTreeSet<String>,
     list: &str,
     problems: &mut Problems,

@@ -4,14 +4,14 @@
 use super::{annotations, check_times, check_unique, labels};
 use crate::{
     decimal,
-    place::Place,
+    json_node::JsonNode,
     problem::{Fault, Problems},
-    tables::InForce,
+    tables::TablesInForce,
 };
 
 pub(super) fn check(
-    record: &Place<'_>,
-    tables: &InForce<'_>,
+    record: &JsonNode<'_>,
+    tables: &TablesInForce<'_>,
     now_ms: u64,
     problems: &mut Problems,
 ) {
@@ -35,7 +35,7 @@ pub(super) fn check(
 
 /// Checks the weight and the consistency of `goods`. Found goods can be listed only if the contents
 /// were inspected or arranged, and a concealment needs an irregularity.
-fn check_goods(goods: &Place<'_>, problems: &mut Problems) {
+fn check_goods(goods: &JsonNode<'_>, problems: &mut Problems) {
     check_positive(goods, "weight", problems);
     let found = goods.field("found").filter(|it| it.value.get(0).is_some());
     if let Some(found) = found.filter(|_| goods.text("confirmed") == Some("declared-only")) {
@@ -50,13 +50,13 @@ fn check_goods(goods: &Place<'_>, problems: &mut Problems) {
 }
 
 /// Checks that a length or a weight, if present, is not 0.
-pub(super) fn check_positive(place: &Place<'_>, name: &str, problems: &mut Problems) {
-    if number(place, name) == Some(0) {
-        problems.add(place.at(name), Fault::OutOfRange, "must be greater than 0");
+pub(super) fn check_positive(node: &JsonNode<'_>, name: &str, problems: &mut Problems) {
+    if number(node, name) == Some(0) {
+        problems.add(node.at(name), Fault::OutOfRange, "must be greater than 0");
     }
 }
 
 /// Returns the value of a decimal field, in billionths.
-pub(super) fn number(place: &Place<'_>, name: &str) -> Option<u128> {
-    place.text(name).and_then(decimal::parse)
+pub(super) fn number(node: &JsonNode<'_>, name: &str) -> Option<u128> {
+    node.text(name).and_then(decimal::parse)
 }

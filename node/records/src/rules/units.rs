@@ -3,7 +3,7 @@
 //! Stored records and existing applications use such symbols, so only a published table `units`
 //! refuses them.
 
-use crate::{Fault, Problem, Record, place::Place};
+use crate::{Fault, Problem, Record, json_node::JsonNode};
 
 /// Common symbols, with the code that is probably meant.
 const SYMBOLS: [(&[&str], &str); 6] = [
@@ -25,18 +25,18 @@ impl Record {
     }
 }
 
-fn collect(place: Place<'_>, warnings: &mut Vec<Problem>) {
-    if let (Some(_), Some(unit)) = (place.text("amount"), place.text("unit"))
+fn collect(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
+    if let (Some(_), Some(unit)) = (node.text("amount"), node.text("unit"))
         && let Some((_, meant)) = SYMBOLS.iter().find(|(symbols, _)| symbols.contains(&unit))
     {
         let hint =
             format!("the unit {unit} is stored as written; you probably mean the code {meant}");
         if warnings.iter().all(|it| it.hint != hint) {
-            warnings.push(Problem { pointer: place.at("unit"), code: Fault::UnknownCode, hint });
+            warnings.push(Problem { pointer: node.at("unit"), code: Fault::UnknownCode, hint });
         }
     }
-    let fields = place.value.as_object().into_iter().flatten();
+    let fields = node.value.as_object().into_iter().flatten();
     let nested = fields.filter(|(_, it)| it.is_object() || it.is_array());
-    nested.filter_map(|(name, _)| place.field(name)).for_each(|it| collect(it, warnings));
-    place.all().for_each(|it| collect(it, warnings));
+    nested.filter_map(|(name, _)| node.field(name)).for_each(|it| collect(it, warnings));
+    node.all().for_each(|it| collect(it, warnings));
 }

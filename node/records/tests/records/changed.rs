@@ -22,7 +22,7 @@ fn collect(value: &Value, pointer: &str, found: &mut Vec<String>) {
 
 /// No value makes validation panic, and every record that passes has public facts and a reference.
 #[test]
-fn no_value_is_a_surprise() {
+fn no_replaced_value_causes_a_panic() {
     let others =
         [json!(null), json!(-1), json!("ñandú 💥"), json!([]), json!([{}]), json!({"x": "y"})];
     let checker = checker();

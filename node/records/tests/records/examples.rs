@@ -50,7 +50,7 @@ fn every_version_of_a_schema_refuses_an_empty_record() {
 }
 
 #[test]
-fn of_bad_examples_all_is_reported_and_nothing_else() {
+fn invalid_examples_report_exactly_the_expected_errors() {
     let checker = checker();
     let mut seen = BTreeSet::new();
     let mut differing = Vec::new();

@@ -79,7 +79,7 @@ fn documents_and_tables_are_known_by_their_files() {
 
 /// Irregularities become search terms, although each record type writes them differently.
 #[test]
-fn records_are_found_by_what_was_found() {
+fn irregularities_become_search_terms() {
     let examples = [
         // Coded values are indexed as words too: drug types, concealment methods and image labels.
         (RecordType::ControlResult, "cocaine-in-reefer", ["word:cocaine", "word:reefer"]),

@@ -9,7 +9,7 @@ const ANNOTATED: &[u8] =
 
 /// Returns the validation errors of a record that uses the labels `narcotics.brick` and
 /// `spare-part` from version 2026-1 of the taxonomy `cargo-labels`.
-fn said(tables: Tables) -> Vec<String> {
+fn errors(tables: Tables) -> Vec<String> {
     let schema = Schema::newest(RecordType::ReferenceData);
     let checked = Checker::new(tables).check(schema, ANNOTATED, now_ms());
     let problems = checked.err().unwrap_or_default();
@@ -30,10 +30,10 @@ fn a_hint_has_the_label_that_was_meant_or_says_where_it_is() {
         "/annotations/1/label \"spare-part\" is not a label of cargo-labels 2026-1; valid labels: \
          narcotics.bricks, part.spare, weapon.pistol",
     ];
-    assert_eq!(said(known), expected);
+    assert_eq!(errors(known), expected);
     let many: Vec<String> = (0..2000).map(|number| format!("narcotics.{number}")).collect();
     let many: Vec<&str> = many.iter().map(String::as_str).collect();
-    let hints = said(published("2026-1", Some(&many)));
+    let hints = errors(published("2026-1", Some(&many)));
     assert!(
         hints[0].ends_with("the table has 2000 labels: download them with `precinto table fetch`"),
         "{hints:?}"
@@ -47,12 +47,12 @@ fn a_version_that_nobody_published_is_refused() {
     let expected = [
         "/taxonomy/version is not a known version of cargo-labels; known versions: 2025-2, 2026-2",
     ];
-    assert_eq!(said(other), expected);
+    assert_eq!(errors(other), expected);
 }
 
 /// Labels pass if their taxonomy is not published, like the codes of any unpublished table.
 #[test]
 fn labels_are_not_checked_without_their_table() {
-    assert_eq!(said(Tables::default()), [""; 0]);
-    assert_eq!(said(published("2026-1", None)), [""; 0], "its file is at another node");
+    assert_eq!(errors(Tables::default()), [""; 0]);
+    assert_eq!(errors(published("2026-1", None)), [""; 0], "its file is at another node");
 }

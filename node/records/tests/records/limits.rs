@@ -13,8 +13,8 @@ fn refused(text: &str) -> Vec<Problem> {
 
 /// A text of the largest size with as many entries as fit.
 fn full(before: &str, entry: &str, after: &str) -> String {
-    let room = MAX_RECORD_BYTES - before.len() - after.len();
-    [before, &entry.repeat(room / entry.len()), after].concat()
+    let capacity = MAX_RECORD_BYTES - before.len() - after.len();
+    [before, &entry.repeat(capacity / entry.len()), after].concat()
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn a_record_of_nothing_but_mistakes_is_a_short_report() {
 
 /// Each suspicion may refer to any irregularity, so a naive check would take quadratic time.
 #[test]
-fn thousands_of_suspicions_and_irregularities_are_no_burden() {
+fn thousands_of_suspicions_and_irregularities_are_checked_quickly() {
     let suspicions = [r#"{"type": "drugs", "verdict": "right"}"#].repeat(10_800).join(",");
     let irregularities = ["{}"].repeat(32_500).join(",");
     let text = format!(
@@ -68,7 +68,7 @@ fn thousands_of_suspicions_and_irregularities_are_no_burden() {
 }
 
 #[test]
-fn images_larger_than_any_have_no_shapes_that_cannot_be_computed_with() {
+fn shapes_on_huge_images_do_not_overflow() {
     let text = br#"{
         "images": [{"width": 9007199254740991, "height": 9007199254740991}],
         "annotations": [{"image": 0, "shape": {"polygon": [

@@ -40,6 +40,6 @@ fn the_given_fields_are_a_document_with_lists_in_order() {
 }
 
 #[test]
-fn nothing_is_known_of_a_record_under_a_schema_of_the_future() {
+fn an_unknown_schema_yields_no_record() {
     assert_eq!(Record::shown(&disclosure(Hash::ZERO)), None);
 }

@@ -28,10 +28,10 @@ const MAX_THREADS: usize = 16;
 /// Maximum number of a request's transactions that are processed inline, which takes a few
 /// milliseconds. A larger request moves to another thread, so that it does not delay small
 /// requests.
-const AT_ONCE: usize = 32;
+const MAX_INLINE: usize = 32;
 
 /// Maximum time for which a blocked request may delay the node's shutdown.
-const END_WITHIN: Duration = Duration::from_secs(5);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The HTTP server and its threads.
 pub(super) struct Clients {
@@ -85,18 +85,18 @@ impl Clients {
         if let Err(error) = server.await {
             tracing::error!(%error, "the HTTP server failed");
         }
-        let ended = spawn_blocking(move || runtime.shutdown_timeout(END_WITHIN)).await;
+        let ended = spawn_blocking(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).await;
         ended.expect("ending threads does not panic");
     }
 }
 
 /// Runs `work`, which processes the `count` transactions of a request: inline if they are few, and
 /// otherwise on a blocking thread.
-pub(super) async fn for_each_of<T: Send + 'static>(
+pub(super) async fn run_batch<T: Send + 'static>(
     count: usize,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> T {
-    if count <= AT_ONCE {
+    if count <= MAX_INLINE {
         return work();
     }
     owner::blocking(work).await

@@ -43,17 +43,17 @@ use tracing::Instrument;
 use super::{
     clients::Clients,
     ledger::{
+        allow_list::Contacts,
         boot::{self, CodeDirectory},
-        roster::Contacts,
     },
     owner,
-    run::Running,
+    run::RunningChannel,
     services::exchange::MainChannel,
 };
 use crate::{
     genesis::read_genesis,
     joined,
-    logging::{self, LogFormat, Whose},
+    logging::{self, LogFormat, NodeLabels},
     node_config::{
         CONFIGURATION_FILE, LEAVING_FILE, NODE_FILE, NodeConfig, SSO_KEY_FILE, is_channel_name,
     },
@@ -62,17 +62,17 @@ use crate::{
 /// Maximum number of additional channels. Each channel has a thread that executes blocks. These
 /// threads share the engine's slots for contract calls with clients, and must never wait for a
 /// slot.
-const MAX_FURTHER: usize = 7;
+const MAX_ADDITIONAL: usize = 7;
 
 /// Worker threads for the tasks of an additional channel.
 const WORKER_THREADS: usize = 2;
 
 /// Maximum time for which blocking work may delay the shutdown of an additional channel.
-const END_WITHIN: Duration = Duration::from_secs(5);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Interval at which the node checks for channels to open or leave. It is short, because an
 /// administrator waits for the result.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The files that define a channel and this node's part in it.
 pub struct ChannelFiles {
@@ -218,12 +218,13 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     let files = ChannelFiles::read(dir)?;
     let node = files.config.clone();
     // An unregistered node is refused later, with an error that explains the fix.
-    let whose = Whose { node: node.node, member: files.member().cloned().unwrap_or_default() };
-    logging::of_node(whose, log_format.unwrap_or(node.log_format), &node.log_level);
+    let labels =
+        NodeLabels { node: node.node, member: files.member().cloned().unwrap_or_default() };
+    logging::init_for_node(labels, log_format.unwrap_or(node.log_format), &node.log_level);
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     tracing::info!("starting");
-    let (told, channels) = watch::channel(FurtherChannels::new());
+    let (publisher, channels) = watch::channel(FurtherChannels::new());
     let (stop, stopping) = watch::channel(false);
     let cancelled = Arc::new(AtomicBool::new(false));
     let registry = prometheus::Registry::new();
@@ -244,8 +245,8 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
             _ = terminate.recv() => {}
         }
     });
-    let mut starting = pin!(Running::start(files, host.clone(), registry));
-    let (mut main, interface) = tokio::select! {
+    let mut starting = pin!(RunningChannel::start(files, host.clone(), registry));
+    let (mut main, api_router) = tokio::select! {
         started = &mut starting => started?,
         () = &mut signalled => {
             tracing::info!("stopping before the start is complete");
@@ -257,8 +258,8 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
             return Ok(());
         }
     };
-    let interfaces = Channels::new(interface, told);
-    let router = with_pages(interfaces.router(), pages);
+    let apis = Channels::new(api_router, publisher);
+    let router = with_pages(apis.router(), pages);
     let served = Clients::serve(node.api, tls, router, stop).await;
     if served.is_err() {
         main.stop_replica();
@@ -267,56 +268,57 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     tracing::info!(api = %node.api, p2p = %node.p2p, tls = node.tls.is_some(), "listening");
     let (end, ended) = oneshot::channel();
     let host = Host { tls: None, main: Some(main.as_main()), ..host };
-    let further = Further { host, node, interfaces, seen: BTreeSet::new(), running: Vec::new() };
-    let further = tokio::spawn(further.open_until(ended));
+    let additional =
+        AdditionalChannels { host, node, apis, seen: BTreeSet::new(), running: Vec::new() };
+    let additional = tokio::spawn(additional.open_until(ended));
     tokio::select! {
         () = signalled => {}
         Ok(_) = main.retired.wait_for(|retired| *retired) => {}
     }
     tracing::info!("stopping");
     drop(end);
-    let further = further.await.expect("opening channels does not panic");
-    let all = further.iter().map(|it| &it.running).chain([&main]);
-    join_all(all.map(Running::hand_over)).await;
+    let additional = additional.await.expect("opening channels does not panic");
+    let all = additional.iter().map(|it| &it.running).chain([&main]);
+    join_all(all.map(RunningChannel::transfer_leadership)).await;
     clients.stop().await;
-    join!(main.stop(), join_all(further.into_iter().map(Opened::close)));
+    join!(main.stop(), join_all(additional.into_iter().map(OpenChannel::close)));
     Ok(())
 }
 
 /// A running additional channel.
-struct Opened {
+struct OpenChannel {
     name: String,
-    running: Running,
+    running: RunningChannel,
     /// Runs all tasks of the channel. They end when this runtime shuts down.
     runtime: Runtime,
 }
 
-impl Opened {
+impl OpenChannel {
     /// Stops the channel. Its threads end and its storage closes as soon as no client waits for a
     /// response.
     async fn close(self) {
-        let Opened { running, runtime, .. } = self;
+        let OpenChannel { running, runtime, .. } = self;
         running.stop().await;
-        let ended = spawn_blocking(move || runtime.shutdown_timeout(END_WITHIN)).await;
+        let ended = spawn_blocking(move || runtime.shutdown_timeout(SHUTDOWN_TIMEOUT)).await;
         ended.expect("ending tasks does not panic");
     }
 }
 
 /// The manager of the additional channels.
-struct Further {
+struct AdditionalChannels {
     host: Host,
     node: NodeConfig,
-    interfaces: Arc<Channels>,
+    apis: Arc<Channels>,
     /// Names of the channels that were opened or failed to open.
     seen: BTreeSet<String>,
-    running: Vec<Opened>,
+    running: Vec<OpenChannel>,
 }
 
-impl Further {
+impl AdditionalChannels {
     /// Opens every channel that exists or appears, and closes those that the node leaves, until the
     /// sender of `ended` is dropped. Returns the channels that are still running.
-    async fn open_until(mut self, mut ended: oneshot::Receiver<()>) -> Vec<Opened> {
-        let mut timer = interval(LOOK_EVERY);
+    async fn open_until(mut self, mut ended: oneshot::Receiver<()>) -> Vec<OpenChannel> {
+        let mut timer = interval(POLL_INTERVAL);
         loop {
             tokio::select! {
                 _ = &mut ended => return self.running,
@@ -335,7 +337,7 @@ impl Further {
                     tracing::error!(channel = name, reason, "failed to start a channel");
                     reason
                 });
-                self.interfaces.add(&name, opened);
+                self.apis.add(&name, opened);
                 self.seen.insert(name);
             }
         }
@@ -362,21 +364,21 @@ impl Further {
     }
 
     fn takes_part(&self, name: &str) -> bool {
-        let place = self.node.channels.join(name);
-        match place.exists() {
-            true => !place.join(LEAVING_FILE).exists(),
+        let directory = self.node.channels.join(name);
+        match directory.exists() {
+            true => !directory.join(LEAVING_FILE).exists(),
             false => joined::missing(&self.node).iter().any(|it| it == name),
         }
     }
 
     async fn open(&mut self, name: &str) -> anyhow::Result<(Hash, Router)> {
         ensure!(
-            self.running.len() < MAX_FURTHER,
-            "a node can have at most {MAX_FURTHER} additional channels"
+            self.running.len() < MAX_ADDITIONAL,
+            "a node can have at most {MAX_ADDITIONAL} additional channels"
         );
-        let place = self.node.channels.join(name);
-        ensure!(place.exists(), joined::loss(&place));
-        let files = ChannelFiles::read(&place)?;
+        let directory = self.node.channels.join(name);
+        ensure!(directory.exists(), joined::loss(&directory));
+        let files = ChannelFiles::read(&directory)?;
         let genesis = &files.genesis;
         ensure!(genesis.name == name, "the genesis file belongs to channel {:?}", genesis.name);
         let genesis = genesis.hash();
@@ -385,14 +387,14 @@ impl Further {
         let registry = prometheus::Registry::new_custom(None, Some(labels))?;
         let runtime =
             Builder::new_multi_thread().worker_threads(WORKER_THREADS).enable_all().build()?;
-        let starting = Running::start(files, self.host.clone(), registry).in_current_span();
+        let starting = RunningChannel::start(files, self.host.clone(), registry).in_current_span();
         match runtime.spawn(starting).await.expect("starting a channel does not panic") {
-            Ok((running, interface)) => {
-                self.running.push(Opened { name: name.to_owned(), running, runtime });
-                if let Err(error) = joined::note(&self.node, name) {
+            Ok((running, api_router)) => {
+                self.running.push(OpenChannel { name: name.to_owned(), running, runtime });
+                if let Err(error) = joined::record(&self.node, name) {
                     tracing::warn!(%error, "failed to note the channel, so its loss would go unnoticed");
                 }
-                Ok((genesis, interface))
+                Ok((genesis, api_router))
             }
             Err(error) => {
                 runtime.shutdown_background();
@@ -402,11 +404,11 @@ impl Further {
     }
 
     async fn close(&mut self, name: &str) {
-        self.interfaces.remove(name);
+        self.apis.remove(name);
         self.seen.remove(name);
         if let Some(at) = self.running.iter().position(|it| it.name == name) {
             let left = self.running.remove(at);
-            left.running.hand_over().await;
+            left.running.transfer_leadership().await;
             left.close().await;
         }
         tracing::info!(channel = name, "left the channel");

@@ -3,7 +3,7 @@
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_core::attest::Dispute;
-use precinto_exchange::{Ask, IdKeys, Reclaim, WantedChunk};
+use precinto_exchange::{ChunkRequest, FetchRequest, IdKeys, Reclaim};
 use precinto_protocol::{
     block::SignedHeader,
     checkpoint::SignedCheckpoint,
@@ -24,17 +24,17 @@ pub enum PeerRequest {
     /// same order.
     #[n(1)]
     Endorse(#[n(0)] EndorseRequest),
-    /// Requests the node's wall-clock time. The reply is a `ClockAnswer`.
+    /// Requests the node's wall-clock time. The reply is a `ClockReply`.
     #[n(2)]
     Clock,
-    /// Requests private records. The reply is an array of [`precinto_exchange::Given`], in the same
-    /// order.
+    /// Requests private records. The reply is an array of [`precinto_exchange::RecordReply`], in
+    /// the same order.
     #[n(3)]
-    Records(#[n(0)] Ask),
-    /// Requests a chunk of a record's file. The reply is a [`precinto_exchange::GivenChunk`], or
+    Records(#[n(0)] FetchRequest),
+    /// Requests a chunk of a record's file. The reply is a [`precinto_exchange::ChunkReply`], or
     /// null if the file is lost.
     #[n(4)]
-    Chunk(#[n(0)] WantedChunk),
+    Chunk(#[n(0)] ChunkRequest),
     /// Requests the access report on the records of the sender's member, which the node notarized
     /// for the period that ended at this ledger time. The reply is a
     /// [`precinto_protocol::agreements::ToldList`], or null if the node has none.
@@ -52,7 +52,7 @@ pub enum PeerRequest {
     #[n(8)]
     Protocol,
     /// Requests a chunk of a published table's file. The reply is a
-    /// [`precinto_exchange::GivenChunk`], or null.
+    /// [`precinto_exchange::ChunkReply`], or null.
     #[n(9)]
     Table {
         /// SHA-256 of the file.
@@ -74,13 +74,13 @@ pub enum PeerRequest {
     #[n(11)]
     IdKeys(#[n(0)] IdKeys),
     /// Queries a node's copies of the sender's own records. The reply is an array of
-    /// [`precinto_exchange::Returned`] for the first queries.
+    /// [`precinto_exchange::ReclaimReply`] for the first queries.
     #[n(12)]
     Reclaim(#[n(0)] Vec<Reclaim>),
     /// Requests a chunk of a file of the sender's own record. The reply is a
-    /// [`precinto_exchange::GivenChunk`], or null.
+    /// [`precinto_exchange::ChunkReply`], or null.
     #[n(13)]
-    ReclaimChunk(#[n(0)] WantedChunk),
+    ReclaimChunk(#[n(0)] ChunkRequest),
 }
 
 /// Transactions to be endorsed.

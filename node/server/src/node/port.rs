@@ -48,20 +48,20 @@ use tokio::sync::watch;
 use zeroize::Zeroizing;
 
 use self::{
-    gather::Gatherer,
+    gather::Batcher,
     submissions::Submissions,
-    writes::{Answers, Endorsements, Write, signed, with_random_nonces},
+    writes::{Endorsements, Write, WriteResults, signed, with_random_nonces},
 };
 use super::{
     health::{halt::Halt, link::Link, metrics::Metrics},
     ledger::{
-        attest::Signed,
+        allow_list::RegisteredNodes,
+        attest::SignatureProgress,
         boot::CodeDirectory,
         endorse::Collector,
         history::History,
         raft::RaftHandle,
-        reporter::{Docket, Exhibit},
-        roster::Registered,
+        reporter::{EvidenceEntry, EvidenceStore},
         signer::NodeSigner,
         submit::Submitter,
         waiters::Waiters,
@@ -69,7 +69,7 @@ use super::{
 };
 
 /// Maximum time that a linearizable read waits for the leader.
-const READ_WITHIN: Duration = Duration::from_secs(5);
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The components of a channel that serve the HTTP API.
 pub(super) struct Port {
@@ -90,7 +90,7 @@ pub(super) struct Port {
     /// Collects the missing endorsements of transactions.
     pub collector: Arc<Collector>,
     /// Combines small requests under load.
-    pub gatherer: Gatherer<Write>,
+    pub batcher: Batcher<Write>,
     /// Signs for officers.
     pub signer: NodeSigner,
     /// Accepted and unfinished transactions.
@@ -106,13 +106,13 @@ pub(super) struct Port {
     /// The applied height.
     pub heights: watch::Receiver<u64>,
     /// The progress of the members' signatures.
-    pub signed: watch::Receiver<Signed>,
+    pub signed: watch::Receiver<SignatureProgress>,
     /// The states for which this node can build proofs.
     pub provable: Provable,
     /// The registry's nodes.
-    pub registered: Registered,
+    pub registered: RegisteredNodes,
     /// Evidence against nodes.
-    pub docket: watch::Receiver<Docket>,
+    pub evidence_store: watch::Receiver<EvidenceStore>,
     /// Whether the node halted.
     pub halt: Halt,
     /// Whether the node reaches a quorum.
@@ -188,19 +188,19 @@ impl NodePort for SharedPort {
         length.unwrap_or(MAX_IDENTIFIER_CHARS)
     }
 
-    fn submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, Answers> {
+    fn submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, WriteResults> {
         self.write(transactions.len(), signed(transactions), Endorsements::Attached).boxed()
     }
 
-    fn endorse_and_submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, Answers> {
+    fn endorse_and_submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, WriteResults> {
         self.write(transactions.len(), signed(transactions), Endorsements::Collected).boxed()
     }
 
-    fn call_as(&self, officer: OnBehalf, calls: Vec<OfficerCall>) -> BoxFuture<'_, Answers> {
+    fn call_as(&self, officer: OnBehalf, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
         self.call_keyed(officer, with_random_nonces(calls))
     }
 
-    fn call_own(&self, calls: Vec<OfficerCall>) -> BoxFuture<'_, Answers> {
+    fn call_own(&self, calls: Vec<OfficerCall>) -> BoxFuture<'_, WriteResults> {
         let count = calls.len();
         self.write(count, self.sign(None, with_random_nonces(calls)), Endorsements::Collected)
             .boxed()
@@ -210,7 +210,7 @@ impl NodePort for SharedPort {
         &self,
         officer: OnBehalf,
         calls: Vec<(Nonce, OfficerCall)>,
-    ) -> BoxFuture<'_, Answers> {
+    ) -> BoxFuture<'_, WriteResults> {
         self.write(calls.len(), self.sign(Some(officer), calls), Endorsements::Collected).boxed()
     }
 
@@ -270,7 +270,7 @@ impl NodePort for SharedPort {
     ) -> BoxFuture<'_, Result<QueryAnswer, NodeError>> {
         async move {
             if consistency == Consistency::Linearizable
-                && (self.0.link.lost().is_some() || !self.0.raft.read_barrier(READ_WITHIN).await)
+                && (self.0.link.lost().is_some() || !self.0.raft.read_barrier(READ_TIMEOUT).await)
             {
                 let cause = self.0.link.obstacle().map(|it| format!(": {it}")).unwrap_or_default();
                 let message =
@@ -364,21 +364,21 @@ impl NodePort for SharedPort {
     }
 
     fn evidence(&self) -> BoxFuture<'_, Result<Vec<EvidenceView>, NodeError>> {
-        let docket = self.0.docket.borrow();
+        let evidence_store = self.0.evidence_store.borrow();
         let nodes = self.0.registered.borrow();
-        let view = |exhibit: &Exhibit| EvidenceView {
-            number: exhibit.number,
-            node: exhibit.node,
+        let view = |entry: &EvidenceEntry| EvidenceView {
+            number: entry.number,
+            node: entry.node,
             member: nodes
                 .iter()
-                .find(|node| node.id == exhibit.node)
+                .find(|node| node.id == entry.node)
                 .map_or_else(String::new, |node| node.member.clone()),
-            misconduct: exhibit.misconduct,
-            noticed_ms: exhibit.noticed_ms,
-            notarized: exhibit.notarized,
-            bytes: exhibit.bytes,
+            misconduct: entry.misconduct,
+            noticed_ms: entry.noticed_ms,
+            notarized: entry.notarized,
+            bytes: entry.bytes,
         };
-        ready(Ok(docket.exhibits.iter().map(view).collect())).boxed()
+        ready(Ok(evidence_store.entries.iter().map(view).collect())).boxed()
     }
 
     fn evidence_file(&self, number: u64) -> BoxFuture<'_, Result<Option<Vec<u8>>, NodeError>> {
@@ -435,11 +435,11 @@ impl NodePort for SharedPort {
             lag: raft.commit.saturating_sub(raft.applied),
             halted: self.0.halt.reason().map(str::to_owned),
             disputed: self.0.halt.is_forked(),
-            convicted: self.0.docket.borrow().convicted.contains(&self.0.node.id),
+            convicted: self.0.evidence_store.borrow().convicted.contains(&self.0.node.id),
             disk_full: self.0.halt.disk_full(),
             clock_off: self.0.halt.clock_off(),
             obstacle: self.0.link.obstacle(),
-            misconduct: self.0.docket.borrow().convicted.clone(),
+            misconduct: self.0.evidence_store.borrow().convicted.clone(),
             problems: self.0.metrics.problems.at(Instant::now()),
         }
     }
@@ -559,7 +559,7 @@ fn node_status(port: &Port, head: Head) -> NodeStatus {
             .unwrap_or_default(),
         halted: port.halt.reason().map(str::to_owned),
         disputed: port.halt.is_forked(),
-        convicted: port.docket.borrow().convicted.clone(),
+        convicted: port.evidence_store.borrow().convicted.clone(),
     }
 }
 

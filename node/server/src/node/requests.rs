@@ -8,7 +8,7 @@ use precinto_protocol::{cbor, limits::NEWEST_VERSION};
 use tokio::sync::mpsc::Receiver;
 
 use super::{
-    health::clock::{ClockAnswer, wall_clock_ms},
+    health::clock::{ClockReply, wall_clock_ms},
     ledger::{
         endorse::Endorser, history::History, modules::Modules, submit::Submitter, tlog::Tlog,
     },
@@ -41,34 +41,34 @@ pub(super) async fn answer_requests(
                 let _ = request.respond.respond(cbor::encode(&answer));
             }
             Ok(PeerRequest::Clock) => {
-                let answer = ClockAnswer { now_ms: wall_clock_ms() };
+                let answer = ClockReply { now_ms: wall_clock_ms() };
                 let _ = request.respond.respond(cbor::encode(&answer));
             }
-            Ok(PeerRequest::Endorse(asked)) => {
+            Ok(PeerRequest::Endorse(requested)) => {
                 tokio::spawn(async move {
-                    if let Some(answers) = endorser.answer(asked).await {
+                    if let Some(answers) = endorser.answer(requested).await {
                         let _ = request.respond.respond(cbor::encode(&answers));
                     }
                 });
             }
-            Ok(PeerRequest::Records(asked)) => {
+            Ok(PeerRequest::Records(requested)) => {
                 tokio::spawn(async move {
-                    if let Some(given) = exchange.give(request.from, asked).await {
-                        let _ = request.respond.respond(cbor::encode(&given));
+                    if let Some(reply) = exchange.deliver(request.from, requested).await {
+                        let _ = request.respond.respond(cbor::encode(&reply));
                     }
                 });
             }
-            Ok(PeerRequest::Chunk(asked)) => {
+            Ok(PeerRequest::Chunk(requested)) => {
                 tokio::spawn(async move {
-                    if let Some(given) = exchange.give_chunk(request.from, asked).await {
-                        let _ = request.respond.respond(cbor::encode(&given));
+                    if let Some(reply) = exchange.serve_chunk(request.from, requested).await {
+                        let _ = request.respond.respond(cbor::encode(&reply));
                     }
                 });
             }
             Ok(PeerRequest::Table { file, common, index }) => {
                 tokio::spawn(async move {
-                    let given = exchange.give_table(request.from, (file, common), index).await;
-                    let _ = request.respond.respond(cbor::encode(&given));
+                    let reply = exchange.serve_table(request.from, (file, common), index).await;
+                    let _ = request.respond.respond(cbor::encode(&reply));
                 });
             }
             Ok(PeerRequest::IdKeys(keys)) => {
@@ -76,22 +76,22 @@ pub(super) async fn answer_requests(
                     let _ = request.respond.respond(cbor::encode(&all));
                 }
             }
-            Ok(PeerRequest::Reclaim(asked)) => {
+            Ok(PeerRequest::Reclaim(requested)) => {
                 tokio::spawn(async move {
-                    if let Some(replies) = exchange.give_back(request.from, asked).await {
+                    if let Some(replies) = exchange.return_copies(request.from, requested).await {
                         let _ = request.respond.respond(cbor::encode(&replies));
                     }
                 });
             }
-            Ok(PeerRequest::ReclaimChunk(asked)) => {
+            Ok(PeerRequest::ReclaimChunk(requested)) => {
                 tokio::spawn(async move {
-                    if let Some(chunk) = exchange.give_chunk_back(request.from, asked).await {
+                    if let Some(chunk) = exchange.return_chunk(request.from, requested).await {
                         let _ = request.respond.respond(cbor::encode(&chunk));
                     }
                 });
             }
             Ok(PeerRequest::Reading(until_ms)) => {
-                if let Ok(list) = exchange.tell(request.from, until_ms) {
+                if let Ok(list) = exchange.serve_report(request.from, until_ms) {
                     let _ = request.respond.respond(cbor::encode(&list));
                 }
             }

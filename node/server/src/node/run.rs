@@ -28,25 +28,25 @@ use super::{
     health::{disk::Disk, halt::Halt, link::Link, metrics::Metrics},
     host::{ChannelFiles, Host},
     ledger::{
+        allow_list::{AllowList, ContactSender, Contacts, RegisteredNodes},
         apply::{self, Applier},
-        attest::{self, Signed, Surroundings},
+        attest::{self, Dependencies, SignatureProgress},
         boot::{self, Channel, CodeDirectory},
-        endorse::{Endorser, Present},
+        endorse::{Endorser, Simulator},
         history::{Fetcher, History},
         introducer::Introducer,
         log_writer::{self, LogParts},
         modules::Modules,
         outlet::NodeOutlet,
         own_calls::OwnCalls,
-        proposals::{Advancer, Installer, Recoverer, export_configuration},
+        proposals::{Installer, ProposalAdvancer, RecoveryPublisher, export_configuration},
         raft::{self, RaftHandle, RaftInbox},
-        reporter::{Docket, Reporter},
-        roster::{Contacts, Heard, Registered, Roster},
+        reporter::{EvidenceStore, Reporter},
         sealer::{Sealer, start_signing},
         signer::NodeSigner,
         snapshots::{SnapshotState, Snapshots},
-        steward::Steward,
         submit::{Submitter, SubmitterParts},
+        task_runner::TaskRunner,
         tlog::Tlog,
         verify,
         waiters::Waiters,
@@ -54,19 +54,19 @@ use super::{
     owner,
     requests::answer_requests,
     services::exchange::{Exchange, MainChannel},
-    start::{Known, ledger_name, origin, replica_config, start_network, this_node},
+    start::{KnownNodes, ledger_name, origin, replica_config, start_network, this_node},
 };
 use crate::node_config::{NodeConfig, RECOVERY_FILE};
 
 /// Number of attempts by a stopping leader to transfer leadership, each to the next voter. The
 /// first voter may be unfit to lead, or may not have replied recently.
-const HAND_OVERS: u32 = 3;
+const TRANSFER_ATTEMPTS: u32 = 3;
 
 /// Timeout of each attempt. A leadership transfer takes one round trip.
-const HAND_OVER_WITHIN: Duration = Duration::from_millis(700);
+const TRANSFER_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// A running channel.
-pub(super) struct Running {
+pub(super) struct RunningChannel {
     node: NodeId,
     raft: RaftHandle,
     network: NetworkHandle,
@@ -95,17 +95,17 @@ struct Shared {
     history: Arc<History>,
     raft: RaftHandle,
     heights: watch::Receiver<u64>,
-    registered: Registered,
+    registered: RegisteredNodes,
 }
 
-impl Running {
+impl RunningChannel {
     /// Starts the channel of `files`, and registers its metrics in `registry`. Also returns the
     /// router of the channel's HTTP API.
     pub(super) async fn start(
         files: ChannelFiles,
         host: Host,
         registry: prometheus::Registry,
-    ) -> anyhow::Result<(Running, Router)> {
+    ) -> anyhow::Result<(RunningChannel, Router)> {
         let ChannelFiles { config, genesis, contacts } = files;
         // Report an unusable key immediately, not after all contracts have been compiled.
         for key in ["identity.key", "network.key", "attestation.key", "lookup.key"] {
@@ -128,12 +128,12 @@ impl Running {
 
         let nodes = Registry::new(&StatePort(ledger.view())).nodes()?;
         let node = this_node(&config, &nodes, &contacts, &raft_log)?;
-        metrics.introduce(&genesis.name, node.id, &node.member);
-        let known = Known { node: &node, nodes: &nodes, contacts: &contacts };
+        metrics.set_info(&genesis.name, node.id, &node.member);
+        let known = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
         let replica_config = replica_config(&config, known, origin, &executor)?;
         let replica = Replica::new(replica_config, LogPort(raft_log.clone()), applied(&head))?;
         let (raft, raft_inbox) = raft::channel(&replica);
-        raft.own(Input::Protocol(Registry::new(&StatePort(ledger.view())).protocol()?));
+        raft.send_internal(Input::Protocol(Registry::new(&StatePort(ledger.view())).protocol()?));
         let hello = Hello {
             genesis: ledger_name(origin),
             protocol_version: PROTOCOL_VERSION,
@@ -173,11 +173,11 @@ impl Running {
             heights: height,
             registered,
         };
-        let (roster, heard, retired) = shared.roster(contacts);
+        let (allow_list, contact_reports, retired) = shared.allow_list(contacts);
 
-        let house = shared.house(&raft_log, &config);
+        let housekeeping = shared.housekeeping(&raft_log, &config);
         let fetcher = shared.fetcher(&directory);
-        let snapshots = shared.start_threads(Threads {
+        let snapshots = shared.start_threads(ThreadParts {
             directory,
             raft_log,
             executor,
@@ -186,18 +186,18 @@ impl Running {
             heights,
             registered: nodes,
         });
-        owner::spawn_task("roster", roster.run());
-        owner::spawn_task("introductions", shared.introducer(heard.clone()).run());
-        let parts = Served { inbox, snapshots, config, registry, heard };
+        owner::spawn_task("roster", allow_list.run());
+        owner::spawn_task("introductions", shared.introducer(contact_reports.clone()).run());
+        let parts = ServeParts { inbox, snapshots, config, registry, contact_reports };
         let served = shared.serve(parts);
         if served.is_err() {
             shared.raft.stop();
         }
-        let interface = served?;
-        house.keep();
+        let api_router = served?;
+        housekeeping.start();
         owner::spawn_task("link", shared.link_watch().run());
         fetcher.start();
-        let running = Running {
+        let running = RunningChannel {
             node: shared.node.id,
             raft: shared.raft,
             network: shared.network,
@@ -205,7 +205,7 @@ impl Running {
             link: shared.link,
             retired,
         };
-        Ok((running, interface))
+        Ok((running, api_router))
     }
 
     /// Returns the parts of this channel that additional channels need.
@@ -214,15 +214,15 @@ impl Running {
     }
 
     /// Transfers leadership, if this node leads, so that the other nodes continue without a pause.
-    pub(super) async fn hand_over(&self) {
+    pub(super) async fn transfer_leadership(&self) {
         if self.raft.status().leader != Some(self.node) {
             return;
         }
         let mut status = self.raft.watch();
-        for _ in 0..HAND_OVERS {
-            self.raft.own(Input::TransferLeadership);
+        for _ in 0..TRANSFER_ATTEMPTS {
+            self.raft.send_internal(Input::TransferLeadership);
             let gone = status.wait_for(|status| status.leader != Some(self.node));
-            if timeout(HAND_OVER_WITHIN, gone).await.is_ok() {
+            if timeout(TRANSFER_TIMEOUT, gone).await.is_ok() {
                 return;
             }
         }
@@ -252,7 +252,7 @@ impl Running {
 }
 
 /// The values that move into the owner threads.
-struct Threads {
+struct ThreadParts {
     directory: ChannelDirectory,
     raft_log: RaftLog,
     executor: Executor,
@@ -263,33 +263,33 @@ struct Threads {
 }
 
 /// The components that are needed to serve peers and clients.
-struct Served {
+struct ServeParts {
     inbox: Inbox,
     snapshots: Arc<Snapshots>,
     config: NodeConfig,
     registry: prometheus::Registry,
-    heard: Heard,
+    contact_reports: ContactSender,
 }
 
 impl Shared {
-    fn roster(&self, contacts: Contacts) -> (Roster, Heard, watch::Receiver<bool>) {
+    fn allow_list(&self, contacts: Contacts) -> (AllowList, ContactSender, watch::Receiver<bool>) {
         let handles = (self.network.clone(), self.raft.clone());
-        Roster::new(self.node.id, handles, self.registered.clone(), contacts)
+        AllowList::new(self.node.id, handles, self.registered.clone(), contacts)
     }
 
-    fn introducer(&self, heard: Heard) -> Introducer {
+    fn introducer(&self, contact_reports: ContactSender) -> Introducer {
         let ledger = self.ledger.clone();
         let provable = self.provable.clone();
         let network = self.network.clone();
         let raft = self.raft.clone();
         let node = self.node.id;
         let origin = self.origin;
-        Introducer { node, origin, ledger, provable, network, raft, heard }
+        Introducer { node, origin, ledger, provable, network, raft, contact_reports }
     }
 
     /// Starts the owner threads, and connects them as the diagram in the parent module shows.
-    fn start_threads(&self, threads: Threads) -> Arc<Snapshots> {
-        let Threads { directory, raft_log, executor, replica, raft_inbox, heights, registered } =
+    fn start_threads(&self, threads: ThreadParts) -> Arc<Snapshots> {
+        let ThreadParts { directory, raft_log, executor, replica, raft_inbox, heights, registered } =
             threads;
         let (work, work_inbox) = mpsc::channel();
         let (jobs, jobs_inbox) = mpsc::sync_channel(apply::QUEUE);
@@ -351,8 +351,8 @@ impl Shared {
     }
 
     /// Starts serving peers, and returns the router of the HTTP API.
-    fn serve(&self, served: Served) -> anyhow::Result<Router> {
-        let Served { inbox, snapshots, config, registry, heard } = served;
+    fn serve(&self, served: ServeParts) -> anyhow::Result<Router> {
+        let ServeParts { inbox, snapshots, config, registry, contact_reports } = served;
         let submitter = self.submitter();
         let endorser = self.endorser(&config)?;
         let calls = OwnCalls {
@@ -364,15 +364,19 @@ impl Shared {
         let tlog = self.tlog(&config)?;
         let peers = (&submitter, &endorser, &exchange, &tlog);
         let gossip = self.serve_peers(inbox, peers, snapshots);
-        let signed = self.attest(gossip, heard, &config)?;
-        let docket = self.see_to_duties(&config, calls);
-        let signatures = clients::Signatures { signed, docket };
-        self.interface(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
+        let signed = self.attest(gossip, contact_reports, &config)?;
+        let evidence_store = self.start_governance_tasks(&config, calls);
+        let signatures = clients::Signatures { signed, evidence_store };
+        self.api_router(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
     }
 
     /// Starts the governance tasks that this node runs automatically for the channel. Returns a
     /// receiver for the evidence store.
-    fn see_to_duties(&self, config: &NodeConfig, calls: OwnCalls) -> watch::Receiver<Docket> {
+    fn start_governance_tasks(
+        &self,
+        config: &NodeConfig,
+        calls: OwnCalls,
+    ) -> watch::Receiver<EvidenceStore> {
         let node = self.node.id;
         let ledger = self.ledger.clone();
         let installer = Installer {
@@ -388,31 +392,31 @@ impl Shared {
             "configuration",
             export_configuration(ledger, self.node.member.clone(), config.data.clone()),
         );
-        let steward = Arc::new(Steward {
+        let runner = Arc::new(TaskRunner {
             node: self.node.id,
             calls,
             ledger: self.ledger.clone(),
             raft: self.raft.clone(),
         });
         let sealer = Sealer { provable: self.provable.clone() };
-        owner::spawn_task("seals", steward.clone().run(sealer));
-        owner::spawn_task("proposals", steward.clone().run(Advancer));
-        let recoverer = Recoverer(config.contacts.with_file_name(RECOVERY_FILE));
-        owner::spawn_task("recovery", steward.clone().run(recoverer));
-        let (docket, kept) = watch::channel(Docket::default());
+        owner::spawn_task("seals", runner.clone().run(sealer));
+        owner::spawn_task("proposals", runner.clone().run(ProposalAdvancer));
+        let recoverer = RecoveryPublisher(config.contacts.with_file_name(RECOVERY_FILE));
+        owner::spawn_task("recovery", runner.clone().run(recoverer));
+        let (evidence_store, receiver) = watch::channel(EvidenceStore::default());
         let reporter = Reporter {
             channel: self.origin.channel,
             nodes: self.registered.clone(),
             directory: config.data.join("evidence"),
-            docket,
+            evidence_store,
             metrics: self.metrics.clone(),
         };
-        owner::spawn_task("reports", steward.run(reporter));
-        kept
+        owner::spawn_task("reports", runner.run(reporter));
+        receiver
     }
 
-    fn present(&self) -> Present {
-        Present {
+    fn simulator(&self) -> Simulator {
+        Simulator {
             channel: self.origin.channel,
             ledger: self.ledger.clone(),
             tools: self.host.tools.clone(),
@@ -427,7 +431,7 @@ impl Shared {
     fn endorser(&self, config: &NodeConfig) -> anyhow::Result<Endorser> {
         let key = config.signing_key("identity.key")?;
         Ok(Endorser::new(
-            self.present(),
+            self.simulator(),
             (key, config.endorsement.clone()),
             (self.heights.clone(), self.raft.clone()),
             self.halt.clone(),
@@ -461,7 +465,7 @@ impl Shared {
         snapshots: Arc<Snapshots>,
     ) -> tokio::sync::mpsc::Receiver<Frame> {
         let Inbox { raft, gossip, requests, snapshots: chunks, mut events } = inbox;
-        owner::spawn_task("raft inbox", hand_to_raft(raft, self.raft.clone()));
+        owner::spawn_task("raft inbox", forward_to_raft(raft, self.raft.clone()));
         owner::spawn_task(
             "requests",
             answer_requests(
@@ -481,7 +485,7 @@ impl Shared {
             while let Some(event) = events.recv().await {
                 tracing::info!(?event, "peer");
                 if let precinto_network::PeerEvent::Unreachable(node) = event {
-                    replica.own(Input::Unreachable(node));
+                    replica.send_internal(Input::Unreachable(node));
                 }
             }
         });
@@ -492,9 +496,9 @@ impl Shared {
     fn attest(
         &self,
         gossip: tokio::sync::mpsc::Receiver<Frame>,
-        heard: Heard,
+        contact_reports: ContactSender,
         config: &NodeConfig,
-    ) -> anyhow::Result<watch::Receiver<Signed>> {
+    ) -> anyhow::Result<watch::Receiver<SignatureProgress>> {
         let attester = Attester {
             node: self.node.id,
             member: self.node.member.clone(),
@@ -503,16 +507,16 @@ impl Shared {
             ledger: self.ledger.clone(),
             provable: self.provable.clone(),
         };
-        let (sender, signed) = watch::channel(Signed::default());
-        let around = Surroundings {
+        let (sender, signed) = watch::channel(SignatureProgress::default());
+        let deps = Dependencies {
             nodes: self.registered.clone(),
-            heard,
+            contact_reports,
             network: self.network.clone(),
             signed: sender,
             halt: self.halt.clone(),
             metrics: self.metrics.clone(),
         };
-        let run = attest::run(attester, around, self.heights.clone(), gossip);
+        let run = attest::run(attester, deps, self.heights.clone(), gossip);
         owner::spawn_task("attestation", run);
         owner::spawn_task("clocks", self.clocks().run());
         Ok(signed)
@@ -536,10 +540,10 @@ impl Shared {
     }
 }
 
-async fn hand_to_raft(mut frames: tokio::sync::mpsc::Receiver<Frame>, raft: RaftHandle) {
+async fn forward_to_raft(mut frames: tokio::sync::mpsc::Receiver<Frame>, raft: RaftHandle) {
     while let Some(frame) = frames.recv().await {
         let input = Input::Message { from: frame.from, bytes: frame.bytes.to_vec() };
         // A full queue drops the message, as the network also may. Raft retransmits.
-        let _ = raft.outside(input);
+        let _ = raft.send_external(input);
     }
 }

@@ -13,7 +13,7 @@ use precinto_protocol::{
 };
 use precinto_storage::RaftLog;
 
-use super::ledger::roster::Contacts;
+use super::ledger::allow_list::Contacts;
 use crate::{
     files, keyfile,
     node_config::{EPOCH_FILE, NodeConfig},
@@ -54,7 +54,7 @@ pub(super) fn this_node(
 
 /// The nodes that are known at startup.
 #[derive(Clone, Copy)]
-pub(super) struct Known<'a> {
+pub(super) struct KnownNodes<'a> {
     pub(super) node: &'a Node,
     pub(super) nodes: &'a [Node],
     pub(super) contacts: &'a Contacts,
@@ -62,11 +62,11 @@ pub(super) struct Known<'a> {
 
 pub(super) fn replica_config(
     config: &NodeConfig,
-    known: Known<'_>,
+    known: KnownNodes<'_>,
     origin: Origin,
     executor: &Executor,
 ) -> anyhow::Result<Config> {
-    let Known { node, nodes, contacts } = known;
+    let KnownNodes { node, nodes, contacts } = known;
     let signing_key = config.signing_key("identity.key")?;
     anyhow::ensure!(
         signing_key.public().to_bytes() == node.identity_key,
@@ -99,11 +99,11 @@ pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result
     if executor.membership().contains(config.node) || !file.exists() {
         return Ok(origin);
     }
-    let given: Option<u32> = files::read_small_text(&file)?.trim().parse().ok();
-    let given = given.with_context(|| {
+    let epoch_in_file: Option<u32> = files::read_small_text(&file)?.trim().parse().ok();
+    let epoch_in_file = epoch_in_file.with_context(|| {
         format!("{} must contain the channel's epoch, a number", file.display())
     })?;
-    Ok(Origin { epoch: given.max(origin.epoch), ..origin })
+    Ok(Origin { epoch: epoch_in_file.max(origin.epoch), ..origin })
 }
 
 /// Returns the ledger's name for the hello message. The name differs between epochs, so that nodes

@@ -9,14 +9,14 @@ fn pages_list_colliding_records_and_report_damage() {
     twin.commitment.0[31] = 9;
     let entries = [entry(1, 30, &[]), entry(2, 20, &[]), twin, entry(3, 10, &[]), entry(4, 5, &[])];
     vault.put(&entries).unwrap();
-    let (places, next) = vault.places(&search(&[])).unwrap();
-    assert_eq!((places.len(), next), (4, None));
-    let read: Vec<Entry> = vault.entries_at(&places).into_iter().map(Result::unwrap).collect();
+    let (positions, next) = vault.positions(&search(&[])).unwrap();
+    assert_eq!((positions.len(), next), (4, None));
+    let read: Vec<Entry> = vault.entries_at(&positions).into_iter().map(Result::unwrap).collect();
     assert_eq!(read, entries);
 
     assert!(vault.destroy(&entries[0].commitment).unwrap());
     vault.db.put_cf(vault.table(RECORDS), [3_u8; 32], b"damaged").unwrap();
-    let read: Vec<_> = vault.entries_at(&places).into_iter().map(Result::ok).collect();
+    let read: Vec<_> = vault.entries_at(&positions).into_iter().map(Result::ok).collect();
     let intact = |at: usize| Some(entries[at].clone());
     assert_eq!(read, [intact(1), intact(2), None, intact(4)]);
     assert_eq!(vault.damaged_count(), 1);

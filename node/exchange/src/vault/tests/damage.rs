@@ -61,20 +61,20 @@ fn an_undecodable_row_is_an_error_for_its_readers_and_a_defect() {
     let hash = Hash([1; 32]);
     let owners = BTreeSet::from([owner.clone()]);
     let number = 1_u64.to_be_bytes().to_vec();
-    let release = trail::release_key(kind, &id, (&owner, 1));
+    let release = deliveries::delivery_key(kind, &id, (&owner, 1));
     type Read<'a> = &'a dyn Fn(&Vault) -> Option<VaultError>;
     let cases: [(&str, Vec<u8>, Read); 14] = [
         (PARTS, hash.0.into(), &|it| it.withheld(&hash).err()),
-        (ENDS, vec![1], &|it| it.each_ended(9, 9, drop).err()),
+        (EXPIRIES, vec![1], &|it| it.each_expired(9, 9, drop).err()),
         (REFERENCES, vec![1], &|it| it.references(&(Hash::ZERO, Hash::ZERO)).next()?.err()),
         (FILES, hash.0.into(), &|it| it.file(&hash).err()),
-        (RELEASES, release.clone(), &|it| it.holders(kind, &id).err()),
-        (RECEIPTS, b"br\0".into(), &|it| it.receipts(&owner, 9).err()),
+        (DELIVERIES, release.clone(), &|it| it.holders(kind, &id).err()),
+        (PENDING_ACKS, b"br\0".into(), &|it| it.receipts(&owner, 9).err()),
         (DESTROYED, vec![1], &|it| it.undeclared().err()),
-        (READS, b"br\0".into(), &|it| it.list_reads(9, &owners).err()),
-        (LISTS, number.clone(), &|it| it.newest_lists().err()),
-        (TELLERS, number.clone(), &|it| it.teller(1).err()),
-        (HEARD, hash.0.into(), &|it| it.heard(&TransactionId(hash)).err()),
+        (READS, b"br\0".into(), &|it| it.build_reports(9, &owners).err()),
+        (REPORTS, number.clone(), &|it| it.newest_reports().err()),
+        (REPORT_PROGRESS, number.clone(), &|it| it.report_progress(1).err()),
+        (RECEIVED_REPORTS, hash.0.into(), &|it| it.received_report(&TransactionId(hash)).err()),
         (READERS, release, &|it| it.readers(kind, &id, (&owner, 1)).err()),
         (ARRIVALS, number, &|it| it.arrivals(1, 9).err()),
         (PROPOSALS, record, &|it| it.proposals(kind, None, 9).err()),

@@ -4,7 +4,7 @@ use super::*;
 use crate::Store;
 
 #[test]
-fn records_that_go_together_take_the_files_along_that_no_other_one_has() {
+fn erasing_records_removes_files_without_other_references() {
     let (_directory, vault) = new_vault();
     let files = [b"abc", b"xyz"].map(|content| {
         let digest = sha256(&[content]);
@@ -35,13 +35,13 @@ fn a_file_that_comes_when_its_record_is_gone_is_not_kept() {
 fn a_record_that_was_found_damaged_is_lacking_until_it_comes_again() {
     let (_directory, vault) = new_vault();
     let record = entry(1, 5, &[]);
-    let is_here = || vault.lacks(&record.commitment).unwrap().is_some();
+    let is_stored = || vault.missing_fields(&record.commitment).unwrap().is_some();
     vault.put(std::slice::from_ref(&record)).unwrap();
     vault.db.put_cf(vault.table(RECORDS), [1; 32], b"something else").unwrap();
-    assert!(is_here(), "nobody has looked at it");
-    assert!(vault.get(&record.commitment).is_err() && !is_here());
+    assert!(is_stored(), "nobody has looked at it");
+    assert!(vault.get(&record.commitment).is_err() && !is_stored());
     vault.put(std::slice::from_ref(&record)).unwrap();
-    assert!(is_here());
+    assert!(is_stored());
 }
 
 /// RocksDB itself refuses to read a corrupted block.
@@ -52,12 +52,12 @@ fn searches_pass_over_what_the_disk_has_changed() {
         vault.put(&[entry(number, 5, &[])]).unwrap();
         vault.db.flush_cf(vault.table(RECORDS)).unwrap();
     }
-    let sealed = vault.db.get_cf(vault.table(RECORDS), [1; 32]).unwrap().unwrap();
+    let encrypted = vault.db.get_cf(vault.table(RECORDS), [1; 32]).unwrap().unwrap();
     drop(vault);
     let files = fs::read_dir(directory.path()).unwrap().map(|file| file.unwrap().path());
     for file in files.filter(|it| it.extension().is_some_and(|it| it == "sst")) {
         let mut content = fs::read(&file).unwrap();
-        if let Some(at) = content.windows(sealed.len()).position(|it| it == sealed) {
+        if let Some(at) = content.windows(encrypted.len()).position(|it| it == encrypted) {
             content[at] ^= 1;
             fs::write(file, content).unwrap();
         }

@@ -24,8 +24,11 @@ fn a_record_stays_lost_over_a_restart_until_it_arrives() {
     let (directory, vault) = new_vault();
     let entries = [entry(1, 5, &[]), entry(2, 5, &[])];
     let record_type = RecordType::ControlResult;
-    let wanted =
-        entries.each_ref().map(|it| Wanted { record_type, id: it.id, commitment: it.commitment });
+    let wanted = entries.each_ref().map(|it| VersionRef {
+        record_type,
+        id: it.id,
+        commitment: it.commitment,
+    });
     vault.put(&entries[..1]).unwrap();
     let marked = vault.mark_lost(&"uy-dna".into(), &wanted).unwrap();
     assert_eq!(marked.iter().map(|it| it.id).collect::<Vec<_>>(), [wanted[1].id]);

@@ -133,10 +133,10 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     assert_eq!((visits.get(), vault.indexed_format().unwrap()), (100, 4));
 
     let search = Search { limit: 200, ..search(&["eori:NL1"]) };
-    assert_eq!(vault.places(&search).unwrap().0.len(), 100);
+    assert_eq!(vault.positions(&search).unwrap().0.len(), 100);
     let traces = traces(&vault, &record(1));
     vault.destroy(&record(1).commitment).unwrap();
-    assert_eq!(vault.places(&search).unwrap().0.len(), 99);
+    assert_eq!(vault.positions(&search).unwrap().0.len(), 99);
     vault.wipe().unwrap();
     assert_eq!(visible(&directory, &traces), [false; 2]);
 }

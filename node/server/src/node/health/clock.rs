@@ -20,14 +20,14 @@ use precinto_protocol::{cbor, identity::NodeId, registry::NodeRole};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::{halt::Halt, link::Link, metrics::Metrics};
-use crate::node::{ledger::roster::Registered, messages::PeerRequest};
+use crate::node::{ledger::allow_list::RegisteredNodes, messages::PeerRequest};
 
 /// Maximum offset of a leader's clock, in milliseconds. It is a third of what voters tolerate in a
 /// block (`MAX_CLOCK_AHEAD_MS`), so that a leader steps down before its blocks are refused.
 const MAX_OFFSET_MS: i64 = 10_000;
 
 /// Interval between requests for the peers' clocks.
-const ASK_EVERY: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Returns this node's clock as Unix time in milliseconds. The replica stamps blocks with it when
 /// it leads, and refuses blocks too far ahead of it.
@@ -40,7 +40,7 @@ pub(in crate::node) fn wall_clock_ms() -> u64 {
 }
 
 /// Timeout of a reply on an idle link.
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Longest round trip that gives a usable measurement. On a busy link, all the delay may be in one
 /// direction. The offset is then wrong by half of this, a small part of [`MAX_OFFSET_MS`].
@@ -48,18 +48,18 @@ const MAX_ROUND_TRIP: Duration = Duration::from_secs(4);
 
 /// The reply to [`PeerRequest::Clock`].
 #[derive(Debug, Clone, Copy, Encode, Decode)]
-pub(in crate::node) struct ClockAnswer {
+pub(in crate::node) struct ClockReply {
     /// The peer's clock, as Unix time in milliseconds.
     #[n(0)]
     pub now_ms: u64,
 }
 
 /// The task that compares this node's clock with its peers' clocks.
-pub(in crate::node) struct Clocks {
+pub(in crate::node) struct ClockMonitor {
     /// This node.
     pub node: NodeId,
     /// All nodes.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// The connections to the peers.
     pub network: NetworkHandle,
     /// Receives whether this node's clock is wrong.
@@ -70,10 +70,10 @@ pub(in crate::node) struct Clocks {
     pub metrics: Arc<Metrics>,
 }
 
-impl Clocks {
+impl ClockMonitor {
     /// Runs until the node ends.
     pub(in crate::node) async fn run(self) {
-        let mut timer = interval(ASK_EVERY);
+        let mut timer = interval(POLL_INTERVAL);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut off = false;
         loop {
@@ -86,11 +86,12 @@ impl Clocks {
             let peers: BTreeSet<_> = voters.clone().filter(|id| *id != self.node).collect();
             off = is_off(voters.count() / 2 + 1, &peers, &offsets, off);
             self.metrics.clock.off.set(i64::from(off));
-            let mut told: Vec<_> = peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
-            told.sort_unstable();
+            let mut reported: Vec<_> =
+                peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
+            reported.sort_unstable();
             // While no voter replies, keep the last measurement.
-            if !off || !told.is_empty() {
-                self.link.set_clock_ahead(off.then(|| told[told.len() / 2]));
+            if !off || !reported.is_empty() {
+                self.link.set_clock_ahead(off.then(|| reported[reported.len() / 2]));
             }
             self.metrics.problems.set(Code::Clock, self.link.wrong_clock());
             if self.halt.set_clock_off(off) {
@@ -111,17 +112,18 @@ impl Clocks {
     /// Returns the milliseconds by which this node's clock is ahead of each peer that replies.
     async fn offsets(&self, nodes: impl Iterator<Item = NodeId>) -> BTreeMap<NodeId, i64> {
         let peers = nodes.filter(|id| *id != self.node);
-        let asked = peers.map(|peer| async move { Some((peer, self.ask(peer).await?)) });
-        join_all(asked).await.into_iter().flatten().collect()
+        let requests =
+            peers.map(|peer| async move { Some((peer, self.measure_offset(peer).await?)) });
+        join_all(requests).await.into_iter().flatten().collect()
     }
 
-    async fn ask(&self, peer: NodeId) -> Option<i64> {
+    async fn measure_offset(&self, peer: NodeId) -> Option<i64> {
         let started = Instant::now();
         let now_ms = wall_clock_ms();
         let body = cbor::encode(&PeerRequest::Clock);
-        let answer = self.network.request(peer, RequestLane::Request, body, ANSWER_WITHIN);
+        let answer = self.network.request(peer, RequestLane::Request, body, REPLY_TIMEOUT);
         let answer = timeout(MAX_ROUND_TRIP, answer).await.ok()?;
-        let answer: ClockAnswer = cbor::decode(&answer.ok()?).ok()?;
+        let answer: ClockReply = cbor::decode(&answer.ok()?).ok()?;
         let half_way_ms = started.elapsed().as_millis() as u64 / 2;
         Some(ahead(now_ms.saturating_add(half_way_ms), answer.now_ms))
     }
@@ -142,10 +144,10 @@ fn is_off(
     offsets: &BTreeMap<NodeId, i64>,
     was_off: bool,
 ) -> bool {
-    let told = || peers.iter().filter_map(|peer| offsets.get(peer));
-    let silent = if was_off { peers.len() - told().count() } else { 0 };
-    let ahead = told().filter(|ms| **ms > MAX_OFFSET_MS).count();
-    let behind = told().filter(|ms| **ms < -MAX_OFFSET_MS).count();
+    let reported = || peers.iter().filter_map(|peer| offsets.get(peer));
+    let silent = if was_off { peers.len() - reported().count() } else { 0 };
+    let ahead = reported().filter(|ms| **ms > MAX_OFFSET_MS).count();
+    let behind = reported().filter(|ms| **ms < -MAX_OFFSET_MS).count();
     ahead.max(behind) + silent >= majority
 }
 

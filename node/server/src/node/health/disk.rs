@@ -40,7 +40,7 @@ pub(in crate::node) struct Disk {
 
 /// The result of a free space check.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::node) struct Room {
+pub(in crate::node) struct FreeSpace {
     /// The directory with the least free space.
     pub directory: PathBuf,
     /// Bytes available to this process in that directory.
@@ -69,7 +69,7 @@ impl Disk {
             ballast: AtomicBool::new(held),
         };
         disk.before_write()?;
-        if !disk.look()?.full && !held {
+        if !disk.check()?.full && !held {
             disk.hold_ballast()?;
         }
         Ok(disk)
@@ -111,31 +111,31 @@ impl Disk {
     ///
     /// # Errors
     /// If the file system does not report the free space.
-    pub(in crate::node) fn look(&self) -> io::Result<Room> {
+    pub(in crate::node) fn check(&self) -> io::Result<FreeSpace> {
         let (free, directory) = self.least_free()?;
         let held = self.ballast.load(Ordering::SeqCst);
         let was_full = self.full.load(Ordering::SeqCst);
         // A full disk recovers only above the reserve plus a margin of one ballast, so that the
         // state does not flap. A deleted ballast also needs space to be created again.
-        let again = self.reserve + self.ballast_bytes() * if held { 1 } else { 2 };
-        let mut full = if was_full { free < again } else { free < self.reserve };
+        let resume_at = self.reserve + self.ballast_bytes() * if held { 1 } else { 2 };
+        let mut full = if was_full { free < resume_at } else { free < self.reserve };
         if was_full && !full && !held {
             // Another process may have used the space since the check.
             full = self.hold_ballast().is_err();
         }
         self.full.store(full, Ordering::SeqCst);
-        Ok(Room { directory: directory.into(), free, full })
+        Ok(FreeSpace { directory: directory.into(), free, full })
     }
 
     /// Whether writing `bytes` to the data directory leaves the reserve free. Returns `false` if
     /// the free space cannot be read.
-    pub(in crate::node) fn has_room_for(&self, bytes: u64) -> bool {
+    pub(in crate::node) fn has_space_for(&self, bytes: u64) -> bool {
         self.free().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
     }
 
     /// Whether twice the reserve is free on every disk. Work that can wait stops below that level,
     /// so that it never causes writes to be refused.
-    pub(in crate::node) fn has_spare_room(&self) -> bool {
+    pub(in crate::node) fn has_spare_space(&self) -> bool {
         self.least_free().is_ok_and(|it| it.0 >= self.reserve.saturating_mul(2))
     }
 
@@ -198,7 +198,7 @@ mod tests {
     const NEVER_FREE: u64 = 1 << 60;
 
     #[test]
-    fn ballast_takes_real_room_and_is_given_up_when_a_write_finds_none() {
+    fn ballast_is_allocated_and_is_deleted_when_the_disk_is_full() {
         let dir = tempfile::tempdir().unwrap();
         let reserve = 1024 * 1024;
         let disk = Disk::open(dir.path(), reserve).unwrap();
@@ -206,17 +206,17 @@ mod tests {
         let metadata = ballast.metadata().unwrap();
         assert_eq!(metadata.len(), reserve / 4);
         assert!(std::os::unix::fs::MetadataExt::blocks(&metadata) * 512 >= reserve / 4);
-        assert!(!disk.look().unwrap().full);
+        assert!(!disk.check().unwrap().full);
         disk.before_write().unwrap();
         assert!(ballast.exists(), "there is room without it");
 
         let cramped = Disk { reserve: NEVER_FREE, ..disk };
         cramped.before_write().unwrap();
         assert!(!ballast.exists());
-        assert!(cramped.look().unwrap().full);
+        assert!(cramped.check().unwrap().full);
 
         let roomy = Disk { reserve, ..cramped };
-        assert!(!roomy.look().unwrap().full, "there is room again");
+        assert!(!roomy.check().unwrap().full, "there is room again");
         assert!(ballast.exists(), "and with it the ballast");
     }
 
@@ -224,11 +224,14 @@ mod tests {
     fn a_full_disk_of_another_directory_counts_and_is_named() {
         let dir = tempfile::tempdir().unwrap();
         let disk = Disk::open(dir.path(), 1024).unwrap().guarding(vec![dir.path().join("not-yet")]);
-        assert!(!disk.look().unwrap().full && disk.has_spare_room());
+        assert!(!disk.check().unwrap().full && disk.has_spare_space());
         // This file system has no free blocks.
         let disk = disk.guarding(vec!["/proc".into()]);
-        assert_eq!(disk.look().unwrap(), Room { directory: "/proc".into(), free: 0, full: true });
-        assert!(disk.has_room_for(0) && !disk.has_spare_room());
+        assert_eq!(
+            disk.check().unwrap(),
+            FreeSpace { directory: "/proc".into(), free: 0, full: true }
+        );
+        assert!(disk.has_space_for(0) && !disk.has_spare_space());
     }
 
     #[test]
@@ -236,7 +239,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(BALLAST), b"cut short").unwrap();
         let disk = Disk::open(dir.path(), NEVER_FREE).unwrap();
-        assert!(disk.look().unwrap().full);
+        assert!(disk.check().unwrap().full);
         assert!(!dir.path().join(BALLAST).exists());
     }
 }

@@ -175,8 +175,8 @@ impl Halt {
     /// otherwise keep the dispute open forever.
     pub(in crate::node) fn refusal(&self, transaction: &[u8]) -> Option<WritesStopped> {
         let stopped = self.writes_stopped()?;
-        let taken = stopped == WritesStopped::Disputed && replaces_node(transaction);
-        (!taken).then_some(stopped)
+        let is_exempt = stopped == WritesStopped::Disputed && replaces_node(transaction);
+        (!is_exempt).then_some(stopped)
     }
 
     /// Halts execution and attestation. The node continues to serve the data that it has. A later
@@ -197,13 +197,13 @@ impl Halt {
     }
 
     fn record(&self, reason: &str) {
-        if let Err(error) = self.note(reason) {
+        if let Err(error) = self.write_reason(reason) {
             tracing::error!(%error, "failed to record the halt on disk");
         }
     }
 
     /// Writes the reason to the halt file, and syncs the file and its directory.
-    fn note(&self, reason: &str) -> io::Result<()> {
+    fn write_reason(&self, reason: &str) -> io::Result<()> {
         let mut file = File::create(self.directory.join(FILE))?;
         file.write_all(reason.as_bytes())?;
         file.sync_all()?;
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_note_that_says_nothing_still_halts() {
+    fn an_empty_halt_file_still_halts() {
         let dir = tempfile::tempdir().unwrap();
         for garbage in [&b""[..], b"\xff\xfe"] {
             std::fs::write(dir.path().join(FILE), garbage).unwrap();

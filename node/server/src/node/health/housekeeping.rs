@@ -22,7 +22,7 @@ use super::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::named, metrics::
 use crate::{
     last_backup,
     node::{
-        ledger::{history::History, raft::RaftHandle, roster::Registered},
+        ledger::{allow_list::RegisteredNodes, history::History, raft::RaftHandle},
         owner,
     },
     node_config::NodeConfig,
@@ -33,7 +33,7 @@ const SYNC_EVERY: Duration = Duration::from_secs(2);
 
 /// Interval between checks of free disk space. A disk absorbs at most a few gigabytes a second, and
 /// the ballast covers the writes between two checks.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Interval at which the gauges are refreshed.
 const OBSERVE_EVERY: Duration = Duration::from_secs(1);
@@ -49,10 +49,10 @@ const IDENTITIES_PAGE: usize = 256;
 const MAX_IDENTITIES: usize = 16 * 1024;
 
 /// Time for which a peer may be offline before a problem is reported. It allows for a restart.
-const RESTART: Duration = Duration::from_secs(300);
+const PEER_OFFLINE_GRACE: Duration = Duration::from_secs(300);
 
 /// Time for which a witness or the earlier history may be unavailable before a problem is reported.
-const OUTAGE: Duration = Duration::from_secs(900);
+const OUTAGE_GRACE: Duration = Duration::from_secs(900);
 
 /// The expected backups of a node.
 #[derive(Clone)]
@@ -92,7 +92,7 @@ impl Backups {
 
 /// The parts of a channel that the periodic tasks maintain and observe.
 #[derive(Clone)]
-pub(in crate::node) struct House {
+pub(in crate::node) struct Housekeeping {
     /// The node's member.
     pub member: MemberId,
     /// The ledger in use.
@@ -112,7 +112,7 @@ pub(in crate::node) struct House {
     /// The Prometheus metrics.
     pub metrics: Arc<Metrics>,
     /// All nodes.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// Tracks which nodes hold the earlier blocks.
     pub history: Arc<History>,
     /// The expected backups.
@@ -123,9 +123,9 @@ pub(in crate::node) struct House {
     pub config: Arc<NodeConfig>,
 }
 
-impl House {
+impl Housekeeping {
     /// Starts the tasks; they run until the node ends.
-    pub(in crate::node) fn keep(self) {
+    pub(in crate::node) fn start(self) {
         owner::spawn_task("sync", self.clone().sync());
         owner::spawn_task("disk", self.clone().watch_disk());
         owner::spawn_task("identities", self.clone().watch_identities());
@@ -139,7 +139,7 @@ impl House {
             let ledger = self.ledger.get();
             let synced = owner::blocking(move || ledger.sync()).await;
             match synced {
-                Ok(applied) => self.raft.own(Input::Synced(applied.index)),
+                Ok(applied) => self.raft.send_internal(Input::Synced(applied.index)),
                 // Either a snapshot is replacing this ledger, or a write failed. In the second
                 // case, the writer ends the process.
                 Err(StorageError::WritesDisabled) => {}
@@ -151,39 +151,39 @@ impl House {
     /// Checks the disk, and sends changes of the node's fitness to the replica. No other task sends
     /// them, so they cannot arrive out of order. Clocks are compared in [`super::clock`].
     async fn watch_disk(self) {
-        let mut timer = interval(LOOK_EVERY);
-        let mut told = None;
+        let mut timer = interval(POLL_INTERVAL);
+        let mut last_sent = None;
         loop {
             timer.tick().await;
-            self.look_at_disk();
+            self.check_disk();
             let fitness = self.halt.fitness();
-            if told.replace(fitness) != Some(fitness) {
-                self.raft.own(Input::Fitness(fitness));
+            if last_sent.replace(fitness) != Some(fitness) {
+                self.raft.send_internal(Input::Fitness(fitness));
             }
         }
     }
 
-    fn look_at_disk(&self) {
-        let room = match self.disk.look() {
-            Ok(room) => room,
+    fn check_disk(&self) {
+        let space = match self.disk.check() {
+            Ok(space) => space,
             // Keep the previous state until the next check.
             Err(error) => return tracing::error!(%error, "failed to check free disk space"),
         };
-        self.metrics.storage.room(&room);
-        let detail = room.full.then(|| {
+        self.metrics.storage.set_free_space(&space);
+        let detail = space.full.then(|| {
             format!(
                 "the disk of {} has {} MiB free, which is too little for the reserve of {} MiB",
-                room.directory.display(),
-                room.free >> 20,
+                space.directory.display(),
+                space.free >> 20,
                 self.disk.reserve() >> 20
             )
         });
         self.metrics.problems.set(Code::DiskFull, detail);
-        if !self.halt.set_disk_full(room.full) {
+        if !self.halt.set_disk_full(space.full) {
             return;
         }
-        let free = room.free;
-        if room.full {
+        let free = space.free;
+        if space.full {
             self.metrics.alarm("disk-full");
             tracing::error!(
                 free,
@@ -216,7 +216,7 @@ impl House {
         offline.retain(|id| self.nodes.borrow().iter().any(|it| it.id == *id && it.is_active()));
         let detail = (!offline.is_empty())
             .then(|| format!("this node cannot reach {}", named(&self.nodes, &offline)));
-        problems.set_after(Code::PeerOffline, detail, RESTART);
+        problems.set_after(Code::PeerOffline, detail, PEER_OFFLINE_GRACE);
         let [missing, damaged] =
             ["missing", "damaged"].map(|it| vault_defects.with_label_values(&[it]).get());
         let detail = (missing + damaged > 0).then(|| {
@@ -227,13 +227,13 @@ impl House {
         problems.set_after(
             Code::WitnessMissing,
             silent.map(|it| format!("witnesses that do not cosign: {it}")),
-            OUTAGE,
+            OUTAGE_GRACE,
         );
         let detail = self
             .history
             .is_stalled()
             .then(|| "this node lacks earlier blocks, and no source supplies them".into());
-        problems.set_after(Code::HistoryIncomplete, detail, OUTAGE);
+        problems.set_after(Code::HistoryIncomplete, detail, OUTAGE_GRACE);
         problems.set(Code::Certificate, self.tls.as_ref().and_then(Tls::problem));
         self.backups.observe(&self.metrics);
         let listed = |what: &str, items: &[&str]| {
@@ -264,7 +264,7 @@ impl House {
             self.metrics.storage.store("raft-log", self.raft_log.figures());
             if let Some(head) = ledger.head() {
                 let block = head.block;
-                self.metrics.ledger.stands_at(block.height, block.time_ms, block.log_size);
+                self.metrics.ledger.set_head(block.height, block.time_ms, block.log_size);
             }
         }
     }

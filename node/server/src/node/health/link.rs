@@ -18,31 +18,31 @@ use precinto_protocol::identity::NodeId;
 use tokio::{join, time::sleep};
 
 use super::clock::wall_clock_ms;
-use crate::node::ledger::{raft::RaftHandle, roster::Registered};
+use crate::node::ledger::{allow_list::RegisteredNodes, raft::RaftHandle};
 
 /// Pause between two confirmations. While no quorum is reachable, this is also the timeout of each
 /// attempt.
 const CONFIRM_EVERY: Duration = Duration::from_secs(1);
 
 /// Pause between two checks of the leader and the voters.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Number of election timeouts for which a confirmation is valid, so that no node counts as cut off
 /// during an ordinary election.
-const ELECTIONS: u32 = 5;
+const VALID_ELECTION_TIMEOUTS: u32 = 5;
 
 /// Minimum time for which a confirmation is valid.
-const LEAST_PATIENCE: Duration = Duration::from_secs(5);
+const MIN_VALIDITY: Duration = Duration::from_secs(5);
 
 /// Additional time for which a confirmation is valid while a quorum is reachable, because the node
 /// or a link is then only busy.
-const BUSY_PATIENCE: Duration = Duration::from_secs(25);
+const BUSY_EXTENSION: Duration = Duration::from_secs(25);
 
 /// The connection of one channel to its quorum. Clones share the state.
 #[derive(Clone)]
 pub(in crate::node) struct Link {
     state: Arc<Mutex<State>>,
-    patience: Duration,
+    validity: Duration,
     /// The setting `cut_off.max_age_seconds`.
     max_age: Duration,
     started: Instant,
@@ -82,7 +82,7 @@ impl Link {
                 anchor_ms: head_ms,
                 ..State::default()
             })),
-            patience: LEAST_PATIENCE.max(election_timeout * ELECTIONS),
+            validity: MIN_VALIDITY.max(election_timeout * VALID_ELECTION_TIMEOUTS),
             max_age,
             started: Instant::now(),
         }
@@ -92,8 +92,8 @@ impl Link {
     /// its first confirmation.
     pub(in crate::node) fn cut_off(&self) -> Option<CutOff> {
         let state = self.state.lock();
-        let busy = if state.obstacle.is_none() { BUSY_PATIENCE } else { Duration::ZERO };
-        if state.confirmed.is_some_and(|it| it.elapsed() < self.patience + busy) {
+        let busy = if state.obstacle.is_none() { BUSY_EXTENSION } else { Duration::ZERO };
+        if state.confirmed.is_some_and(|it| it.elapsed() < self.validity + busy) {
             return None;
         }
         // A clock that is set back must not make the outage shorter.
@@ -114,7 +114,7 @@ impl Link {
     /// Returns the reason why the node is cut off, unless it has just started or is only catching
     /// up.
     pub(in crate::node) fn lost(&self) -> Option<String> {
-        self.cut_off().filter(|_| self.started.elapsed() >= self.patience)?;
+        self.cut_off().filter(|_| self.started.elapsed() >= self.validity)?;
         self.obstacle()
     }
 
@@ -136,10 +136,10 @@ impl Link {
         Some(format!("this node's clock is {seconds} s {side} the clocks of the other voters"))
     }
 
-    fn confirm(&self, asked: Instant) {
+    fn confirm(&self, requested_at: Instant) {
         let mut state = self.state.lock();
-        let current_ms = state.now_ms().saturating_sub(asked.elapsed().as_millis() as u64);
-        state.confirmed = Some(asked);
+        let current_ms = state.now_ms().saturating_sub(requested_at.elapsed().as_millis() as u64);
+        state.confirmed = Some(requested_at);
         state.current_ms = current_ms;
         state.anchor_ms = current_ms;
     }
@@ -147,18 +147,18 @@ impl Link {
     /// Calls `read_barrier` with a timeout in a loop, and records each confirmation. Never returns.
     async fn keep_confirmed<F: Future<Output = bool>>(&self, read_barrier: impl Fn(Duration) -> F) {
         loop {
-            let asked = Instant::now();
-            let limit = if self.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_PATIENCE };
+            let requested_at = Instant::now();
+            let limit = if self.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_EXTENSION };
             let is_confirmed = read_barrier(limit).await;
             if is_confirmed {
-                self.confirm(asked);
+                self.confirm(requested_at);
             }
             // Avoid a busy loop: a refusal may be immediate, if the Raft thread is overloaded or
             // has stopped.
             sleep(if is_confirmed {
                 CONFIRM_EVERY
             } else {
-                LOOK_EVERY.saturating_sub(asked.elapsed())
+                POLL_INTERVAL.saturating_sub(requested_at.elapsed())
             })
             .await;
         }
@@ -169,7 +169,7 @@ impl Link {
 pub(in crate::node) struct LinkWatch {
     pub link: Link,
     pub node: NodeId,
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     pub ledger: LedgerCell,
     pub raft: RaftHandle,
     pub network: NetworkHandle,
@@ -178,10 +178,10 @@ pub(in crate::node) struct LinkWatch {
 impl LinkWatch {
     /// Runs until the node ends.
     pub(in crate::node) async fn run(self) {
-        join!(self.link.keep_confirmed(|limit| self.raft.read_barrier(limit)), self.look());
+        join!(self.link.keep_confirmed(|limit| self.raft.read_barrier(limit)), self.monitor());
     }
 
-    async fn look(&self) {
+    async fn monitor(&self) {
         let mut was_lost = false;
         loop {
             let obstacle = self.obstacle();
@@ -198,7 +198,7 @@ impl LinkWatch {
                 _ => {}
             }
             was_lost = lost.is_some();
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -227,7 +227,7 @@ impl LinkWatch {
 }
 
 /// Lists nodes with their members.
-pub(super) fn named(nodes: &Registered, ids: &[NodeId]) -> String {
+pub(super) fn named(nodes: &RegisteredNodes, ids: &[NodeId]) -> String {
     let nodes = nodes.borrow();
     let name = |id: &NodeId| match nodes.iter().find(|it| it.id == *id) {
         Some(node) => format!("node {id} of {}", node.member),

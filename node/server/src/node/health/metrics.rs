@@ -111,17 +111,17 @@ pub(in crate::node) struct Metrics {
 impl Metrics {
     /// Creates all metrics and registers them in `registry`.
     pub(in crate::node) fn register(registry: &Registry) -> prometheus::Result<Arc<Metrics>> {
-        let to = Registrar(registry);
-        let alarms = to.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
+        let registrar = Registrar(registry);
+        let alarms = registrar.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
         for kind in ALARMS {
             alarms.with_label_values(&[kind]);
         }
-        let endorsements = to.counters(
+        let endorsements = registrar.counters(
             "precinto_endorsements_total",
             "Endorsement requests to this node, by answer.",
             &["answer"],
         )?;
-        let received = to.counters(
+        let received = registrar.counters(
             "precinto_received_records_total",
             "Private records received from other nodes, by result: verified, or the defect.",
             &["result"],
@@ -130,77 +130,79 @@ impl Metrics {
         endorsements.with_label_values(&["endorsed"]);
         received.with_label_values(&["verified"]);
         #[cfg(target_os = "linux")]
-        to.0.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
+        registrar
+            .0
+            .register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
         Ok(Arc::new(Metrics {
             alarms,
             problems: Problems::default(),
-            backup: to.gauge("precinto_backup_time_seconds", "Start of the node's last good backup; 0 if none.")?,
-            checkpoints: to.counter("precinto_checkpoints_total", "Checkpoints signed since startup.")?,
-            attested_size: to.gauge(
+            backup: registrar.gauge("precinto_backup_time_seconds", "Start of the node's last good backup; 0 if none.")?,
+            checkpoints: registrar.counter("precinto_checkpoints_total", "Checkpoints signed since startup.")?,
+            attested_size: registrar.gauge(
                 "precinto_attested_size",
                 "Leaves covered by checkpoints of enough members.",
             )?,
-            seal_stuck: to.gauge("precinto_seal_stuck", "1 while a change of the signer set cannot be sealed.")?,
-            witnessed: to.gauge(
+            seal_stuck: registrar.gauge("precinto_seal_stuck", "1 while a change of the signer set cannot be sealed.")?,
+            witnessed: registrar.gauge(
                 "precinto_witnessed_time_seconds",
                 "Time of the last cosignature by an external witness; 0 if none.",
             )?,
-            witnesses_missing: to.gauge(
+            witnesses_missing: registrar.gauge(
                 "precinto_witnesses_missing",
                 "Configured external witnesses that did not cosign in the latest round.",
             )?,
-            misconduct: to.gauges(
+            misconduct: registrar.gauges(
                 "precinto_misconduct",
                 "Kinds of misconduct for which this node holds evidence.",
                 &["node", "member"],
             )?,
-            submissions: to.counters(
+            submissions: registrar.counters(
                 "precinto_submissions_total",
                 "Submissions at this node, by result: accepted, or the error code.",
                 &["result"],
             )?,
             received,
-            given: to.counter(
+            given: registrar.counter(
                 "precinto_given_records_total",
                 "Private records delivered to other members' nodes.",
             )?,
-            given_bytes: to.counter(
+            given_bytes: registrar.counter(
                 "precinto_given_bytes_total",
                 "Bytes of private records delivered to other members' nodes, including files.",
             )?,
-            model_records: to.gauges(
+            model_records: registrar.gauges(
                 "precinto_model_training_records",
                 "Training records of the active risk model: all, and those that are no longer covered.",
                 &["state"],
             )?,
-            vault_defects: to.gauges(
+            vault_defects: registrar.gauges(
                 "precinto_vault_defects",
                 "Own records missing from the vault, and records and files found damaged.",
                 &["kind"],
             )?,
-            pending: to.gauge("precinto_pending_transactions", "Unfinished transactions accepted by this node.")?,
-            model: ModelMetrics::register(&to)?,
-            ledger: LedgerMetrics::register(&to)?,
-            raft: RaftMetrics::register(&to)?,
-            network: NetworkMetrics::register(&to)?,
-            storage: StorageMetrics::register(&to)?,
-            clock: ClockMetrics::register(&to)?,
-            outstanding: to.gauges(
+            pending: registrar.gauge("precinto_pending_transactions", "Unfinished transactions accepted by this node.")?,
+            model: ModelMetrics::register(&registrar)?,
+            ledger: LedgerMetrics::register(&registrar)?,
+            raft: RaftMetrics::register(&registrar)?,
+            network: NetworkMetrics::register(&registrar)?,
+            storage: StorageMetrics::register(&registrar)?,
+            clock: ClockMetrics::register(&registrar)?,
+            outstanding: registrar.gauges(
                 "precinto_outstanding_records",
                 "Private records by partner and state: owed (pending delivery) or lacking (not yet received).",
                 &["partner", "state"],
             )?,
-            outstanding_since: to.gauges(
+            outstanding_since: registrar.gauges(
                 "precinto_outstanding_time_seconds",
                 "When the ledger recorded the oldest outstanding record; 0 if none.",
                 &["partner", "state"],
             )?,
-            identity_days_left: to.float_gauges(
+            identity_days_left: registrar.float_gauges(
                 "precinto_identity_days_left",
                 "Days until a key of this node's member expires.",
                 &["key", "roles"],
             )?,
-            info: to.gauges(
+            info: registrar.gauges(
                 "precinto_info",
                 "Always 1; the labels identify version, network, node and member.",
                 &["version", "network", "node", "member"],
@@ -216,7 +218,7 @@ impl Metrics {
     }
 
     /// Sets `precinto_info`, whose labels identify this node.
-    pub(in crate::node) fn introduce(&self, network: &str, node: NodeId, member: &str) {
+    pub(in crate::node) fn set_info(&self, network: &str, node: NodeId, member: &str) {
         let node = node.to_string();
         let labels = [env!("CARGO_PKG_VERSION"), network, &node, member];
         self.info.with_label_values(&labels).set(1);

@@ -10,18 +10,18 @@ use parking_lot::Mutex;
 use precinto_api::problems::Code;
 
 /// Time for which an event counts as a problem after its last occurrence.
-const EVENT_LASTS: Duration = Duration::from_secs(600);
+const EVENT_LIFETIME: Duration = Duration::from_secs(600);
 
 /// Time for which a missing module counts as a problem. While the module is missing, the node
 /// reports it again every few seconds.
-const RETRY_LASTS: Duration = Duration::from_secs(30);
+const MISSING_MODULE_LIFETIME: Duration = Duration::from_secs(30);
 
 /// The conditions and the recent events of one channel.
 #[derive(Default)]
-pub(in crate::node) struct Problems(Mutex<Reported>);
+pub(in crate::node) struct Problems(Mutex<State>);
 
 #[derive(Default)]
-struct Reported {
+struct State {
     /// The current conditions, each with the time from which it counts as a problem.
     conditions: BTreeMap<Code, (String, Instant)>,
     /// The recent events, each with the time until which it counts as a problem.
@@ -58,14 +58,15 @@ impl Problems {
         {
             return;
         }
-        let lasts = if code == Code::MissingModule { RETRY_LASTS } else { EVENT_LASTS };
+        let lasts =
+            if code == Code::MissingModule { MISSING_MODULE_LIFETIME } else { EVENT_LIFETIME };
         let detail = format!("the node raised the alarm {kind}; its log has the details");
         self.0.lock().events.insert(code, (detail, Instant::now() + lasts));
     }
 
     /// Returns the problems at a time, with their details.
     pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
-        let Reported { conditions, events } = &*self.0.lock();
+        let State { conditions, events } = &*self.0.lock();
         let events = events.iter().filter(|(_, (_, until))| now < *until);
         let conditions = conditions.iter().filter(|(_, (_, from))| now >= *from);
         events.chain(conditions).map(|(code, (detail, _))| (*code, detail.clone())).collect()
@@ -81,7 +82,7 @@ mod tests {
         let listed = ALARMS.iter().filter(|kind| {
             let problems = Problems::default();
             problems.alarm(kind);
-            assert!(problems.at(Instant::now() + EVENT_LASTS).is_empty(), "{kind}");
+            assert!(problems.at(Instant::now() + EVENT_LIFETIME).is_empty(), "{kind}");
             problems.at(Instant::now()).values().any(|it| it.contains(**kind))
         });
         assert_eq!(listed.count(), ALARMS.len() - 5);

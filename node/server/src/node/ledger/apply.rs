@@ -144,7 +144,7 @@ impl Applier {
                 "executed"
             );
         }
-        self.tell(done);
+        self.publish(done);
     }
 
     fn install(&mut self, install: Install) {
@@ -155,20 +155,20 @@ impl Applier {
             Err(error) => owner::halt(&format!("failed to activate a snapshot: {error:#}")),
         };
         match self.steps.install(ledger, executor) {
-            Ok(done) => self.tell(done),
+            Ok(done) => self.publish(done),
             Err(error) => owner::halt(&error.to_string()),
         }
         // The log writer waits for this signal before it resets the Raft log.
         let _ = done.send(());
     }
 
-    fn tell(&self, done: Done) {
+    fn publish(&self, done: Done) {
         match done.settle(&self.pending) {
             Ok(ended) => self.waiters.wake(ended),
             Err(error) => owner::halt(&format!("failed to read the ledger: {error}")),
         }
         for input in done.inputs() {
-            self.raft.own(input);
+            self.raft.send_internal(input);
         }
         if let Some(nodes) = done.nodes {
             self.registered.send_replace(Arc::new(nodes));

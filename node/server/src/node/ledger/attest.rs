@@ -16,7 +16,7 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval, sleep_until},
 };
 
-use super::roster::{Heard, Registered};
+use super::allow_list::{ContactSender, RegisteredNodes};
 use crate::node::{
     health::{clock::wall_clock_ms, halt::Halt, metrics::Metrics},
     messages::Gossip,
@@ -24,17 +24,17 @@ use crate::node::{
 };
 
 /// Idle time after which the newest block is signed, even if it is not the first of its slot.
-const QUIET: Duration = Duration::from_millis(SLOT_MS);
+const IDLE_DELAY: Duration = Duration::from_millis(SLOT_MS);
 
 /// Interval at which the newest checkpoint is gossiped again, in case a peer missed it.
-const TELL_AGAIN: Duration = Duration::from_secs(5);
+const REGOSSIP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Environment variable for benchmarks. If it is set, the node signs no checkpoints.
 const UNSIGNED: &str = "PRECINTO_UNSIGNED";
 
 /// The progress of the members' signatures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::node) struct Signed {
+pub(in crate::node) struct SignatureProgress {
     /// Number of log leaves that are attested: signed by as many members as the channel requires.
     pub attested: u64,
     /// Height of the newest state that can be proven.
@@ -46,15 +46,15 @@ pub(in crate::node) struct Signed {
 }
 
 /// The dependencies of the attestation task.
-pub(in crate::node) struct Surroundings {
+pub(in crate::node) struct Dependencies {
     /// All nodes of the channel.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// Receives the nodes that peers report through gossip.
-    pub heard: Heard,
+    pub contact_reports: ContactSender,
     /// The network on which checkpoints are gossiped.
     pub network: NetworkHandle,
     /// Publishes the progress of the signatures to waiting tasks.
-    pub signed: watch::Sender<Signed>,
+    pub signed: watch::Sender<SignatureProgress>,
     /// Set when a majority contradicts this node.
     pub halt: Halt,
     /// The node's metrics.
@@ -64,16 +64,16 @@ pub(in crate::node) struct Surroundings {
 /// Runs attestation until the node stops.
 pub(in crate::node) async fn run(
     attester: Attester,
-    around: Surroundings,
+    deps: Dependencies,
     heights: watch::Receiver<u64>,
     gossip: mpsc::Receiver<Frame>,
 ) {
     let node = attester.node;
-    let steps = Attestation::new(attester, around.nodes.borrow().clone());
-    let steps = or_end(steps);
+    let steps = Attestation::new(attester, deps.nodes.borrow().clone());
+    let steps = or_abort(steps);
     let signs = std::env::var_os(UNSIGNED).is_none();
-    let earlier_dispute = around.halt.is_disputed().then(|| *heights.borrow());
-    Task { node, around, steps, signs, earlier_dispute, logged: BTreeSet::new() }
+    let earlier_dispute = deps.halt.is_disputed().then(|| *heights.borrow());
+    Task { node, deps, steps, signs, earlier_dispute, logged: BTreeSet::new() }
         .run(heights, gossip)
         .await;
 }
@@ -81,7 +81,7 @@ pub(in crate::node) async fn run(
 /// The state of the attestation task.
 struct Task {
     node: NodeId,
-    around: Surroundings,
+    deps: Dependencies,
     steps: Attestation,
     /// Whether this node signs at all.
     signs: bool,
@@ -97,11 +97,11 @@ impl Task {
     async fn run(mut self, mut heights: watch::Receiver<u64>, mut gossip: mpsc::Receiver<Frame>) {
         // Blocks executed before a restart may not be signed yet.
         heights.mark_changed();
-        let mut nodes = self.around.nodes.clone();
+        let mut nodes = self.deps.nodes.clone();
         // Set while the newest executed block may still be unsigned.
-        let mut quiet_at = None;
-        let mut again = interval(TELL_AGAIN);
-        again.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut idle_at = None;
+        let mut regossip = interval(REGOSSIP_INTERVAL);
+        regossip.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
                 changed = heights.changed() => {
@@ -109,113 +109,114 @@ impl Task {
                         return;
                     }
                     self.attest(false).await;
-                    or_end(self.steps.check_waiting());
-                    quiet_at = Some(Instant::now() + QUIET);
+                    or_abort(self.steps.check_waiting());
+                    idle_at = Some(Instant::now() + IDLE_DELAY);
                 }
-                () = sleep_until(quiet_at.unwrap_or_else(Instant::now)), if quiet_at.is_some() => {
+                () = sleep_until(idle_at.unwrap_or_else(Instant::now)), if idle_at.is_some() => {
                     self.attest(true).await;
-                    quiet_at = None;
+                    idle_at = None;
                 }
-                Some(frame) = gossip.recv() => self.hear(&frame),
+                Some(frame) = gossip.recv() => self.handle_gossip(&frame),
                 Ok(()) = nodes.changed() => {
                     self.end_earlier_dispute(u64::MAX);
                     self.steps.set_nodes(nodes.borrow_and_update().clone());
                 }
-                _ = again.tick() => {
-                    or_end(self.steps.review());
-                    self.tell_block();
+                _ = regossip.tick() => {
+                    or_abort(self.steps.review());
+                    self.gossip_block();
                     if let Some(checkpoint) = self.steps.newest() {
-                        self.tell(checkpoint);
+                        self.gossip_checkpoint(checkpoint);
                     }
-                    self.tell_nodes();
+                    self.gossip_nodes();
                 }
             }
-            for (to, message) in or_end(self.steps.take_disputes()) {
+            for (to, message) in or_abort(self.steps.take_disputes()) {
                 // A lost message is repeated after the next review.
                 let frame = cbor::encode(&Gossip::Dispute(message));
-                let _ = self.around.network.send(to, FrameLane::Gossip, frame);
+                let _ = self.deps.network.send(to, FrameLane::Gossip, frame);
             }
             for notice in self.steps.take_notices() {
-                self.act(notice);
+                self.handle_notice(notice);
             }
-            let attested = or_end(self.steps.attested());
-            self.around.metrics.attested_size.set(attested as i64);
-            let before = *self.around.signed.borrow();
-            let by_majority = or_end(self.steps.signed_by_majority());
+            let attested = or_abort(self.steps.attested());
+            self.deps.metrics.attested_size.set(attested as i64);
+            let before = *self.deps.signed.borrow();
+            let by_majority = or_abort(self.steps.signed_by_majority());
             let advanced = (by_majority > before.by_majority)
                 .then(std::time::Instant::now)
                 .or(before.advanced);
-            let signed = Signed { attested, proven: self.steps.proven(), by_majority, advanced };
+            let signed =
+                SignatureProgress { attested, proven: self.steps.proven(), by_majority, advanced };
             self.end_earlier_dispute(signed.proven);
-            self.around.signed.send_if_modified(|before| mem::replace(before, signed) != signed);
+            self.deps.signed.send_if_modified(|before| mem::replace(before, signed) != signed);
         }
     }
 
     fn end_earlier_dispute(&mut self, proven: u64) {
         if self.earlier_dispute.take_if(|height| proven >= *height).is_some() {
-            self.around.halt.dispute(false);
+            self.deps.halt.dispute(false);
         }
     }
 
-    async fn attest(&mut self, quiet: bool) {
-        if !self.signs || self.around.halt.reason().is_some() {
+    async fn attest(&mut self, is_idle: bool) {
+        if !self.signs || self.deps.halt.reason().is_some() {
             return;
         }
-        let draft = or_end(self.steps.draft(quiet, wall_clock_ms() / 1000));
+        let draft = or_abort(self.steps.draft(is_idle, wall_clock_ms() / 1000));
         let Some(draft) = draft else { return };
         let saved = owner::blocking(|| draft.save()).await;
         let saved = self.steps.saved(saved);
-        if let Some(signed) = or_end(saved) {
-            self.around.metrics.checkpoints.inc();
-            self.tell(&signed);
+        if let Some(signed) = or_abort(saved) {
+            self.deps.metrics.checkpoints.inc();
+            self.gossip_checkpoint(&signed);
         }
     }
 
-    fn tell(&self, checkpoint: &SignedCheckpoint) {
+    fn gossip_checkpoint(&self, checkpoint: &SignedCheckpoint) {
         self.gossip(&Gossip::Checkpoint(*checkpoint));
     }
 
-    fn tell_block(&self) {
-        if let Some(block) = or_end(self.steps.signed_block()) {
+    fn gossip_block(&self) {
+        if let Some(block) = or_abort(self.steps.signed_block()) {
             self.gossip(&Gossip::Block(block));
         }
     }
 
-    fn tell_nodes(&self) {
+    fn gossip_nodes(&self) {
         let nodes: Vec<Node> =
-            self.around.nodes.borrow().iter().filter(|node| node.is_active()).cloned().collect();
+            self.deps.nodes.borrow().iter().filter(|node| node.is_active()).cloned().collect();
         self.gossip(&Gossip::Nodes(nodes));
     }
 
     fn gossip(&self, gossip: &Gossip) {
         let frame = cbor::encode(gossip);
-        let nodes = self.around.nodes.borrow();
+        let nodes = self.deps.nodes.borrow();
         let others = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
         for node in others {
             // A peer that is offline receives a later message.
-            let _ = self.around.network.send(node.id, FrameLane::Gossip, frame.clone());
+            let _ = self.deps.network.send(node.id, FrameLane::Gossip, frame.clone());
         }
     }
 
-    fn hear(&mut self, frame: &Frame) {
+    fn handle_gossip(&mut self, frame: &Frame) {
         match cbor::decode(&frame.bytes) {
-            Ok(Gossip::Checkpoint(signed)) => or_end(self.steps.hear(signed, frame.from)),
+            Ok(Gossip::Checkpoint(signed)) => or_abort(self.steps.hear(signed, frame.from)),
             Ok(Gossip::Nodes(mut nodes)) => {
                 // Only a voter may report the role and the addresses of a known node.
-                let known = self.around.nodes.borrow().clone();
+                let known = self.deps.nodes.borrow().clone();
                 let votes =
                     known.iter().any(|it| it.id == frame.from && it.role == NodeRole::Voter);
                 nodes.retain(|node| votes || known.iter().all(|it| it.id != node.id));
                 // If the queue is full, drop the list: the peer resends it.
-                let _ = self.around.heard.try_send(nodes);
+                let _ = self.deps.contact_reports.try_send(nodes);
             }
-            Ok(Gossip::Block(theirs)) => or_end(self.steps.hear_block(&theirs, frame.from)),
-            Ok(Gossip::Dispute(message)) => or_end(self.steps.hear_dispute(message, frame.from)),
+            Ok(Gossip::Block(theirs)) => or_abort(self.steps.hear_block(&theirs, frame.from)),
+            Ok(Gossip::Dispute(message)) => or_abort(self.steps.hear_dispute(message, frame.from)),
             Err(_) => self.dropped("malformed-gossip", frame.from),
         }
     }
 
-    fn act(&mut self, notice: Notice) {
+    fn handle_notice(&mut self, notice: Notice) {
         match notice {
             Notice::Dropped { kind, node } => self.dropped(kind, node),
             Notice::Contradiction { signed, first } => {
@@ -223,12 +224,12 @@ impl Task {
                 if first {
                     // The signer may have sent other peers a different checkpoint. Those peers then
                     // hold the other half of the evidence.
-                    self.tell(&signed);
+                    self.gossip_checkpoint(&signed);
                     let SignedCheckpoint { node, checkpoint, .. } = signed;
                     let size = checkpoint.size;
                     let root = checkpoint.root;
-                    self.tell_block();
-                    if let Some(block) = or_end(self.steps.block_around(size)) {
+                    self.gossip_block();
+                    if let Some(block) = or_abort(self.steps.block_around(size)) {
                         self.gossip(&Gossip::Block(block));
                     }
                     tracing::error!(node, size, %root, "a node signed a different history");
@@ -236,7 +237,7 @@ impl Task {
             }
             Notice::Split { size } => {
                 self.earlier_dispute = None;
-                self.around.halt.dispute(true);
+                self.deps.halt.dispute(true);
                 self.alarm("split");
                 tracing::error!(
                     size,
@@ -244,20 +245,20 @@ impl Task {
                 );
             }
             Notice::Upheld => {
-                self.around.halt.dispute(false);
+                self.deps.halt.dispute(false);
                 tracing::info!("the dispute is over: attestation and writes go on");
             }
-            Notice::LostBlocks => self.around.halt.blame_lost_blocks(),
+            Notice::LostBlocks => self.deps.halt.blame_lost_blocks(),
             Notice::Halt(reason) => {
-                if self.around.halt.reason().is_none() {
-                    self.around.halt.set(reason);
+                if self.deps.halt.reason().is_none() {
+                    self.deps.halt.set(reason);
                 }
             }
         }
     }
 
     fn alarm(&self, kind: &str) {
-        self.around.metrics.alarm(kind);
+        self.deps.metrics.alarm(kind);
     }
 
     fn dropped(&mut self, kind: &'static str, node: NodeId) {
@@ -268,7 +269,7 @@ impl Task {
     }
 }
 
-fn or_end<T>(result: Result<T, StorageError>) -> T {
+fn or_abort<T>(result: Result<T, StorageError>) -> T {
     result.unwrap_or_else(|error| {
         owner::halt(&format!("failed to read or store checkpoints: {error}"))
     })

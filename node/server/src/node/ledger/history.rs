@@ -29,7 +29,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::{modules::Modules, raft::RaftHandle, roster::Registered};
+use super::{allow_list::RegisteredNodes, modules::Modules, raft::RaftHandle};
 use crate::node::{
     health::{disk::Disk, halt::Halt, metrics::Metrics},
     messages::{PeerRequest, SnapshotRequest},
@@ -37,18 +37,18 @@ use crate::node::{
 };
 
 /// Pause between polls of the peers.
-const POLL_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause between polls of a peer that refused one, until it reconnects. An earlier release logs a
 /// warning for each poll.
 const POLL_REFUSED_EVERY: Duration = Duration::from_secs(300);
 /// Time for a peer's reply. The network extends it while blocks arrive.
-const REPLY_WITHIN: Duration = Duration::from_secs(5);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Pause while there is nothing to do. It doubles after each failure, up to [`LONGEST_PAUSE`].
+/// Pause while there is nothing to do. It doubles after each failure, up to [`MAX_PAUSE`].
 const PAUSE: Duration = Duration::from_millis(500);
-const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+const MAX_PAUSE: Duration = Duration::from_secs(60);
 /// Time that the thread works before it sleeps.
-const SLICE: Duration = Duration::from_millis(20);
+const WORK_SLICE: Duration = Duration::from_millis(20);
 /// Time without progress after which the backfill counts as stalled.
 const STALLED_AFTER: Duration = Duration::from_secs(15);
 /// Number of committed but unexecuted entries at which the backfill pauses to free the CPU.
@@ -58,7 +58,7 @@ const MAX_LAG: u64 = 64;
 const MIN_REPLY_BYTES: u32 = 8 * 1024;
 const MAX_REPLY_BYTES: u32 = 1024 * 1024;
 /// Time for which a reply should occupy the link.
-const TRANSFER: Duration = Duration::from_millis(100);
+const TARGET_TRANSFER_TIME: Duration = Duration::from_millis(100);
 
 /// The latest report of a peer.
 #[derive(Clone, Copy)]
@@ -72,7 +72,7 @@ struct Report {
 pub(in crate::node) struct History {
     node: NodeId,
     ledger: LedgerCell,
-    registered: Registered,
+    registered: RegisteredNodes,
     network: NetworkHandle,
     reports: Mutex<BTreeMap<NodeId, Report>>,
     is_stalled: AtomicBool,
@@ -82,7 +82,7 @@ impl History {
     pub(in crate::node) fn new(
         node: NodeId,
         ledger: LedgerCell,
-        registered: Registered,
+        registered: RegisteredNodes,
         network: NetworkHandle,
     ) -> Arc<History> {
         let reports = Mutex::default();
@@ -123,7 +123,8 @@ impl History {
             });
             peers.retain(|it| !refused.contains_key(&it.node));
             let results =
-                join_all(peers.iter().map(|it| timeout(REPLY_WITHIN, self.ask(it.node)))).await;
+                join_all(peers.iter().map(|it| timeout(REPLY_TIMEOUT, self.poll_peer(it.node))))
+                    .await;
             for (peer, result) in peers.iter().zip(results) {
                 // A peer that has replied before is only busy.
                 if matches!(result, Ok(Err(RequestError::Refused)))
@@ -132,14 +133,15 @@ impl History {
                     refused.insert(peer.node, Instant::now());
                 }
             }
-            sleep(POLL_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    async fn ask(&self, node: NodeId) -> Result<(), RequestError> {
+    async fn poll_peer(&self, node: NodeId) -> Result<(), RequestError> {
         let request = cbor::encode(&PeerRequest::History);
         let sent = Instant::now();
-        let reply = self.network.request(node, RequestLane::Request, request, REPLY_WITHIN).await?;
+        let reply =
+            self.network.request(node, RequestLane::Request, request, REPLY_TIMEOUT).await?;
         let mut reports = self.reports.lock();
         let took = sent.elapsed();
         let round_trip = reports.get(&node).map_or(took, |it| it.round_trip.min(took));
@@ -184,16 +186,17 @@ impl Fetcher {
         });
     }
 
-    /// The thread's main loop. `rest` sleeps, and returns whether the channel is still running.
-    fn run(mut self, rest: &dyn Fn(Duration) -> bool) {
+    /// The thread's main loop. `sleep_while_running` sleeps, and returns whether the channel is
+    /// still running.
+    fn run(mut self, sleep_while_running: &dyn Fn(Duration) -> bool) {
         let mut pause = Duration::ZERO;
         let mut backoff = PAUSE;
         let mut sizes = BTreeMap::new();
         let mut position = (0, 0);
-        let mut moved = Instant::now();
-        while rest(pause) {
+        let mut last_progress = Instant::now();
+        while sleep_while_running(pause) {
             let started = Instant::now();
-            let step = self.work(&mut sizes, rest);
+            let step = self.work(&mut sizes, sleep_while_running);
             let missing = self.history.ledger.view().base().unwrap_or(position.0);
             match (position.0, missing) {
                 (0, 1..) => tracing::info!(blocks = missing, "fetching the earlier history"),
@@ -206,10 +209,10 @@ impl Fetcher {
             let reached = (missing, self.backfill.replayed());
             if missing == 0 || reached != position {
                 position = reached;
-                moved = Instant::now();
+                last_progress = Instant::now();
             }
             self.metrics.ledger.history(position.0, position.1);
-            let is_stalled = moved.elapsed() >= STALLED_AFTER;
+            let is_stalled = last_progress.elapsed() >= STALLED_AFTER;
             let was_stalled = self.history.is_stalled.swap(is_stalled, Ordering::Relaxed);
             if is_stalled && !was_stalled {
                 let reason = if let Ok(Step::Waiting(it)) = step { it } else { "the sources fail" };
@@ -218,23 +221,23 @@ impl Fetcher {
             pause = match step {
                 Ok(Step::Complete | Step::Waiting(_)) => PAUSE,
                 Ok(_) => started.elapsed(),
-                Err(_) if !rest(Duration::ZERO) => return,
+                Err(_) if !sleep_while_running(Duration::ZERO) => return,
                 Err(error) => {
                     self.metrics.alarm("history");
                     tracing::error!(%error, "failed to fetch the earlier history");
-                    backoff = (backoff * 2).min(LONGEST_PAUSE);
+                    backoff = (backoff * 2).min(MAX_PAUSE);
                     backoff
                 }
             };
         }
     }
 
-    /// Runs backfill steps for one [`SLICE`], and returns the last step. `sizes` holds the number
-    /// of bytes to request from each peer.
+    /// Runs backfill steps for one [`WORK_SLICE`], and returns the last step. `sizes` holds the
+    /// number of bytes to request from each peer.
     fn work(
         &mut self,
         sizes: &mut BTreeMap<NodeId, u32>,
-        rest: &dyn Fn(Duration) -> bool,
+        sleep_while_running: &dyn Fn(Duration) -> bool,
     ) -> anyhow::Result<Step> {
         let started = Instant::now();
         let ledger = self.history.ledger.get();
@@ -247,9 +250,9 @@ impl Fetcher {
         }
         let holders = self.history.holders();
         // Stopping the channel also aborts the copying of a large state.
-        let has_room = || self.disk.has_spare_room() && rest(Duration::ZERO);
+        let has_space = || self.disk.has_spare_space() && sleep_while_running(Duration::ZERO);
         loop {
-            let step = self.backfill.step(&ledger, &holders, &has_room)?;
+            let step = self.backfill.step(&ledger, &holders, &has_space)?;
             match step {
                 Step::Complete | Step::Waiting(_) => return Ok(step),
                 Step::Worked => {}
@@ -265,7 +268,7 @@ impl Fetcher {
                     }
                 }
             }
-            if started.elapsed() >= SLICE {
+            if started.elapsed() >= WORK_SLICE {
                 return Ok(step);
             }
         }
@@ -278,7 +281,7 @@ impl Fetcher {
         let (sender, replied) = mpsc::channel();
         let sent = Instant::now();
         self.runtime.spawn(async move {
-            sender.send(network.request(peer, RequestLane::Snapshot, request, REPLY_WITHIN).await)
+            sender.send(network.request(peer, RequestLane::Snapshot, request, REPLY_TIMEOUT).await)
         });
         let reply = replied.recv().ok()?.ok();
         let round_trip = self.history.reports.lock().get(&peer)?.round_trip;
@@ -288,10 +291,10 @@ impl Fetcher {
     }
 }
 
-/// Returns the number of bytes that a link carries in [`TRANSFER`] if it carried `bytes` in `took`,
-/// but at most twice `size`.
+/// Returns the number of bytes that a link carries in [`TARGET_TRANSFER_TIME`] if it carried
+/// `bytes` in `took`, but at most twice `size`.
 fn next_size(size: u32, bytes: usize, took: Duration) -> u32 {
-    let fitting = bytes as u128 * TRANSFER.as_micros() / took.as_micros().max(1);
+    let fitting = bytes as u128 * TARGET_TRANSFER_TIME.as_micros() / took.as_micros().max(1);
     (fitting.min(u128::from(size) * 2) as u32).clamp(MIN_REPLY_BYTES, MAX_REPLY_BYTES)
 }
 

@@ -12,7 +12,7 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval},
 };
 
-use super::{raft::RaftHandle, roster::Heard};
+use super::{allow_list::ContactSender, raft::RaftHandle};
 use crate::node::owner;
 
 /// Interval between two updates of the network's [`Introductions`].
@@ -37,7 +37,7 @@ pub(in crate::node) struct Introducer {
     /// Reports the leader.
     pub raft: RaftHandle,
     /// Receives the proven nodes.
-    pub heard: Heard,
+    pub contact_reports: ContactSender,
 }
 
 impl Introducer {
@@ -97,7 +97,7 @@ impl Introducer {
             Ok(nodes) => {
                 tracing::info!("an unknown peer proved a newer list of the channel's nodes");
                 // The receiver is dropped only when the node stops.
-                let _ = self.heard.send(nodes).await;
+                let _ = self.contact_reports.send(nodes).await;
             }
             Err(error) => tracing::warn!(%error, "refused the introduction of an unknown peer"),
         }

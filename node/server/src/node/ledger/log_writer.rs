@@ -104,7 +104,7 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
             Err(error) => owner::halt(&format!("failed to write the Raft log: {error}")),
         };
         self.parts.metrics.storage.log_write.observe(started.elapsed().as_secs_f64());
-        self.parts.raft.own(Input::Persisted(number));
+        self.parts.raft.send_internal(Input::Persisted(number));
         Ok(left)
     }
 
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn where_a_snapshot_cannot_take_over_the_log_ends_as_it_is() {
+    fn a_failed_snapshot_install_leaves_the_log_unchanged() {
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         let log = RaftLog::create_in_memory(&MemoryDisk::new(), identity).unwrap();
         let directory = tempfile::tempdir().unwrap();

@@ -4,6 +4,7 @@
 //! [`verify`] and [`apply`]; then [`waiters`] wakes its client. These modules never import
 //! [`services`](super::services), which read the results.
 
+pub(super) mod allow_list;
 pub(super) mod apply;
 pub(super) mod attest;
 pub mod boot;
@@ -18,13 +19,12 @@ pub(super) mod own_calls;
 pub(super) mod proposals;
 pub(super) mod raft;
 pub(super) mod reporter;
-pub(super) mod roster;
 pub(super) mod seal_watch;
 pub(super) mod sealer;
 pub(super) mod signer;
 pub(super) mod snapshots;
-pub(super) mod steward;
 pub(super) mod submit;
+pub(super) mod task_runner;
 pub(super) mod tlog;
 mod tree;
 pub mod verify;

@@ -25,9 +25,9 @@ use crate::{
 };
 
 /// Time for a peer to send a module of up to a mebibyte over a slow link.
-const SENT_WITHIN: Duration = Duration::from_secs(15);
+const MODULE_TIMEOUT: Duration = Duration::from_secs(15);
 /// Time for a peer to report its protocol version. Releases before version 2 do not reply.
-const NAMED_WITHIN: Duration = Duration::from_secs(5);
+const VERSION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The reason why a module is not available on this node.
 #[derive(Debug, thiserror::Error)]
@@ -119,7 +119,7 @@ impl Modules {
         for peer in self.network.peers().into_iter().filter(|peer| peer.connected) {
             let reply = self
                 .network
-                .request(peer.node, RequestLane::Request, request.clone(), SENT_WITHIN)
+                .request(peer.node, RequestLane::Request, request.clone(), MODULE_TIMEOUT)
                 .await;
             let module =
                 reply.ok().and_then(|reply| cbor::decode::<Option<ByteVec>>(&reply).ok()).flatten();
@@ -135,7 +135,8 @@ impl Modules {
     /// unreachable or older than version 2.
     pub(in crate::node) async fn protocol_of(&self, node: NodeId) -> Option<u32> {
         let request = cbor::encode(&PeerRequest::Protocol);
-        let reply = self.network.request(node, RequestLane::Request, request, NAMED_WITHIN).await;
+        let reply =
+            self.network.request(node, RequestLane::Request, request, VERSION_TIMEOUT).await;
         cbor::decode(&reply.ok()?).ok()
     }
 }

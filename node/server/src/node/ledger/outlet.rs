@@ -15,7 +15,8 @@ use precinto_network::{FrameLane, NetworkHandle};
 use precinto_protocol::{block::SignedHeader, identity::NodeId};
 
 use super::{
-    log_writer::LogJob, raft::Outlet, roster::Registered, snapshots::Snapshots, verify::Work,
+    allow_list::RegisteredNodes, log_writer::LogJob, raft::Outlet, snapshots::Snapshots,
+    verify::Work,
 };
 use crate::node::{
     health::{halt::Halt, metrics::Metrics},
@@ -43,7 +44,7 @@ pub(in crate::node) struct NodeOutlet {
     /// Set when a leader shows that this node has lost a part of its log.
     pub halt: Halt,
     /// All nodes of the channel.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// When each kind of alarm was last logged for each node. Bounded by the kinds and the peers.
     pub logged: BTreeMap<(&'static str, NodeId), Instant>,
 }
@@ -75,7 +76,7 @@ impl Outlet for NodeOutlet {
         }
     }
 
-    fn rest(&mut self, output: Output) {
+    fn handle_other(&mut self, output: Output) {
         let runtime = self.runtime.clone();
         let _runtime = runtime.enter();
         for returned in &output.returned {
@@ -115,7 +116,7 @@ impl NodeOutlet {
     }
 
     /// Stores two blocks with the same Raft index as evidence, if one leader signed both.
-    fn accuse(&self, blocks: [SignedHeader; 2]) {
+    fn store_evidence(&self, blocks: [SignedHeader; 2]) {
         let ledger = self.ledger.get();
         let nodes = self.nodes.borrow().clone();
         self.runtime.spawn_blocking(move || {
@@ -179,7 +180,7 @@ impl NodeOutlet {
                     index,
                     "received two different blocks for the same Raft index"
                 );
-                self.accuse(**blocks);
+                self.store_evidence(**blocks);
             }
             Alarm::Stalled { uncommitted } => {
                 tracing::error!(

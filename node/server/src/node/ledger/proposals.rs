@@ -21,7 +21,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use super::{
     modules::{ModuleError, Modules},
     own_calls::OwnCalls,
-    steward::{Due, Duty, GovernanceCall},
+    task_runner::{GovernanceCall, GovernanceTask, TaskAction},
 };
 use crate::{
     files,
@@ -29,50 +29,50 @@ use crate::{
     node_config::{ADMINS_FILE, CONFIGURATION_FILE},
 };
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause before a failed installation is retried, or a report that is not on the ledger is resent.
-const AGAIN_AFTER: Duration = Duration::from_secs(10);
+const RETRY_AFTER: Duration = Duration::from_secs(10);
 
 /// Enacts or closes the proposals that are due.
-pub(in crate::node) struct Advancer;
+pub(in crate::node) struct ProposalAdvancer;
 
-impl Duty for Advancer {
-    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+impl GovernanceTask for ProposalAdvancer {
+    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let state = StatePort(view.clone());
         let registry = Registry::new(&state);
         let pending = registry.pending_proposals()?;
         let Some(head) = view.head()?.filter(|_| !pending.is_empty()) else {
-            return Ok(Due::Nothing);
+            return Ok(TaskAction::Nothing);
         };
         let configuration = registry.configuration()?;
         let due = pending
             .iter()
             .find(|it| it.is_due(&configuration, head.block.time_ms, head.block.height));
         let call = |it: &Proposal| {
-            Due::Call(GovernanceCall { method: "advance", args: cbor::encode(&it.id) })
+            TaskAction::Call(GovernanceCall { method: "advance", args: cbor::encode(&it.id) })
         };
-        Ok(due.map_or(Due::Nothing, call))
+        Ok(due.map_or(TaskAction::Nothing, call))
     }
 }
 
 /// Puts the signatures of a recovery on the ledger, from the file that the node's administrator
 /// applied.
-pub(in crate::node) struct Recoverer(pub PathBuf);
+pub(in crate::node) struct RecoveryPublisher(pub PathBuf);
 
-impl Duty for Recoverer {
-    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+impl GovernanceTask for RecoveryPublisher {
+    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let Some(digest) = Registry::new(&StatePort(view.clone())).recovery()? else {
-            return Ok(Due::Nothing);
+            return Ok(TaskAction::Nothing);
         };
         let file = files::read_small(&self.0)
             .ok()
             .and_then(|bytes| cbor::decode::<StatementFile>(&bytes).ok());
         Ok(match file.filter(|file| file.signed.statement.digest() == digest) {
-            Some(file) => Due::Call(GovernanceCall {
+            Some(file) => TaskAction::Call(GovernanceCall {
                 method: ROOT_STATEMENT,
                 args: cbor::encode(&file.signed),
             }),
-            None => Due::NotYet,
+            None => TaskAction::NotYet,
         })
     }
 }
@@ -92,12 +92,12 @@ pub(in crate::node) struct Installer {
 impl Installer {
     /// Runs until the node stops.
     pub(in crate::node) async fn run(self) {
-        let mut timer = interval(LOOK_EVERY);
+        let mut timer = interval(POLL_INTERVAL);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut tried: BTreeMap<ProposalId, Instant> = BTreeMap::new();
         loop {
             timer.tick().await;
-            tried.retain(|_, at| at.elapsed() < AGAIN_AFTER);
+            tried.retain(|_, at| at.elapsed() < RETRY_AFTER);
             let view = self.ledger.view();
             let pending =
                 owner::blocking(move || Registry::new(&StatePort(view)).pending_proposals()).await;
@@ -154,7 +154,7 @@ pub(in crate::node) async fn export_configuration(
     member: MemberId,
     dir: PathBuf,
 ) {
-    let mut timer = interval(LOOK_EVERY);
+    let mut timer = interval(POLL_INTERVAL);
     timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut exported = Vec::new();
     loop {

@@ -34,15 +34,15 @@ const MAX_BATCH: usize = 256;
 const MAX_TICKS_BEHIND: u32 = 3;
 
 /// Pause before a read is retried when there is no leader. It is short compared with an election.
-const ASK_AGAIN_AFTER: Duration = Duration::from_millis(50);
+const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// Longest extension of a wait while a link is slow; clients' requests time out soon after.
 const SLOW_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
 /// A message to the raft thread.
 enum Event {
-    Own(Input),
-    Outside(Input),
+    Internal(Input),
+    External(Input),
     Read(oneshot::Sender<bool>),
     Stop,
 }
@@ -62,15 +62,15 @@ pub(in crate::node) struct Busy;
 
 impl RaftHandle {
     /// Sends an input from one of this node's threads. The queue limit does not apply.
-    pub(in crate::node) fn own(&self, input: Input) {
+    pub(in crate::node) fn send_internal(&self, input: Input) {
         // Sending fails only if the raft thread has stopped, and then the input is not needed.
-        let _ = self.events.send(Event::Own(input));
+        let _ = self.events.send(Event::Internal(input));
     }
 
     /// Sends an input from a peer or client, unless the queue is full.
-    pub(in crate::node) fn outside(&self, input: Input) -> Result<(), Busy> {
+    pub(in crate::node) fn send_external(&self, input: Input) -> Result<(), Busy> {
         self.admit()?;
-        self.events.send(Event::Outside(input)).map_err(|_| Busy)
+        self.events.send(Event::External(input)).map_err(|_| Busy)
     }
 
     /// Completes with `true` once this node's ledger reflects everything that was committed before
@@ -85,7 +85,7 @@ impl RaftHandle {
                 // A read is refused immediately while there is no leader. An election soon ends
                 // that, so retry.
                 match receiver.await {
-                    Ok(false) => sleep(ASK_AGAIN_AFTER).await,
+                    Ok(false) => sleep(RETRY_AFTER).await,
                     answer => return answer.is_ok(),
                 }
             }
@@ -106,9 +106,7 @@ impl RaftHandle {
         loop {
             match timeout(wait, &mut future).await {
                 Ok(output) => return Some(output),
-                Err(_) if self.has_slow_link() && Instant::now() < give_up => {
-                    wait = ASK_AGAIN_AFTER
-                }
+                Err(_) if self.has_slow_link() && Instant::now() < give_up => wait = RETRY_AFTER,
                 Err(_) => return None,
             }
         }
@@ -155,7 +153,7 @@ pub(in crate::node) trait Outlet: Send + 'static {
     /// Hands an entry to the apply thread.
     fn apply(&mut self, entry: Committed);
     /// Handles all other outputs: returned transactions, snapshots, compaction and alarms.
-    fn rest(&mut self, output: Output);
+    fn handle_other(&mut self, output: Output);
 }
 
 /// Creates the handle and the inbox before the raft thread starts, because its outlets need the
@@ -209,10 +207,10 @@ impl<O: Outlet> Driver<O> {
     fn run(mut self) {
         loop {
             self.tick();
-            let patience = self.next_tick.saturating_duration_since(Instant::now());
-            match self.inbox.inbox.recv_timeout(patience) {
+            let until_tick = self.next_tick.saturating_duration_since(Instant::now());
+            match self.inbox.inbox.recv_timeout(until_tick) {
                 Ok(event) => {
-                    if !self.take(event) {
+                    if !self.handle(event) {
                         return;
                     }
                 }
@@ -221,11 +219,11 @@ impl<O: Outlet> Driver<O> {
             }
             for _ in 1..MAX_BATCH {
                 let Ok(event) = self.inbox.inbox.try_recv() else { break };
-                if !self.take(event) {
+                if !self.handle(event) {
                     return;
                 }
             }
-            self.hand_on();
+            self.forward_outputs();
         }
     }
 
@@ -247,11 +245,11 @@ impl<O: Outlet> Driver<O> {
     }
 
     /// Handles one event. Returns `false` if the thread must stop.
-    fn take(&mut self, event: Event) -> bool {
+    fn handle(&mut self, event: Event) -> bool {
         let now_ms = wall_clock_ms();
         match event {
-            Event::Own(input) => self.replica.feed(now_ms, input),
-            Event::Outside(input) => {
+            Event::Internal(input) => self.replica.feed(now_ms, input),
+            Event::External(input) => {
                 self.inbox.waiting.fetch_sub(1, Ordering::Relaxed);
                 self.replica.feed(now_ms, input);
             }
@@ -262,14 +260,14 @@ impl<O: Outlet> Driver<O> {
                 self.next_read += 1;
             }
             Event::Stop => {
-                self.hand_on();
+                self.forward_outputs();
                 return false;
             }
         }
         true
     }
 
-    fn hand_on(&mut self) {
+    fn forward_outputs(&mut self) {
         let mut output = self.replica.take_output();
         for (to, bytes) in std::mem::take(&mut output.messages) {
             if !self.outlet.send(to, bytes) {
@@ -288,7 +286,7 @@ impl<O: Outlet> Driver<O> {
                 let _ = answer.send(outcome.ready);
             }
         }
-        self.outlet.rest(output);
+        self.outlet.handle_other(output);
         self.inbox.slow_link.store(self.replica.has_slow_link(), Ordering::Relaxed);
         let status = self.replica.status();
         self.inbox.publish.send_if_modified(|current| {

@@ -17,8 +17,8 @@ use precinto_storage::{LedgerView, MAX_READ_ITEMS, StoredEvidence};
 use tokio::sync::watch;
 
 use super::{
-    roster::Registered,
-    steward::{Due, Duty, GovernanceCall},
+    allow_list::RegisteredNodes,
+    task_runner::{GovernanceCall, GovernanceTask, TaskAction},
 };
 use crate::{files, node::health::metrics::Metrics};
 
@@ -30,31 +30,31 @@ pub(in crate::node) struct Reporter {
     /// Genesis hash.
     pub channel: Hash,
     /// All nodes of the channel.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// The directory for evidence files.
     pub directory: PathBuf,
     /// Publishes the evidence found so far to other tasks.
-    pub docket: watch::Sender<Docket>,
+    pub evidence_store: watch::Sender<EvidenceStore>,
     /// The node's metrics.
     pub metrics: Arc<Metrics>,
 }
 
 /// The evidence store: this node's evidence, with each entry read and verified once.
 #[derive(Clone, Default)]
-pub(in crate::node) struct Docket {
+pub(in crate::node) struct EvidenceStore {
     /// The nodes that the evidence was verified against. With other nodes, the results may differ.
     nodes: Arc<Vec<Node>>,
     /// Number of the last entry that was read.
     read: u64,
     /// The evidence entries, in order of arrival.
-    pub exhibits: Vec<Exhibit>,
+    pub entries: Vec<EvidenceEntry>,
     /// Active nodes whose misconduct is proven by this evidence or by a report on the ledger.
     pub convicted: Vec<NodeId>,
 }
 
 /// An evidence entry and its status.
 #[derive(Clone)]
-pub(in crate::node) struct Exhibit {
+pub(in crate::node) struct EvidenceEntry {
     /// The entry's number at this node.
     pub number: u64,
     /// Ledger time at which the evidence arrived, as Unix time in milliseconds.
@@ -73,44 +73,45 @@ pub(in crate::node) struct Exhibit {
     report: Option<Vec<u8>>,
 }
 
-impl Duty for Reporter {
-    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+impl GovernanceTask for Reporter {
+    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let nodes = self.nodes.borrow().clone();
-        let mut docket = self.docket.borrow().clone();
-        if !Arc::ptr_eq(&docket.nodes, &nodes) {
-            docket = Docket { nodes, ..Docket::default() };
+        let mut evidence_store = self.evidence_store.borrow().clone();
+        if !Arc::ptr_eq(&evidence_store.nodes, &nodes) {
+            evidence_store = EvidenceStore { nodes, ..EvidenceStore::default() };
         }
-        for stored in view.evidence(docket.read, MAX_READ_ITEMS)? {
-            docket.read = stored.number;
-            docket.exhibits.extend(self.examine(&stored, &docket.nodes));
+        for stored in view.evidence(evidence_store.read, MAX_READ_ITEMS)? {
+            evidence_store.read = stored.number;
+            evidence_store.entries.extend(self.examine(&stored, &evidence_store.nodes));
         }
-        let mut due = Due::Nothing;
-        for exhibit in &mut docket.exhibits {
-            if let (Some(misconduct), None) = (exhibit.misconduct, exhibit.notarized) {
-                exhibit.notarized = evidence::notarized(view, exhibit.node, misconduct)?;
-                if exhibit.notarized.is_some() {
-                    exhibit.report = None;
-                } else if let Some(args) = exhibit.report.clone() {
-                    due = Due::Call(GovernanceCall { method: "report", args });
+        let mut due = TaskAction::Nothing;
+        for entry in &mut evidence_store.entries {
+            if let (Some(misconduct), None) = (entry.misconduct, entry.notarized) {
+                entry.notarized = evidence::notarized(view, entry.node, misconduct)?;
+                if entry.notarized.is_some() {
+                    entry.report = None;
+                } else if let Some(args) = entry.report.clone() {
+                    due = TaskAction::Call(GovernanceCall { method: "report", args });
                 }
             }
         }
-        docket.convicted.clear();
-        for node in docket.nodes.iter().filter(|it| it.is_active()) {
-            let convicts = |it: &Exhibit| it.node == node.id && it.misconduct.is_some();
-            if docket.exhibits.iter().any(convicts) || evidence::is_reported(view, node.id)? {
-                docket.convicted.push(node.id);
+        evidence_store.convicted.clear();
+        for node in evidence_store.nodes.iter().filter(|it| it.is_active()) {
+            let convicts = |it: &EvidenceEntry| it.node == node.id && it.misconduct.is_some();
+            if evidence_store.entries.iter().any(convicts) || evidence::is_reported(view, node.id)?
+            {
+                evidence_store.convicted.push(node.id);
             }
         }
-        self.count(&docket);
-        self.docket.send_replace(docket);
+        self.count(&evidence_store);
+        self.evidence_store.send_replace(evidence_store);
         Ok(due)
     }
 }
 
 impl Reporter {
     /// Verifies new evidence, and writes its file unless the file exists.
-    fn examine(&self, stored: &StoredEvidence, nodes: &[Node]) -> Option<Exhibit> {
+    fn examine(&self, stored: &StoredEvidence, nodes: &[Node]) -> Option<EvidenceEntry> {
         let StoredEvidence { number, noticed_ms, bytes } = stored;
         let evidence = Evidence::decode(bytes).ok()?;
         let accused = evidence.verify(&self.channel, nodes).ok().flatten();
@@ -128,7 +129,7 @@ impl Reporter {
             }
         }
         let report = accused.map(|_| cbor::encode(&evidence));
-        Some(Exhibit {
+        Some(EvidenceEntry {
             number: *number,
             noticed_ms: *noticed_ms,
             bytes: bytes.len(),
@@ -139,12 +140,12 @@ impl Reporter {
         })
     }
 
-    fn count(&self, docket: &Docket) {
+    fn count(&self, evidence_store: &EvidenceStore) {
         let mut convictions: BTreeMap<NodeId, i64> = BTreeMap::new();
-        for exhibit in docket.exhibits.iter().filter(|it| it.misconduct.is_some()) {
-            *convictions.entry(exhibit.node).or_default() += 1;
+        for entry in evidence_store.entries.iter().filter(|it| it.misconduct.is_some()) {
+            *convictions.entry(entry.node).or_default() += 1;
         }
-        for node in docket.nodes.iter() {
+        for node in evidence_store.nodes.iter() {
             let labels = [&node.id.to_string(), &node.member];
             if node.is_active() {
                 let convictions = convictions.get(&node.id).copied().unwrap_or_default();

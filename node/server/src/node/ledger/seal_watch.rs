@@ -15,7 +15,7 @@ use tokio::{
 
 use crate::node::{health::metrics::Metrics, owner};
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Starts the task that watches the channel of `node`, and returns its findings.
 pub(in crate::node) fn start(
@@ -28,7 +28,7 @@ pub(in crate::node) fn start(
     owner::spawn_task("seal watch", async move {
         let mut since = Instant::now();
         loop {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
             let peers = network.peers().into_iter().filter(|it| it.connected);
             let connected: Vec<NodeId> = peers.map(|it| it.node).chain([node]).collect();
             let state = StatePort(ledger.view());

@@ -20,13 +20,13 @@ use tokio::time::sleep;
 
 use super::{
     own_calls::OwnCalls,
-    steward::{Due, Duty, GovernanceCall},
+    task_runner::{GovernanceCall, GovernanceTask, TaskAction},
 };
 use crate::node::owner;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Pause before a call that had no effect is repeated.
-const AGAIN_AFTER: Duration = Duration::from_secs(5);
+const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// The governance task that seals a new signer set.
 pub(in crate::node) struct Sealer {
@@ -34,14 +34,14 @@ pub(in crate::node) struct Sealer {
     pub provable: Provable,
 }
 
-impl Duty for Sealer {
-    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+impl GovernanceTask for Sealer {
+    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError> {
         let call = |seal: &Seal| GovernanceCall { method: "seal", args: cbor::encode(seal) };
         Ok(match Sealing::of(view, &self.provable)? {
-            Sealing::Nothing => Due::Nothing,
-            Sealing::NotYet => Due::NotYet,
-            Sealing::Incomplete(seal) => Due::Soon(call(&seal)),
-            Sealing::Due(seal) => Due::Call(call(&seal)),
+            Sealing::Nothing => TaskAction::Nothing,
+            Sealing::NotYet => TaskAction::NotYet,
+            Sealing::Incomplete(seal) => TaskAction::Soon(call(&seal)),
+            Sealing::Due(seal) => TaskAction::Call(call(&seal)),
         })
     }
 }
@@ -52,17 +52,17 @@ pub(in crate::node) async fn start_signing(member: MemberId, calls: OwnCalls) {
     loop {
         let member = member.clone();
         let calls = calls.clone();
-        let look = move || match Registry::new(&StatePort(calls.ledger.view())).awaited_members() {
+        let check = move || match Registry::new(&StatePort(calls.ledger.view())).awaited_members() {
             Ok(awaited) if awaited.contains(&member) => {
                 calls.submit(CONTRACT, START_SIGNING, cbor::encode(&()));
-                AGAIN_AFTER
+                RETRY_AFTER
             }
-            Ok(_) => LOOK_EVERY,
+            Ok(_) => POLL_INTERVAL,
             Err(error) => {
                 tracing::error!(%error, "failed to read the awaited members");
-                AGAIN_AFTER
+                RETRY_AFTER
             }
         };
-        sleep(owner::blocking(look).await).await;
+        sleep(owner::blocking(check).await).await;
     }
 }

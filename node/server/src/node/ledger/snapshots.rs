@@ -33,8 +33,8 @@ use tokio::{
 
 use self::{
     chunks::Chunks,
-    serving::{Served, Serving},
-    staging::{GRACE, Refused, Staged, Staging},
+    serving::{ChunkLookup, SnapshotServer},
+    staging::{GRACE, RefusedPeers, Staged, Staging},
 };
 use super::{apply::Install, history, modules::Modules, raft::RaftHandle, verify::Work};
 use crate::node::{
@@ -80,9 +80,9 @@ pub(in crate::node) struct Snapshots {
 #[derive(Default)]
 pub(in crate::node) struct SnapshotState {
     building: AtomicBool,
-    serving: Serving,
+    serving: SnapshotServer,
     staging: Staging<Executor>,
-    refused: Refused,
+    refused: RefusedPeers,
 }
 
 impl Snapshots {
@@ -96,7 +96,7 @@ impl Snapshots {
         owner::spawn_task("snapshot build", async move {
             if !this.blocking(Self::build_now).await {
                 // Another voter may have more free disk space.
-                this.raft.own(Input::TransferLeadership);
+                this.raft.send_internal(Input::TransferLeadership);
                 sleep(BUILD_AGAIN_AFTER).await;
             }
             this.state.building.store(false, Ordering::Release);
@@ -107,11 +107,11 @@ impl Snapshots {
     fn build_now(self: &Arc<Self>) -> bool {
         let parent = self.directory.snapshots();
         let view = self.ledger.view();
-        let has_room = |bytes| self.disk.has_room_for(bytes);
-        match self.state.serving.build(&parent, &view, has_room) {
+        let has_space = |bytes| self.disk.has_space_for(bytes);
+        match self.state.serving.build(&parent, &view, has_space) {
             Ok(source) => {
                 tracing::info!(index = source.mark.index, "made a snapshot");
-                self.raft.own(Input::SnapshotReady(source));
+                self.raft.send_internal(Input::SnapshotReady(source));
                 true
             }
             Err(error) => {
@@ -143,7 +143,7 @@ impl Snapshots {
 
     fn reopen(self: &Arc<Self>) {
         match self.state.serving.reopen(&self.directory.snapshots()) {
-            Ok(Some(source)) => self.raft.own(Input::SnapshotReady(source)),
+            Ok(Some(source)) => self.raft.send_internal(Input::SnapshotReady(source)),
             Ok(None) => {}
             Err(error) => tracing::warn!(%error, "failed to reopen an earlier snapshot"),
         }
@@ -166,13 +166,13 @@ impl Snapshots {
             }
         };
         match self.state.serving.chunk(index, chunk as usize) {
-            Ok(Served::Chunk { bytes, last }) => {
+            Ok(ChunkLookup::Chunk { bytes, last }) => {
                 // If the peer has disconnected, it repeats the request.
                 if request.respond.respond(bytes).is_ok() && last {
                     self.delivered(request.from, true);
                 }
             }
-            Ok(Served::Gone) => {
+            Ok(ChunkLookup::Gone) => {
                 // An empty reply means that the snapshot is gone. The replica must offer the peer
                 // another one.
                 let _ = request.respond.respond(Vec::new());
@@ -187,7 +187,7 @@ impl Snapshots {
     }
 
     fn delivered(&self, node: NodeId, complete: bool) {
-        self.raft.own(Input::SnapshotDelivered { node, complete });
+        self.raft.send_internal(Input::SnapshotDelivered { node, complete });
     }
 
     /// Fetches an offered snapshot, and reports the result to the replica.
@@ -199,11 +199,11 @@ impl Snapshots {
             match this.fetch_now(&offer).await {
                 Ok((applied, staged)) => {
                     this.state.staging.stage(offer.mark, staged);
-                    this.raft.own(Input::SnapshotStaged(applied));
+                    this.raft.send_internal(Input::SnapshotStaged(applied));
                 }
                 Err(error) => {
                     this.failed(&offer, &error);
-                    this.raft.own(Input::SnapshotFailed(index));
+                    this.raft.send_internal(Input::SnapshotFailed(index));
                 }
             }
         });
@@ -217,7 +217,7 @@ impl Snapshots {
         let from = offer.from;
         let text = format!("{error:#}");
         if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
-            self.state.refused.note(from);
+            self.state.refused.record(from);
             self.metrics.alarm("snapshot");
             tracing::error!(index, from, error = text, "refused a peer's snapshot");
         } else {
@@ -230,10 +230,10 @@ impl Snapshots {
         offer: &SnapshotOffer,
     ) -> anyhow::Result<(Applied, Staged<Executor>)> {
         ensure!(self.halt.reason().is_none(), "this node halted");
-        ensure!(!self.state.refused.lately(offer.from), "this peer's last snapshot was refused");
+        ensure!(!self.state.refused.is_recent(offer.from), "this peer's last snapshot was refused");
         let manifest = manifest_of(offer)?;
         let bytes = manifest.chunks.len() as u64 * SNAPSHOT_CHUNK_BYTES as u64;
-        ensure!(self.disk.has_room_for(bytes), "not enough free disk space for {bytes} bytes");
+        ensure!(self.disk.has_space_for(bytes), "not enough free disk space for {bytes} bytes");
         let SnapshotMark { index, term } = offer.mark;
         let content = manifest.block.content;
         let time_ms = manifest.block.time_ms;
@@ -245,7 +245,7 @@ impl Snapshots {
         .await??;
         let chunks = Chunks { network: &self.network, from: offer.from, index };
         while let Some(chunk) = install.loader().next_chunk() {
-            ensure!(self.disk.has_room_for(0), "the disk is full");
+            ensure!(self.disk.has_space_for(0), "the disk is full");
             let bytes = chunks.fetch(chunk as u32).await?;
             let put = spawn_blocking(move || install.loader().put_chunk(&bytes).map(|()| install));
             install = put.await??;

@@ -119,7 +119,7 @@ impl Submitter {
             Route::Stay => {}
             Route::Queue(transactions) => {
                 for (id, bytes) in transactions {
-                    if inner.raft.outside(Input::Submit(bytes)).is_err() {
+                    if inner.raft.send_external(Input::Submit(bytes)).is_err() {
                         inner.intake.unsend([id]);
                     }
                 }

@@ -11,7 +11,7 @@ const MAX_WAITERS: usize = 65_536;
 
 /// Too many clients are waiting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::node) struct TooMany;
+pub(in crate::node) struct TooManyWaiters;
 
 #[derive(Default)]
 struct State {
@@ -29,10 +29,10 @@ impl Waiters {
     pub(in crate::node) fn wait(
         &self,
         id: TransactionId,
-    ) -> Result<oneshot::Receiver<()>, TooMany> {
+    ) -> Result<oneshot::Receiver<()>, TooManyWaiters> {
         let mut state = self.0.lock();
         if state.count >= MAX_WAITERS {
-            return Err(TooMany);
+            return Err(TooManyWaiters);
         }
         state.count += 1;
         let (sender, receiver) = oneshot::channel();
@@ -75,7 +75,7 @@ mod tests {
     const OTHER: TransactionId = TransactionId(Hash([2; 32]));
 
     #[test]
-    fn all_who_wait_for_it_are_woken_and_nobody_else() {
+    fn only_the_waiters_of_a_finished_transaction_are_woken() {
         let waiters = Waiters::default();
         let mut both = [waiters.wait(ID).unwrap(), waiters.wait(ID).unwrap()];
         let mut other = waiters.wait(OTHER).unwrap();
@@ -85,10 +85,10 @@ mod tests {
     }
 
     #[test]
-    fn they_are_bounded_and_make_room_when_they_leave() {
+    fn waiters_are_bounded_and_abandoned_ones_are_freed() {
         let waiters = Waiters::default();
         let waiting: Vec<_> = (0..MAX_WAITERS).map(|_| waiters.wait(ID).unwrap()).collect();
-        assert_eq!(waiters.wait(OTHER).err(), Some(TooMany));
+        assert_eq!(waiters.wait(OTHER).err(), Some(TooManyWaiters));
         drop(waiting);
         waiters.forget_abandoned();
         waiters.wait(OTHER).unwrap();

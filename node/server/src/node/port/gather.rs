@@ -11,11 +11,11 @@ use parking_lot::Mutex;
 use tokio::{sync::oneshot, time::timeout};
 
 /// Number of unfinished transactions at which a node counts as loaded.
-const LOADED_FROM: usize = 16;
+const LOAD_THRESHOLD: usize = 16;
 
 /// Minimum time for which a load is remembered. A block finishes many requests together, and their
 /// clients then all send new requests.
-const REMEMBERED: Duration = Duration::from_millis(100);
+const LOAD_WINDOW: Duration = Duration::from_millis(100);
 
 /// Maximum time for which a request waits for other requests.
 const MAX_LINGER: Duration = Duration::from_millis(25);
@@ -31,12 +31,12 @@ pub(super) struct Limits {
 }
 
 /// The open group of requests, and the recent load. The HTTP server bounds the number of requests.
-pub(in crate::node) struct Gatherer<R>(Arc<Mutex<State<R>>>);
+pub(in crate::node) struct Batcher<R>(Arc<Mutex<State<R>>>);
 
 struct State<R> {
     requests: Vec<R>,
     /// Transactions that the open group still waits for.
-    room: usize,
+    remaining: usize,
     /// Ends the wait of the open group when it is dropped.
     waiting: Option<oneshot::Sender<()>>,
     /// The highest load of the previous period and of the current period, which began at `since`.
@@ -44,16 +44,16 @@ struct State<R> {
     since: Instant,
 }
 
-impl<R> Default for Gatherer<R> {
+impl<R> Default for Batcher<R> {
     fn default() -> Self {
         let requests = Vec::new();
         let since = Instant::now();
-        let state = State { requests, room: 0, waiting: None, peaks: [0; 2], since };
-        Gatherer(Arc::new(Mutex::new(state)))
+        let state = State { requests, remaining: 0, waiting: None, peaks: [0; 2], since };
+        Batcher(Arc::new(Mutex::new(state)))
     }
 }
 
-impl<R: Send + 'static> Gatherer<R> {
+impl<R: Send + 'static> Batcher<R> {
     /// Records the number of other unfinished transactions when a request arrives. Returns `None`
     /// unless the node is loaded.
     ///
@@ -63,8 +63,8 @@ impl<R: Send + 'static> Gatherer<R> {
     pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
         let mut state = self.0.lock();
         let age = now.saturating_duration_since(state.since);
-        if age >= REMEMBERED {
-            let previous = if age < 2 * REMEMBERED { state.peaks[1] } else { 0 };
+        if age >= LOAD_WINDOW {
+            let previous = if age < 2 * LOAD_WINDOW { state.peaks[1] } else { 0 };
             state.peaks = [previous, 0];
             state.since = now;
         }
@@ -72,7 +72,7 @@ impl<R: Send + 'static> Gatherer<R> {
         let peak = state.peaks[0].max(state.peaks[1]);
         let linger = MAX_LINGER.min(interval / 2);
         let transactions = MAX_GROUP.min(peak / 2);
-        (peak >= LOADED_FROM).then_some(Limits { linger, transactions })
+        (peak >= LOAD_THRESHOLD).then_some(Limits { linger, transactions })
     }
 
     /// Adds a request with `count` transactions to the open group.
@@ -88,19 +88,19 @@ impl<R: Send + 'static> Gatherer<R> {
         let mut state = self.0.lock();
         if state.requests.is_empty() {
             let (waiting, full) = oneshot::channel();
-            let gatherer = Gatherer(self.0.clone());
-            state.room = limits.transactions;
+            let batcher = Batcher(self.0.clone());
+            state.remaining = limits.transactions;
             state.waiting = Some(waiting);
             tokio::spawn(async move {
                 // The group closes whether it is full or has timed out.
                 let _ = timeout(limits.linger, full).await.is_ok();
-                let requests = mem::take(&mut gatherer.0.lock().requests);
+                let requests = mem::take(&mut batcher.0.lock().requests);
                 process(requests).await;
             });
         }
         state.requests.push(request);
-        state.room = state.room.saturating_sub(count);
-        if state.room == 0 {
+        state.remaining = state.remaining.saturating_sub(count);
+        if state.remaining == 0 {
             state.waiting = None;
         }
     }
@@ -114,11 +114,11 @@ mod tests {
 
     #[test]
     fn only_a_loaded_node_gathers_and_it_stops_soon_after_the_load() {
-        let gatherer = Gatherer::<()>::default();
+        let batcher = Batcher::<()>::default();
         let start = Instant::now();
         let at = |ms, load, interval_ms| {
             let [after, interval] = [ms, interval_ms].map(Duration::from_millis);
-            let limits = gatherer.limits(start + after, load, interval)?;
+            let limits = batcher.limits(start + after, load, interval)?;
             Some((limits.linger.as_millis(), limits.transactions))
         };
         assert_eq!(at(1_000, 15, 20), None);
@@ -131,12 +131,12 @@ mod tests {
 
     #[tokio::test]
     async fn a_group_ends_when_it_is_full_or_its_time_is_up() {
-        let gatherer = Gatherer::default();
+        let batcher = Batcher::default();
         let (sender, mut groups) = mpsc::channel(1);
         let add = |request: u8, count, linger| {
             let sender = sender.clone();
             let process = move |group: Vec<u8>| async move { sender.send(group).await.unwrap() };
-            gatherer.add((request, count), Limits { linger, transactions: 3 }, process);
+            batcher.add((request, count), Limits { linger, transactions: 3 }, process);
         };
         add(1, 2, Duration::from_secs(3_600));
         tokio::task::yield_now().await;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
 use super::SharedPort;
-use crate::node::ledger::attest::Signed;
+use crate::node::ledger::attest::SignatureProgress;
 
 /// Number of leaves without a majority's signatures above which writes are delayed. This is 8,000
 /// transactions, more than are in transit.
@@ -24,7 +24,7 @@ const DELAY_EACH: Duration = Duration::from_millis(4);
 /// Longest delay of a request, so that no member can stop the others.
 const MAX_DELAY: Duration = Duration::from_secs(2);
 
-fn is_lagging(signed: &Signed, log_size: u64, now: Instant) -> bool {
+fn is_lagging(signed: &SignatureProgress, log_size: u64, now: Instant) -> bool {
     log_size.saturating_sub(signed.by_majority) > MAX_UNSIGNED
         && signed.advanced.is_some_and(|at| now.duration_since(at) < ABSENT_AFTER)
 }
@@ -33,7 +33,7 @@ impl SharedPort {
     /// Waits before a request with `count` transactions is signed or admitted.
     pub(super) async fn pace(&self, count: usize) {
         let log_size = || self.0.provable.newest().map_or(0, |it| it.block.log_size);
-        let keeps_up = |signed: &Signed| !is_lagging(signed, log_size(), Instant::now());
+        let keeps_up = |signed: &SignatureProgress| !is_lagging(signed, log_size(), Instant::now());
         if keeps_up(&self.0.signed.borrow()) {
             return;
         }
@@ -51,10 +51,14 @@ mod tests {
     #[test]
     fn only_members_that_lag_and_still_sign_delay_writes() {
         let now = Instant::now();
-        let signed = Signed { by_majority: 100, advanced: Some(now), ..Signed::default() };
+        let signed = SignatureProgress {
+            by_majority: 100,
+            advanced: Some(now),
+            ..SignatureProgress::default()
+        };
         assert!(!is_lagging(&signed, 100 + MAX_UNSIGNED, now));
         assert!(is_lagging(&signed, 101 + MAX_UNSIGNED, now));
         assert!(!is_lagging(&signed, 101 + MAX_UNSIGNED, now + ABSENT_AFTER));
-        assert!(!is_lagging(&Signed::default(), 101 + MAX_UNSIGNED, now));
+        assert!(!is_lagging(&SignatureProgress::default(), 101 + MAX_UNSIGNED, now));
     }
 }

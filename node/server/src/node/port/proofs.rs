@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 use super::{Port, SharedPort, internal};
 
 /// Maximum time for which a proof waits for the members to sign recent changes.
-const SIGNED_WITHIN: Duration = Duration::from_secs(2);
+const SIGNATURE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Port {
     /// Returns an encoded bundle that proves all of `what`, with the results of the current state
@@ -28,7 +28,7 @@ impl Port {
         let requested = self.provable.newest().ok_or_else(not_attested)?;
         let questions = questions(&requested, what)?;
         let mut signed = self.signed.clone();
-        let deadline = Instant::now() + SIGNED_WITHIN;
+        let deadline = Instant::now() + SIGNATURE_TIMEOUT;
         loop {
             signed.mark_unchanged();
             let result = self.provable.proven().ok_or_else(not_attested).and_then(|proven| {

@@ -15,17 +15,17 @@ pub(in crate::node) struct Submissions {
 }
 
 /// Transactions that count as being prepared until this value is dropped.
-pub(super) struct Preparing<'a> {
+pub(super) struct PreparingGuard<'a> {
     counter: &'a AtomicU64,
     count: u64,
 }
 
 impl Submissions {
     /// Counts transactions as submitted, and as being prepared.
-    pub(super) fn submit(&self, count: usize) -> Preparing<'_> {
+    pub(super) fn submit(&self, count: usize) -> PreparingGuard<'_> {
         self.total.fetch_add(count as u64, Ordering::Relaxed);
         self.preparing.fetch_add(count as u64, Ordering::Relaxed);
-        Preparing { counter: &self.preparing, count: count as u64 }
+        PreparingGuard { counter: &self.preparing, count: count as u64 }
     }
 
     /// Returns about how many transactions are being prepared or wait for a block.
@@ -42,7 +42,7 @@ impl Submissions {
     }
 }
 
-impl Drop for Preparing<'_> {
+impl Drop for PreparingGuard<'_> {
     fn drop(&mut self) {
         self.counter.fetch_sub(self.count, Ordering::Relaxed);
     }

@@ -11,15 +11,15 @@ use tokio::sync::oneshot;
 
 use super::{Port, SharedPort, internal};
 use crate::node::{
-    clients::for_each_of,
+    clients::run_batch,
     ledger::{endorse::CollectError, submit::SubmitError},
 };
 
 /// Number of transactions at which a request forms its own batch, and waits for no other request.
-const BATCH_FROM: usize = 32;
+const MIN_BULK: usize = 32;
 
 /// One result for each item of a request.
-pub(super) type Answers = Vec<Result<TransactionId, NodeError>>;
+pub(super) type WriteResults = Vec<Result<TransactionId, NodeError>>;
 
 /// The source of the endorsements of a request's transactions.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,14 +34,14 @@ pub(super) enum Endorsements {
 pub(in crate::node) struct Write {
     transactions: Vec<Vec<u8>>,
     endorsements: Endorsements,
-    answers: oneshot::Sender<Answers>,
+    answers: oneshot::Sender<WriteResults>,
 }
 
 /// The items of several requests as one batch, with the item count and the reply channel of each
 /// request.
 struct Batch<T> {
     items: Vec<T>,
-    clients: Vec<(usize, oneshot::Sender<Answers>)>,
+    clients: Vec<(usize, oneshot::Sender<WriteResults>)>,
 }
 
 impl<T> Batch<T> {
@@ -49,7 +49,7 @@ impl<T> Batch<T> {
         Batch { items: Vec::new(), clients: Vec::new() }
     }
 
-    fn push(&mut self, items: impl ExactSizeIterator<Item = T>, to: oneshot::Sender<Answers>) {
+    fn push(&mut self, items: impl ExactSizeIterator<Item = T>, to: oneshot::Sender<WriteResults>) {
         self.clients.push((items.len(), to));
         self.items.extend(items);
     }
@@ -57,14 +57,14 @@ impl<T> Batch<T> {
 
 impl Port {
     /// Submits the items that have not failed, and sends each request its results.
-    fn take_in(&self, batch: Batch<Result<Vec<u8>, NodeError>>) {
+    fn submit_batch(&self, batch: Batch<Result<Vec<u8>, NodeError>>) {
         if batch.clients.is_empty() {
             return;
         }
-        let (good, places) = good(batch.items);
-        let answers = self.submitter.submit_own(good).into_iter();
+        let (valid, slots) = split_errors(batch.items);
+        let answers = self.submitter.submit_own(valid).into_iter();
         let answers = answers.map(|answer| answer.map_err(|error| refused(&error)));
-        let mut answers = fill(places, answers).into_iter();
+        let mut answers = fill(slots, answers).into_iter();
         for (count, client) in batch.clients {
             // A client that disconnected needs no response.
             let _ = client.send(answers.by_ref().take(count).collect());
@@ -74,10 +74,10 @@ impl Port {
     /// Submits the requests that need no further endorsement, so that no partner delays them.
     /// Returns the transactions of the other requests, each with whether it is missing
     /// endorsements.
-    fn take_complete(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
+    fn submit_endorsed(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
         let collects = |write: &Write| write.endorsements == Endorsements::Collected;
         let examined = writes.iter().filter(|it| collects(it)).flat_map(|it| &it.transactions);
-        let mut lack = self.collector.lacking(examined).into_iter();
+        let mut lack = self.collector.needs_endorsements(examined).into_iter();
         let mut complete = Batch::new();
         let mut lacking = Batch::new();
         for write in writes {
@@ -90,7 +90,7 @@ impl Port {
                 complete.push(transactions.map(Ok), write.answers);
             }
         }
-        self.take_in(complete);
+        self.submit_batch(complete);
         lacking
     }
 }
@@ -98,7 +98,7 @@ impl Port {
 impl SharedPort {
     /// Returns the error for a write that cannot reach a quorum, or would get a wrong expiry. A
     /// halt or a full disk causes its own error at a later step.
-    fn unwritable(&self) -> Option<NodeError> {
+    fn write_refusal(&self) -> Option<NodeError> {
         if self.0.halt.writes_stopped().is_some() {
             return None;
         }
@@ -125,30 +125,30 @@ impl SharedPort {
         count: usize,
         signed: impl Future<Output = Vec<Result<Vec<u8>, NodeError>>>,
         endorsements: Endorsements,
-    ) -> Answers {
-        if let Some(refusal) = self.unwritable() {
+    ) -> WriteResults {
+        if let Some(refusal) = self.write_refusal() {
             return vec![Err(refusal); count];
         }
-        let Port { submissions, pending, gatherer, halt, .. } = &*self.0;
+        let Port { submissions, pending, batcher, halt, .. } = &*self.0;
         let load = submissions.load(pending);
         let _preparing = submissions.submit(count);
         self.pace(count).await;
-        let (transactions, places) = good(signed.await);
+        let (transactions, slots) = split_errors(signed.await);
         let (answers, answered) = oneshot::channel();
         let write = Write { transactions, endorsements, answers };
         let port = self.clone();
         // Do not combine requests while writes are stopped. During a dispute, the node accepts a
         // batch only if all its transactions replace nodes.
-        if count < BATCH_FROM
+        if count < MIN_BULK
             && halt.writes_stopped().is_none()
-            && let Some(limits) = gatherer.limits(Instant::now(), load, pending.block_interval())
+            && let Some(limits) = batcher.limits(Instant::now(), load, pending.block_interval())
         {
-            gatherer.add((write, count), limits, |writes| port.write_all(writes, true));
+            batcher.add((write, count), limits, |writes| port.write_all(writes, true));
         } else {
-            port.write_all(vec![write], count >= BATCH_FROM).await;
+            port.write_all(vec![write], count >= MIN_BULK).await;
         }
         match answered.await {
-            Ok(answers) => fill(places, answers.into_iter()),
+            Ok(answers) => fill(slots, answers.into_iter()),
             Err(_) => vec![Err(internal(&anyhow::anyhow!("the node is stopping"))); count],
         }
     }
@@ -156,13 +156,13 @@ impl SharedPort {
     async fn write_all(self, writes: Vec<Write>, is_bulk: bool) {
         let port = self.0.clone();
         let count = writes.iter().map(|it| it.transactions.len()).sum();
-        let Batch { items, clients } = for_each_of(count, move || port.take_complete(writes)).await;
+        let Batch { items, clients } = run_batch(count, move || port.submit_endorsed(writes)).await;
         if clients.is_empty() {
             return;
         }
         let collected = self.0.collector.complete(items, is_bulk).await.into_iter();
         let items: Vec<_> = collected.map(|it| it.map_err(not_endorsed)).collect();
-        for_each_of(items.len(), move || self.0.take_in(Batch { items, clients })).await;
+        run_batch(items.len(), move || self.0.submit_batch(Batch { items, clients })).await;
     }
 
     /// Simulates the transactions that have not failed, without submitting them.
@@ -170,9 +170,9 @@ impl SharedPort {
         &self,
         transactions: Vec<Result<Vec<u8>, NodeError>>,
     ) -> Vec<Result<(), NodeError>> {
-        let (good, places) = good(transactions);
-        let results = self.0.collector.simulate(good).await.into_iter();
-        fill(places, results.map(|result| result.map_err(not_endorsed)))
+        let (valid, slots) = split_errors(transactions);
+        let results = self.0.collector.simulate(valid).await.into_iter();
+        fill(slots, results.map(|result| result.map_err(not_endorsed)))
     }
 
     /// Signs calls with the node's key, on behalf of `officer` if one is specified.
@@ -187,7 +187,7 @@ impl SharedPort {
             let state = StatePort(port.ledger.view());
             calls.into_iter().map(|it| port.signer.sign_with(officer, it, &state)).collect()
         };
-        for_each_of(count, sign).await
+        run_batch(count, sign).await
     }
 }
 
@@ -202,24 +202,24 @@ pub(super) async fn signed(transactions: Vec<Vec<u8>>) -> Vec<Result<Vec<u8>, No
 
 /// One slot per item of a request: the item's error, or `Ok` as a placeholder for a result that is
 /// not known yet.
-type Places = Vec<Result<(), NodeError>>;
+type Slots = Vec<Result<(), NodeError>>;
 
 /// Separates the items without an error from the errors, and records the position of each.
-fn good(items: Vec<Result<Vec<u8>, NodeError>>) -> (Vec<Vec<u8>>, Places) {
-    let mut good = Vec::with_capacity(items.len());
-    let places = items.into_iter().map(|item| item.map(|item| good.push(item))).collect();
-    (good, places)
+fn split_errors(items: Vec<Result<Vec<u8>, NodeError>>) -> (Vec<Vec<u8>>, Slots) {
+    let mut valid = Vec::with_capacity(items.len());
+    let slots = items.into_iter().map(|item| item.map(|item| valid.push(item))).collect();
+    (valid, slots)
 }
 
 /// Returns one result per position: the item's earlier error, or the next of `answers`.
 fn fill<T>(
-    places: Places,
+    slots: Slots,
     mut answers: impl Iterator<Item = Result<T, NodeError>>,
 ) -> Vec<Result<T, NodeError>> {
-    let fill = |place: Result<(), NodeError>| {
-        place.and_then(|()| answers.next().expect("one answer per good item"))
+    let fill = |slot: Result<(), NodeError>| {
+        slot.and_then(|()| answers.next().expect("one answer per good item"))
     };
-    places.into_iter().map(fill).collect()
+    slots.into_iter().map(fill).collect()
 }
 
 fn not_endorsed(error: CollectError) -> NodeError {

@@ -10,20 +10,20 @@ use super::Shared;
 use crate::{
     node::{
         ledger::{
-            attest::Signed,
+            attest::SignatureProgress,
             boot::CodeDirectory,
             endorse::{Collector, CollectorParts, Endorser},
             governance::Governance,
-            reporter::Docket,
+            reporter::EvidenceStore,
             seal_watch,
             submit::Submitter,
-            tlog::{Rounds, Tlog, Witnessed},
+            tlog::{Tlog, WitnessTask, WitnessedCheckpoint},
         },
         owner,
         port::{Port, SharedPort},
         services::{
             analytics::Analytics, exchange::Exchange, follower::Live, library::Library,
-            records::Keeper, search::Indexes,
+            records::RecordService, search::Indexes,
         },
     },
     node_config::NodeConfig,
@@ -32,14 +32,14 @@ use crate::{
 /// The results of checking the signatures of the members' nodes.
 pub(super) struct Signatures {
     /// The progress of the signatures, as this node computed it.
-    pub(super) signed: watch::Receiver<Signed>,
+    pub(super) signed: watch::Receiver<SignatureProgress>,
     /// Evidence of misconduct: data that a node should not have signed.
-    pub(super) docket: watch::Receiver<Docket>,
+    pub(super) evidence_store: watch::Receiver<EvidenceStore>,
 }
 
 impl Shared {
     /// Builds the router of the channel's HTTP API.
-    pub(super) fn interface(
+    pub(super) fn api_router(
         &self,
         config: &NodeConfig,
         (submitter, endorser): (Submitter, Endorser),
@@ -56,11 +56,11 @@ impl Shared {
             submitter,
             collector: Arc::new(Collector::new(CollectorParts {
                 node: self.node.id,
-                present: self.present(),
+                simulator: self.simulator(),
                 endorser,
                 network: self.network.clone(),
             })),
-            gatherer: Default::default(),
+            batcher: Default::default(),
             signer: self.signer(config)?,
             pending: self.pending.clone(),
             submissions: Default::default(),
@@ -71,7 +71,7 @@ impl Shared {
             signed: signatures.signed,
             provable: self.provable.clone(),
             registered: self.registered.clone(),
-            docket: signatures.docket,
+            evidence_store: signatures.evidence_store,
             halt: self.halt.clone(),
             link: self.link.clone(),
             metrics: self.metrics.clone(),
@@ -88,7 +88,7 @@ impl Shared {
         let search = Indexes::start(exchange.clone(), controls.clone());
         let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
         let library = Library::start(exchange.clone());
-        let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
+        let records = Arc::new(RecordService::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {
             decoder: &crate::decoding::UPLOADS,
             webhooks: Webhooks::open_with(
@@ -143,12 +143,12 @@ impl Shared {
             provable: self.provable.clone(),
             nodes: self.registered.clone(),
             network: self.network.clone(),
-            witnessed: watch::Sender::new(Witnessed::recall(config, self.origin.epoch)),
+            witnessed: watch::Sender::new(WitnessedCheckpoint::load(config, self.origin.epoch)),
         });
         let witnessed = self.metrics.witnessed.clone();
         let outbound = self.host.outbound.clone();
         let missing = self.metrics.witnesses_missing.clone();
-        let rounds = Rounds::new(&tlog, config, witnessed, missing, outbound)?;
+        let rounds = WitnessTask::new(&tlog, config, witnessed, missing, outbound)?;
         if !config.witnesses.is_empty() {
             tokio::spawn(rounds.run(self.heights.clone()));
         }

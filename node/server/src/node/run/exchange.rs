@@ -80,12 +80,12 @@ impl Shared {
             has_caught_up: AtomicBool::default(),
             touched: broadcast::Sender::new(MAX_NOTICES),
         });
-        owner::spawn_task("exchange", exchange::take(exchange.clone()));
+        owner::spawn_task("exchange", exchange::fetch_missing(exchange.clone()));
         owner::spawn_task("recovery", exchange.clone().recover());
         owner::spawn_task("id keys", exchange.clone().share_id_keys());
         owner::spawn_task("uploads", exchange.clone().expire_uploads());
         owner::spawn_task("destructions", exchange.clone().declare());
-        owner::spawn_task("reading", exchange.clone().account_for_reading());
+        owner::spawn_task("reading", exchange.clone().exchange_access_reports());
         owner::spawn_task("inventory", exchange.clone().watch_vault());
         owner::spawn_task("indexing", exchange.clone().complete_index());
         owner::spawn_task(
@@ -120,13 +120,13 @@ async fn serve_copies(
         let disk = disk.clone();
         let served = owner::blocking(move || {
             vault_copy::serve(&vault)
-                .and(vault_copy::serve_ledger(&directory, &ledger, || disk.has_room_for(0)))
+                .and(vault_copy::serve_ledger(&directory, &ledger, || disk.has_space_for(0)))
         })
         .await;
         if !is_failing && let Err(error) = &served {
             tracing::error!(%error, "failed to create or remove a copy for a backup");
         }
         is_failing = served.is_err();
-        sleep(vault_copy::POLL_EVERY).await;
+        sleep(vault_copy::POLL_INTERVAL).await;
     }
 }

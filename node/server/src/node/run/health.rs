@@ -8,9 +8,9 @@ use precinto_storage::RaftLog;
 use super::Shared;
 use crate::{
     node::health::{
-        clock::Clocks,
+        clock::ClockMonitor,
         disk::Disk,
-        housekeeping::{Backups, House},
+        housekeeping::{Backups, Housekeeping},
         link::LinkWatch,
     },
     node_config::NodeConfig,
@@ -27,8 +27,8 @@ pub(super) fn open_disk(config: &NodeConfig) -> anyhow::Result<Arc<Disk>> {
 }
 
 impl Shared {
-    pub(super) fn clocks(&self) -> Clocks {
-        Clocks {
+    pub(super) fn clocks(&self) -> ClockMonitor {
+        ClockMonitor {
             node: self.node.id,
             nodes: self.registered.clone(),
             network: self.network.clone(),
@@ -49,8 +49,8 @@ impl Shared {
         }
     }
 
-    pub(super) fn house(&self, raft_log: &RaftLog, config: &NodeConfig) -> House {
-        House {
+    pub(super) fn housekeeping(&self, raft_log: &RaftLog, config: &NodeConfig) -> Housekeeping {
+        Housekeeping {
             member: self.node.member.clone(),
             ledger: self.ledger.clone(),
             raft_log: raft_log.clone(),

@@ -6,9 +6,9 @@ use precinto_records::{Facts, RecordType};
 
 use super::{
     analytics::Rates,
-    exchange::{Agreed, Exchange},
+    exchange::{AgreementView, Exchange},
     follower::{Schedule, Tracker},
-    projection::{Projected, Projection, Reading, each_document},
+    projection::{ParsedDocument, Projected, Projection, each_document},
     search::{Counters, Seizures},
 };
 
@@ -30,7 +30,7 @@ impl Tracker for Controls {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
@@ -45,9 +45,15 @@ impl Tracker for Controls {
             versions,
             |at| counted[at].is_some() || seized[at].is_some() || rated[at].is_some(),
             |at, copy| {
-                let counted = counted[at].map(|basis| Reading::new(basis, &versions[at], copy));
-                let seized = seized[at].map(|basis| Reading::new(basis, &versions[at], copy));
-                (counted, seized, rated[at].map(|basis| Reading::new(basis, &versions[at], copy)))
+                let counted =
+                    counted[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy));
+                let seized =
+                    seized[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy));
+                (
+                    counted,
+                    seized,
+                    rated[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy)),
+                )
             },
             |at, (counted, seized, rated)| {
                 let seized = seized.and_then(|it| self.seizures.add(&versions[at], it));

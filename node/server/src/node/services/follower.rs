@@ -32,7 +32,7 @@ use tokio::{
 
 use super::{
     cursor::RecordKey,
-    exchange::{Agreed, DetailsIndex, Exchange, vault_error},
+    exchange::{AgreementView, DetailsIndex, Exchange, vault_error},
 };
 use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
 
@@ -44,7 +44,7 @@ const STEP: usize = 2000;
 const HORIZON_MS: u64 = 2 * DAY_MS;
 
 /// Maximum time that a request waits for a current value before it uses an incomplete one.
-const PATIENCE: Duration = Duration::from_secs(1);
+const MAX_WAIT: Duration = Duration::from_secs(1);
 
 /// A value that is computed incrementally from the newest versions of records.
 pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
@@ -61,16 +61,16 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         records: (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError>;
 }
 
 /// The times or events at which to reconsider records, each with the index of its record.
-pub(in crate::node) type Schedule = Vec<(usize, Again)>;
+pub(in crate::node) type Schedule = Vec<(usize, Recheck)>;
 
 /// The next time or event at which to reconsider a record, even if the record does not change.
-pub(in crate::node) enum Again {
+pub(in crate::node) enum Recheck {
     /// Unix time in milliseconds.
     At(u64),
     /// The next delivery to this node. The arrival log cannot be used for this, because records
@@ -99,7 +99,7 @@ impl<T: Tracker> Live<T> {
 
     /// Returns the value, and whether it is current. Waits only briefly for it to become current.
     pub(in crate::node) async fn latest(&self) -> Result<(Snapshot<T>, bool), NodeError> {
-        self.within(PATIENCE).await
+        self.within(MAX_WAIT).await
     }
 
     /// Like `latest`, but waits up to `wait` for the value to become current.
@@ -163,7 +163,7 @@ pub(in crate::node) struct Follower<T> {
     tracker: T,
     /// Records to reconsider, each with its due time. A time of 0 means now.
     due: BTreeSet<(u64, RecordRef)>,
-    /// Records to reconsider at the next delivery ([`Again::OnDelivery`]).
+    /// Records to reconsider at the next delivery ([`Recheck::OnDelivery`]).
     awaited: BTreeSet<RecordRef>,
     details: DetailsIndex,
     /// Signals every delivery to this node.
@@ -220,7 +220,7 @@ impl<T: Tracker> Follower<T> {
         let has_all_arrivals = self.follow_arrivals(exchange)?;
         self.follow_touched();
         let now_ms = wall_clock_ms();
-        let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
+        let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
         let has_all_events = self.follow_events(exchange, &agreed)?;
         if self.day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
             self.pass = Some(Pass::default());
@@ -243,18 +243,22 @@ impl<T: Tracker> Follower<T> {
         Ok(has_all_arrivals && has_all_events && !self.has_work(now_ms))
     }
 
-    fn continue_pass(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
-        let mut room = STEP;
-        while let Some(pass) = self.pass.clone().filter(|_| room > 0) {
+    fn continue_pass(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &AgreementView,
+    ) -> Result<(), NodeError> {
+        let mut remaining = STEP;
+        while let Some(pass) = self.pass.clone().filter(|_| remaining > 0) {
             let record_type = T::TYPES[pass.record_type];
             let mut versions = Vec::new();
             agreed.ledger.each_after(record_type, None, pass.after.as_ref(), |version| {
                 versions.push(version);
-                Ok(versions.len() < room)
+                Ok(versions.len() < remaining)
             })?;
             self.reconsider(exchange, agreed, record_type, &versions)?;
-            room -= versions.len();
-            let after = versions.last().filter(|_| room == 0).map(RecordKey::of);
+            remaining -= versions.len();
+            let after = versions.last().filter(|_| remaining == 0).map(RecordKey::of);
             let next = pass.record_type + usize::from(after.is_none());
             let seen = pass.seen + versions.len() as u64;
             self.pass = (next < T::TYPES.len()).then_some(Pass { record_type: next, after, seen });
@@ -262,7 +266,11 @@ impl<T: Tracker> Follower<T> {
         Ok(())
     }
 
-    fn report_progress(&self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
+    fn report_progress(
+        &self,
+        exchange: &Exchange,
+        agreed: &AgreementView,
+    ) -> Result<(), NodeError> {
         let mut total = 0;
         for record_type in T::TYPES.iter().filter(|_| self.pass.is_some()) {
             let prefix = agreed.ledger.records_prefix(*record_type)?;
@@ -310,7 +318,11 @@ impl<T: Tracker> Follower<T> {
     }
 
     /// Marks the records that changed on the ledger. Returns whether there are no further events.
-    fn follow_events(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<bool, NodeError> {
+    fn follow_events(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &AgreementView,
+    ) -> Result<bool, NodeError> {
         let view = agreed.ledger.view();
         let end = end_of(view)?;
         if self.next_event >= end {
@@ -325,21 +337,21 @@ impl<T: Tracker> Follower<T> {
             self.pass = Some(Pass::default());
             self.next_event = end;
         }
-        let Some(news) = exchange.events.read(view, self.next_event, &self.details)? else {
+        let Some(changes) = exchange.events.read(view, self.next_event, &self.details)? else {
             self.next_event = end;
             return Ok(true);
         };
-        self.next_event = Position { height: news.last.height, index: news.last.index + 1 };
-        self.mark(news.affected);
-        if news.agreements_changed {
+        self.next_event = Position { height: changes.last.height, index: changes.last.index + 1 };
+        self.mark(changes.affected);
+        if changes.agreements_changed {
             self.pass = Some(Pass::default());
         }
-        let versions = news.versions.iter();
+        let versions = changes.versions.iter();
         let versions =
             versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreed.affects_deliveries(it));
         self.mark(versions.map(|(of, version)| RecordKey::of(version).with(*of)));
-        self.mark(news.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
-        if news.has_more {
+        self.mark(changes.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
+        if changes.has_more {
             return Ok(false);
         }
         self.next_event = end;
@@ -349,22 +361,22 @@ impl<T: Tracker> Follower<T> {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         record_type: RecordType,
         versions: &[Version<Facts>],
     ) -> Result<(), NodeError> {
         let mut schedule = Schedule::new();
         for (at, version) in versions.iter().enumerate() {
-            schedule.extend(self.details.watch(agreed, version)?.map(|it| (at, Again::At(it))));
+            schedule.extend(self.details.watch(agreed, version)?.map(|it| (at, Recheck::At(it))));
         }
         schedule.extend(self.tracker.reconsider(exchange, agreed, (record_type, versions))?);
         let horizon_ms = wall_clock_ms() + HORIZON_MS;
-        for (at, again) in schedule {
+        for (at, recheck) in schedule {
             let record = || RecordKey::of(&versions[at]).with(record_type);
-            match again {
-                Again::At(time_ms) if time_ms > horizon_ms => {}
-                Again::At(time_ms) => self.due.extend([(time_ms, record())]),
-                Again::OnDelivery => self.awaited.extend([record()]),
+            match recheck {
+                Recheck::At(time_ms) if time_ms > horizon_ms => {}
+                Recheck::At(time_ms) => self.due.extend([(time_ms, record())]),
+                Recheck::OnDelivery => self.awaited.extend([record()]),
             }
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! [`Notarized`]: reads records and agreements from one consistent state of the ledger.
+//! [`LedgerState`]: reads records and agreements from one consistent state of the ledger.
 
 mod erasures;
 mod grants;
@@ -30,7 +30,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, contract, decode_version};
 use precinto_storage::LedgerView;
 
-pub(in crate::node) use self::signed::{Signed, can_have_photos, shares_photos};
+pub(in crate::node) use self::signed::{SignedAgreements, can_have_photos, shares_photos};
 use super::cursor::{RecordKey, bad_cursor};
 use crate::node::port::internal;
 
@@ -41,10 +41,10 @@ const PAGE: usize = 1000;
 const MAX_EARLIER: usize = 1000;
 
 /// A version on the ledger, and the transaction that recorded it.
-pub(in crate::node) type Standing = (Version<Facts>, TransactionId);
+pub(in crate::node) type RecordedVersion = (Version<Facts>, TransactionId);
 
 /// A reader of the records and agreements in one consistent ledger state.
-pub(in crate::node) struct Notarized {
+pub(in crate::node) struct LedgerState {
     state: StatePort,
     /// Ids of the contracts that were looked up in this state, by name.
     contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
@@ -57,15 +57,15 @@ pub(in crate::node) struct Notarized {
     has_copy_orders: OnceLock<bool>,
 }
 
-impl Notarized {
+impl LedgerState {
     /// Creates a reader of the newest state.
-    pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<Notarized, NodeError> {
-        Notarized::of(ledger.view())
+    pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<LedgerState, NodeError> {
+        LedgerState::of(ledger.view())
     }
 
     /// Creates a reader of the state of `view`.
-    pub(in crate::node) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
-        Ok(Notarized {
+    pub(in crate::node) fn of(view: LedgerView) -> Result<LedgerState, NodeError> {
+        Ok(LedgerState {
             state: StatePort(view),
             contracts: Mutex::default(),
             arrangements: OnceLock::new(),
@@ -84,25 +84,28 @@ impl Notarized {
         &self,
         it: &RecordRef,
     ) -> Result<Option<Version<Facts>>, NodeError> {
-        let Some(key) = self.about(RECORD, it)? else { return Ok(None) };
+        let Some(key) = self.record_key(RECORD, it)? else { return Ok(None) };
         let version = |bytes: Vec<u8>| read(decode_version(it.record_type, &bytes));
         read(self.state.get(&key))?.map(version).transpose()
     }
 
     /// Returns the newest version of a record, with the transaction that recorded it.
-    pub(in crate::node) fn record(&self, it: &RecordRef) -> Result<Option<Standing>, NodeError> {
-        let Some(key) = self.about(HISTORY, it)? else { return Ok(None) };
+    pub(in crate::node) fn record(
+        &self,
+        it: &RecordRef,
+    ) -> Result<Option<RecordedVersion>, NodeError> {
+        let Some(key) = self.record_key(HISTORY, it)? else { return Ok(None) };
         let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
         self.entry(it.record_type, &key, log.size() - 1)
     }
 
     /// Returns the version of a record with this number, and the transaction that recorded it.
-    pub(in crate::node) fn numbered(
+    pub(in crate::node) fn version_by_number(
         &self,
         it: &RecordRef,
         number: u32,
-    ) -> Result<Option<Standing>, NodeError> {
-        let Some(key) = self.about(HISTORY, it)? else { return Ok(None) };
+    ) -> Result<Option<RecordedVersion>, NodeError> {
+        let Some(key) = self.record_key(HISTORY, it)? else { return Ok(None) };
         let size = read(self.state.record_log(&key))?.map_or(0, |log| log.size());
         match u64::from(number) {
             number @ 1.. if number <= size => self.entry(it.record_type, &key, number - 1),
@@ -118,28 +121,30 @@ impl Notarized {
     ) -> impl Iterator<Item = Result<Version<Facts>, NodeError>> + use<'_> {
         let record = RecordKey::of(newest).with(record_type);
         let numbers = (1..newest.number).rev().take(MAX_EARLIER);
-        numbers.filter_map(move |it| self.numbered(&record, it).transpose()).map(|it| Ok(it?.0))
+        numbers
+            .filter_map(move |it| self.version_by_number(&record, it).transpose())
+            .map(|it| Ok(it?.0))
     }
 
-    /// Passes the newest version of each of a member's records of one type to `see`. Does nothing
+    /// Passes the newest version of each of a member's records of one type to `visit`. Does nothing
     /// if the network does not have the contract for that type.
     pub(in crate::node) fn each(
         &self,
         record_type: RecordType,
         member: &str,
-        mut see: impl FnMut(Version<Facts>) -> Result<(), NodeError>,
+        mut visit: impl FnMut(Version<Facts>) -> Result<(), NodeError>,
     ) -> Result<(), NodeError> {
-        self.each_after(record_type, Some(member), None, |version| see(version).map(|()| true))
+        self.each_after(record_type, Some(member), None, |version| visit(version).map(|()| true))
     }
 
-    /// Passes the newest versions of one member's or of all members' records to `see`, in the order
-    /// of owner and id, after a position and until `see` returns false.
+    /// Passes the newest versions of one member's or of all members' records to `visit`, in the
+    /// order of owner and id, after a position and until `visit` returns false.
     pub(in crate::node) fn each_after(
         &self,
         record_type: RecordType,
         member: Option<&str>,
         after: Option<&RecordKey>,
-        mut see: impl FnMut(Version<Facts>) -> Result<bool, NodeError>,
+        mut visit: impl FnMut(Version<Facts>) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
         let Some(contract) = self.contract_id(contract_of(record_type))? else { return Ok(()) };
         let prefix: Vec<&[u8]> = [RECORD].into_iter().chain(member.map(str::as_bytes)).collect();
@@ -148,16 +153,16 @@ impl Notarized {
         if after.as_ref().is_some_and(|after| !prefix.is_prefix_of(after)) {
             return Err(bad_cursor());
         }
-        self.walk_after(&prefix, after, |bytes| see(read(decode_version(record_type, bytes))?))
+        self.walk_after(&prefix, after, |bytes| visit(read(decode_version(record_type, bytes))?))
     }
 
     /// Returns the key prefix under which the newest versions of a type are stored; `None` if the
     /// network does not have the type's contract.
     pub(in crate::node) fn records_prefix(
         &self,
-        of: RecordType,
+        record_type: RecordType,
     ) -> Result<Option<StateKey>, NodeError> {
-        Ok(self.contract_id(contract_of(of))?.map(|contract| key(contract, &[RECORD])))
+        Ok(self.contract_id(contract_of(record_type))?.map(|contract| key(contract, &[RECORD])))
     }
 
     /// Returns the id of a member's active model.
@@ -199,39 +204,42 @@ impl Notarized {
         Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
     }
 
-    /// Passes a table's versions that are not withdrawn to `see`, until `see` returns false. The
-    /// version with the latest start date comes first. Does nothing if the network does not have
-    /// the tables contract.
+    /// Passes a table's versions that are not withdrawn to `visit`, until `visit` returns false.
+    /// The version with the latest start date comes first. Does nothing if the network does not
+    /// have the tables contract.
     pub(in crate::node) fn each_edition(
         &self,
         owner: &str,
         name: &str,
-        mut see: impl FnMut(TableVersion) -> bool,
+        mut visit: impl FnMut(TableVersion) -> bool,
     ) -> Result<(), NodeError> {
-        self.each_publication(owner, name, |it| it.withdrawn.is_some() || see(it))
+        self.each_publication(owner, name, |it| it.withdrawn.is_some() || visit(it))
     }
 
-    /// Like [`Notarized::each_edition`], and includes the withdrawn versions.
+    /// Like [`LedgerState::each_edition`], and includes the withdrawn versions.
     pub(in crate::node) fn each_publication(
         &self,
         owner: &str,
         name: &str,
-        mut see: impl FnMut(TableVersion) -> bool,
+        mut visit: impl FnMut(TableVersion) -> bool,
     ) -> Result<(), NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(()) };
         let prefix = key(contract, &[tables::VERSION, owner.as_bytes(), name.as_bytes()]);
-        self.walk(&prefix, |bytes| Ok(see(read(cbor::decode(bytes))?)))
+        self.walk(&prefix, |bytes| Ok(visit(read(cbor::decode(bytes))?)))
     }
 
     /// Returns the number of access reports that a member's node has notarized, one per period;
     /// `None` if the network does not have the agreements contract.
-    pub(in crate::node) fn readings(&self, node: (&str, NodeId)) -> Result<Option<u64>, NodeError> {
+    pub(in crate::node) fn report_count(
+        &self,
+        node: (&str, NodeId),
+    ) -> Result<Option<u64>, NodeError> {
         let Some(key) = self.reading_key(node)? else { return Ok(None) };
         Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
     /// Returns a node's notarized access report by its zero-based number, with its log entry.
-    pub(in crate::node) fn reading(
+    pub(in crate::node) fn notarized_report(
         &self,
         node: (&str, NodeId),
         number: u64,
@@ -291,9 +299,9 @@ impl Notarized {
     ///
     /// Only these agreements give the member rights or obligations, however many others are
     /// proposed. A removed member counts as having left its agreements at the time of its removal.
-    pub(in crate::node) fn agreements(&self, member: &str) -> Result<Signed, NodeError> {
+    pub(in crate::node) fn agreements(&self, member: &str) -> Result<SignedAgreements, NodeError> {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else {
-            return Ok(Signed::default());
+            return Ok(SignedAgreements::default());
         };
         let former = read(Registry::new(&self.state).former_members())?;
         let mut signed = Vec::new();
@@ -304,7 +312,7 @@ impl Notarized {
             }
             Ok(true)
         })?;
-        Ok(Signed::new(signed))
+        Ok(SignedAgreements::new(signed))
     }
 
     /// Returns the authorization that a member granted under this number.
@@ -347,25 +355,25 @@ impl Notarized {
         Ok(all)
     }
 
-    /// Passes the values under a prefix to `see`, until `see` returns false.
+    /// Passes the values under a prefix to `visit`, until `visit` returns false.
     fn walk(
         &self,
         prefix: &StateKey,
-        see: impl FnMut(&[u8]) -> Result<bool, NodeError>,
+        visit: impl FnMut(&[u8]) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
-        self.walk_after(prefix, None, see)
+        self.walk_after(prefix, None, visit)
     }
 
     fn walk_after(
         &self,
         prefix: &StateKey,
         mut after: Option<StateKey>,
-        mut see: impl FnMut(&[u8]) -> Result<bool, NodeError>,
+        mut visit: impl FnMut(&[u8]) -> Result<bool, NodeError>,
     ) -> Result<(), NodeError> {
         loop {
             let page = read(self.state.scan(prefix, after.as_ref(), PAGE))?;
             for (_, bytes) in &page {
-                if !see(bytes)? {
+                if !visit(bytes)? {
                     return Ok(());
                 }
             }
@@ -376,11 +384,16 @@ impl Notarized {
         }
     }
 
-    /// Returns the state key of a record under the component `what`. Returns `None` if the owner's
-    /// name is too long for a key, which is possible because the name may come from a request.
-    fn about(&self, what: &[u8], record: &RecordRef) -> Result<Option<StateKey>, NodeError> {
+    /// Returns the state key of a record under `component`. Returns `None` if the
+    /// owner's name is too long for a key, which is possible because the name may come from a
+    /// request.
+    fn record_key(
+        &self,
+        component: &[u8],
+        record: &RecordRef,
+    ) -> Result<Option<StateKey>, NodeError> {
         let contract = self.contract(contract_of(record.record_type))?;
-        Ok(try_key(contract, &[what, record.owner.as_bytes(), &record.id.0]))
+        Ok(try_key(contract, &[component, record.owner.as_bytes(), &record.id.0]))
     }
 
     /// Returns the id of a contract; `None` if the network does not have the contract.
@@ -409,14 +422,14 @@ impl Notarized {
         record_type: RecordType,
         key: &StateKey,
         index: u64,
-    ) -> Result<Option<Standing>, NodeError> {
+    ) -> Result<Option<RecordedVersion>, NodeError> {
         let entry = read(self.state.record_log_entry(key, index))?;
-        let standing = |bytes: Vec<u8>| {
+        let decode = |bytes: Vec<u8>| {
             let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
             let version = read(decode_version(record_type, &entry.payload))?;
             Ok((version, TransactionId(entry.transaction)))
         };
-        entry.map(standing).transpose()
+        entry.map(decode).transpose()
     }
 }
 
@@ -455,7 +468,7 @@ mod tests {
 
     /// Builds a ledger with the contracts for agreements and control results, and with these
     /// agreements.
-    fn notarized(agreements: &[Agreement]) -> Notarized {
+    fn notarized(agreements: &[Agreement]) -> LedgerState {
         let contract = |(id, name): (u32, &str)| {
             let name = name.to_owned();
             let policies = Vec::new();
@@ -496,7 +509,7 @@ mod tests {
             membership: Vec::new(),
         };
         ledger.commit_block(&genesis).unwrap();
-        Notarized::newest(&LedgerCell::new(ledger)).unwrap()
+        LedgerState::newest(&LedgerCell::new(ledger)).unwrap()
     }
 
     #[test]
@@ -518,7 +531,7 @@ mod tests {
             let record = RecordRef { owner: "u".repeat(length), record_type, id };
             assert_eq!(ledger.version(&record).unwrap(), None);
             assert!(ledger.record(&record).unwrap().is_none());
-            assert!(ledger.numbered(&record, 1).unwrap().is_none());
+            assert!(ledger.version_by_number(&record, 1).unwrap().is_none());
         }
     }
 
@@ -546,9 +559,9 @@ mod tests {
             agreement("b", [("br", Some(1)), ("uy", None)]),
             agreement("c", [("br", Some(1)), ("pe", Some(1))]),
         ]);
-        let of = |member| -> Vec<String> {
+        let signed_by = |member| -> Vec<String> {
             ledger.agreements(member).unwrap().iter().map(|it| it.id.clone()).collect()
         };
-        assert_eq!((of("uy"), of("br").len()), (vec!["a".to_owned()], 3));
+        assert_eq!((signed_by("uy"), signed_by("br").len()), (vec!["a".to_owned()], 3));
     }
 }

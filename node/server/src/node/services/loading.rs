@@ -31,7 +31,7 @@ impl Loading {
 
     /// Waits while an index is loading and makes progress within each `pause`, but not beyond
     /// `limit`.
-    pub(in crate::node) async fn give_way(&self, pause: Duration, limit: Instant) {
+    pub(in crate::node) async fn yield_to_indexes(&self, pause: Duration, limit: Instant) {
         let mut before = Vec::new();
         loop {
             let progress = self.all();
@@ -67,14 +67,20 @@ mod tests {
         let loading = Loading::default();
         let pause = Duration::from_millis(1);
         let far = Instant::now() + Duration::from_secs(3_600);
-        assert!(loading.give_way(pause, far).now_or_never().is_some(), "nothing is loading");
-        let mut waiting = std::pin::pin!(loading.give_way(pause, far));
+        assert!(
+            loading.yield_to_indexes(pause, far).now_or_never().is_some(),
+            "nothing is loading"
+        );
+        let mut waiting = std::pin::pin!(loading.yield_to_indexes(pause, far));
         for done in 0..3 {
             loading.set("names", Some((done, 100)));
             assert!(waiting.as_mut().now_or_never().is_none());
             sleep(2 * pause).await;
         }
-        assert!(loading.give_way(pause, Instant::now()).now_or_never().is_some(), "the limit");
+        assert!(
+            loading.yield_to_indexes(pause, Instant::now()).now_or_never().is_some(),
+            "the limit"
+        );
         let stalled = tokio::time::timeout(Duration::from_secs(60), waiting).await;
         assert!(stalled.is_ok());
     }

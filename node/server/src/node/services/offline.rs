@@ -10,17 +10,20 @@ use precinto_records::{NOTARIZED, RecordType};
 use precinto_storage::LedgerView;
 
 use super::{
-    exchange::{Agreed, Subject},
-    ledger_state::{Notarized, Signed},
+    exchange::{AgreementView, Subject},
+    ledger_state::{LedgerState, SignedAgreements},
 };
 
 /// One state of a ledger. Every method fails if the ledger cannot be read.
-pub struct OfflineLedger(Agreed);
+pub struct OfflineLedger(AgreementView);
 
 impl OfflineLedger {
     /// Reads the state of `view`.
     pub fn new(view: LedgerView) -> anyhow::Result<OfflineLedger> {
-        Ok(OfflineLedger(Agreed { ledger: Notarized::of(view)?, agreements: Signed::default() }))
+        Ok(OfflineLedger(AgreementView {
+            ledger: LedgerState::of(view)?,
+            agreements: SignedAgreements::default(),
+        }))
     }
 
     /// Returns the view.
@@ -28,17 +31,17 @@ impl OfflineLedger {
         self.0.ledger.view().clone()
     }
 
-    /// Passes the newest version of each of a member's records to `see`, one record type after the
-    /// other.
+    /// Passes the newest version of each of a member's records to `visit`, one record type after
+    /// the other.
     pub fn each_record(
         &self,
         member: &str,
-        mut see: impl FnMut(RecordType, Version<()>) -> anyhow::Result<()>,
+        mut visit: impl FnMut(RecordType, Version<()>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         NOTARIZED.into_iter().try_for_each(|record_type| {
             let mut seen = Ok(());
             self.0.ledger.each_after(record_type, Some(member), None, |version| {
-                seen = see(record_type, version.map(drop));
+                seen = visit(record_type, version.map(drop));
                 Ok(seen.is_ok())
             })?;
             seen
@@ -64,7 +67,7 @@ impl OfflineLedger {
             return Ok(None);
         };
         let state =
-            self.0.held(&record.owner, Subject { record_type, version, newest }, None)?.state;
+            self.0.copy_terms(&record.owner, Subject { record_type, version, newest }, None)?.state;
         Ok(Some((ledger.filing_of(record_type, version)?.map(drop), state)))
     }
 

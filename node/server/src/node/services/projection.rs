@@ -22,8 +22,8 @@ use serde_json::Value;
 
 pub(in crate::node) use self::documents::each_document;
 use super::{
-    exchange::{Agreed, Basis, Exchange, vault_error},
-    follower::{self, Again, Schedule, Tracker},
+    exchange::{AgreementView, Basis, Exchange, vault_error},
+    follower::{self, Recheck, Schedule, Tracker},
     record_map::RecordMap,
 };
 use crate::node::health::clock::wall_clock_ms;
@@ -45,7 +45,7 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
     /// Returns the basis for including the newest version of a record, if there is one now.
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         exchange.basis(agreed, (Self::TYPE, version), None)
@@ -65,7 +65,7 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
 pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 
 /// The data that a projection stores for one included record.
-struct Counted<T> {
+struct IncludedRecord<T> {
     /// The digest that shows whether the record must be read again; see [`content`].
     content: u64,
     item: T,
@@ -74,27 +74,27 @@ struct Counted<T> {
 }
 
 /// A document that was read for a projection.
-pub(in crate::node) struct Reading<P: Projection> {
-    counted: Counted<P::Read>,
+pub(in crate::node) struct ParsedDocument<P: Projection> {
+    counted: IncludedRecord<P::Read>,
     ends_ms: Option<u64>,
 }
 
-impl<P: Projection> Reading<P> {
+impl<P: Projection> ParsedDocument<P> {
     pub(in crate::node) fn new(
         basis: Basis<'_>,
         version: &Version<Facts>,
         (entry, document): (&Entry, &Value),
     ) -> Self {
-        let counted = Counted {
+        let counted = IncludedRecord {
             content: content(version, &entry.withheld, basis),
             item: P::read(version, &basis.visible(document, &entry.withheld), basis),
             keep_until_ms: entry.keep_until_ms.unwrap_or(u64::MAX),
         };
-        Reading { ends_ms: counted.ends_ms(version, basis), counted }
+        ParsedDocument { ends_ms: counted.ends_ms(version, basis), counted }
     }
 }
 
-impl<T> Counted<T> {
+impl<T> IncludedRecord<T> {
     /// Returns the end of the copy's retention period or of the agreement's, whichever comes first.
     fn ends_ms(&self, version: &Version<Facts>, basis: Basis<'_>) -> Option<u64> {
         let ends_ms = basis.keep_until_ms(version).unwrap_or(u64::MAX).min(self.keep_until_ms);
@@ -104,12 +104,12 @@ impl<T> Counted<T> {
 
 /// Returns a digest of the version, the fields that the copy lacks, and the restrictions of the
 /// basis. The digest has only 64 bits, so it uses a secret key.
-fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u64 {
+fn content(version: &Version<Facts>, absent: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     KEY.hash_one((
         version.number,
         version.commitment,
-        lacking,
+        absent,
         basis.withheld(),
         basis.findings_only(),
     ))
@@ -118,7 +118,7 @@ fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u6
 /// A projection with the records that it includes.
 pub(in crate::node) struct Projected<P: Projection> {
     projection: P,
-    counted: BTreeMap<MemberId, RecordMap<Counted<P::Item>>>,
+    counted: BTreeMap<MemberId, RecordMap<IncludedRecord<P::Item>>>,
 }
 
 impl<P: Projection> Default for Projected<P> {
@@ -133,7 +133,7 @@ impl<P: Projection> Projected<P> {
     pub(in crate::node) fn review<'a>(
         &mut self,
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         versions: &[Version<Facts>],
         schedule: &mut Schedule,
     ) -> Result<Vec<Option<Basis<'a>>>, NodeError> {
@@ -141,11 +141,12 @@ impl<P: Projection> Projected<P> {
             let basis = P::basis(exchange, agreed, version)?;
             let counted = self.counted.get(&version.member).and_then(|it| it.get(version.id));
             if let (Some(basis), Some(counted)) = (basis, counted) {
-                let lacking = exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
-                if counted.content == content(version, &lacking, basis)
+                let absent = exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
+                if counted.content == content(version, &absent, basis)
                     && wall_clock_ms() < counted.keep_until_ms
                 {
-                    schedule.extend(counted.ends_ms(version, basis).map(|it| (at, Again::At(it))));
+                    schedule
+                        .extend(counted.ends_ms(version, basis).map(|it| (at, Recheck::At(it))));
                     return Ok(None);
                 }
             }
@@ -164,13 +165,13 @@ impl<P: Projection> Projected<P> {
     pub(in crate::node) fn add(
         &mut self,
         version: &Version<Facts>,
-        reading: Reading<P>,
+        parsed: ParsedDocument<P>,
     ) -> Option<u64> {
-        let Counted { content, item, keep_until_ms } = reading.counted;
+        let IncludedRecord { content, item, keep_until_ms } = parsed.counted;
         let item = self.projection.include(version, item);
         let records = self.counted.entry(version.member.clone()).or_default();
-        records.insert(version.id, Counted { content, item, keep_until_ms });
-        reading.ends_ms
+        records.insert(version.id, IncludedRecord { content, item, keep_until_ms });
+        parsed.ends_ms
     }
 }
 
@@ -196,7 +197,7 @@ impl<P: Projection> Tracker for Projected<P> {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
@@ -205,8 +206,8 @@ impl<P: Projection> Tracker for Projected<P> {
             exchange,
             versions,
             |at| needed[at].is_some(),
-            |at, copy| needed[at].map(|basis| Reading::new(basis, &versions[at], copy)),
-            |at, reading| self.add(&versions[at], reading?),
+            |at, copy| needed[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy)),
+            |at, parsed| self.add(&versions[at], parsed?),
         )?);
         Ok(schedule)
     }

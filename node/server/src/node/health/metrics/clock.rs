@@ -14,14 +14,14 @@ pub(in crate::node) struct ClockMetrics {
 }
 
 impl ClockMetrics {
-    pub(super) fn register(to: &Registrar<'_>) -> Result<ClockMetrics> {
+    pub(super) fn register(registrar: &Registrar<'_>) -> Result<ClockMetrics> {
         Ok(ClockMetrics {
-            offset: to.float_gauges(
+            offset: registrar.float_gauges(
                 "precinto_clock_offset_seconds",
                 "How far this node's clock is ahead of another node's.",
                 &["node"],
             )?,
-            off: to.gauge(
+            off: registrar.gauge(
                 "precinto_clock_off",
                 "1 if this node's clock is over 10 s off from a majority of the voters.",
             )?,

@@ -34,8 +34,8 @@ pub(in crate::node) struct LedgerMetrics {
 }
 
 impl LedgerMetrics {
-    pub(super) fn register(to: &Registrar<'_>) -> Result<LedgerMetrics> {
-        let transactions = to.counters(
+    pub(super) fn register(registrar: &Registrar<'_>) -> Result<LedgerMetrics> {
+        let transactions = registrar.counters(
             "precinto_transactions_total",
             "Items of executed blocks, by outcome.",
             &["outcome"],
@@ -45,27 +45,28 @@ impl LedgerMetrics {
         }
         Ok(LedgerMetrics {
             transactions,
-            blocks: to.counter("precinto_blocks_total", "Blocks executed since startup.")?,
-            block_seconds: to.histogram(
+            blocks: registrar.counter("precinto_blocks_total", "Blocks executed since startup.")?,
+            block_seconds: registrar.histogram(
                 "precinto_block_seconds",
                 "Time to execute and commit a block.",
                 SECONDS,
             )?,
-            block_bytes: to.histogram("precinto_block_bytes", "Size of a block.", BYTES)?,
-            block_interval: to.histogram(
+            block_bytes: registrar.histogram("precinto_block_bytes", "Size of a block.", BYTES)?,
+            block_interval: registrar.histogram(
                 "precinto_block_interval_seconds",
                 "Time between two executed blocks.",
                 INTERVAL_SECONDS,
             )?,
             last_block: Mutex::new(None),
-            height: to.gauge("precinto_height", "Height of the newest executed block.")?,
-            time: to.gauge("precinto_ledger_time_seconds", "Ledger time of the newest block.")?,
-            log_size: to.gauge("precinto_log_size", "Leaves in the log.")?,
-            history_missing: to.gauge(
+            height: registrar.gauge("precinto_height", "Height of the newest executed block.")?,
+            time: registrar
+                .gauge("precinto_ledger_time_seconds", "Ledger time of the newest block.")?,
+            log_size: registrar.gauge("precinto_log_size", "Leaves in the log.")?,
+            history_missing: registrar.gauge(
                 "precinto_history_missing_blocks",
                 "Earlier blocks that the ledger lacks.",
             )?,
-            history_replayed: to.gauge(
+            history_replayed: registrar.gauge(
                 "precinto_history_replayed_height",
                 "Height that the replay of earlier blocks has reached.",
             )?,
@@ -82,7 +83,7 @@ impl LedgerMetrics {
         if let Some(last) = last {
             self.block_interval.observe(now.duration_since(last).as_secs_f64());
         }
-        self.stands_at(effects.height, effects.time_ms, effects.log.size());
+        self.set_head(effects.height, effects.time_ms, effects.log.size());
         let outcomes = effects.outcomes.iter();
         let committed = outcomes.filter(|(_, record)| record.outcome == Outcome::Committed).count();
         let rejected = effects.outcomes.len() - committed;
@@ -92,13 +93,13 @@ impl LedgerMetrics {
             }
         }
         for fate in &effects.fates {
-            let left_nothing = match fate {
+            let label = match fate {
                 ItemFate::Executed(_) => continue,
                 ItemFate::Void(_) => "void",
                 ItemFate::Expired(_) => "expired",
                 ItemFate::Duplicate(_) => "duplicate",
             };
-            self.transactions.with_label_values(&[left_nothing]).inc();
+            self.transactions.with_label_values(&[label]).inc();
         }
     }
 
@@ -110,7 +111,7 @@ impl LedgerMetrics {
 
     /// Sets the ledger's height, time and log size. Also called periodically, which covers a start
     /// or an installed snapshot.
-    pub(in crate::node) fn stands_at(&self, height: u64, time_ms: u64, log_size: u64) {
+    pub(in crate::node) fn set_head(&self, height: u64, time_ms: u64, log_size: u64) {
         self.height.set(height as i64);
         self.time.set((time_ms / 1000) as i64);
         self.log_size.set(log_size as i64);

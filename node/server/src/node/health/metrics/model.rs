@@ -21,14 +21,14 @@ pub(in crate::node) struct ModelMetrics {
 }
 
 impl ModelMetrics {
-    pub(super) fn register(to: &Registrar) -> Result<ModelMetrics> {
+    pub(super) fn register(registrar: &Registrar) -> Result<ModelMetrics> {
         Ok(ModelMetrics {
-            warnings: to.gauges(
+            warnings: registrar.gauges(
                 "precinto_model_warning",
                 "1 while the active risk model, or its recent input, has this warning.",
                 &["code"],
             )?,
-            shares: to.float_gauges(
+            shares: registrar.float_gauges(
                 "precinto_model_input_share",
                 "Share of the recently scored declarations with a known value, or in a band of scores, and that in the test.",
                 &["name", "period"],

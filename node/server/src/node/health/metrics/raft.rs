@@ -3,7 +3,7 @@
 use precinto_consensus::{Leadership, RaftRole, Status};
 use prometheus::{IntCounter, IntGauge, IntGaugeVec, Result};
 
-use super::register::{Registrar, follow};
+use super::register::{Registrar, raise_to};
 
 pub(in crate::node) struct RaftMetrics {
     term: IntGauge,
@@ -23,42 +23,44 @@ pub(in crate::node) struct RaftMetrics {
 }
 
 impl RaftMetrics {
-    pub(super) fn register(to: &Registrar<'_>) -> Result<RaftMetrics> {
+    pub(super) fn register(registrar: &Registrar<'_>) -> Result<RaftMetrics> {
         Ok(RaftMetrics {
-            term: to.gauge("precinto_raft_term", "Raft term.")?,
-            leads: to.gauge("precinto_raft_leads", "1 if this node is the leader.")?,
-            leader: to.gauge("precinto_raft_leader", "Id of the leader; 0 if unknown.")?,
-            commit: to.gauge("precinto_raft_commit_index", "Newest committed Raft entry.")?,
-            applied: to.gauge("precinto_raft_applied_index", "Newest executed Raft entry.")?,
-            lag: to.gauge("precinto_raft_lag", "Committed entries not yet executed.")?,
-            unsynced: to.gauge(
+            term: registrar.gauge("precinto_raft_term", "Raft term.")?,
+            leads: registrar.gauge("precinto_raft_leads", "1 if this node is the leader.")?,
+            leader: registrar.gauge("precinto_raft_leader", "Id of the leader; 0 if unknown.")?,
+            commit: registrar
+                .gauge("precinto_raft_commit_index", "Newest committed Raft entry.")?,
+            applied: registrar
+                .gauge("precinto_raft_applied_index", "Newest executed Raft entry.")?,
+            lag: registrar.gauge("precinto_raft_lag", "Committed entries not yet executed.")?,
+            unsynced: registrar.gauge(
                 "precinto_ledger_unsynced_entries",
                 "Executed entries that the node would replay after a power failure.",
             )?,
-            unpersisted: to.gauge(
+            unpersisted: registrar.gauge(
                 "precinto_raft_unpersisted_entries",
                 "Raft log entries not yet written to disk.",
             )?,
-            follower_lag: to.gauges(
+            follower_lag: registrar.gauges(
                 "precinto_raft_follower_lag",
                 "On the leader: entries that a node is missing.",
                 &["node"],
             )?,
-            queue: to
+            queue: registrar
                 .gauge("precinto_raft_queue", "On the leader: transactions waiting for a block.")?,
-            first_index: to.gauge(
+            first_index: registrar.gauge(
                 "precinto_raft_first_index",
                 "First retained Raft entry; a follower whose log ends earlier needs a snapshot.",
             )?,
-            refused_messages: to.counter(
+            refused_messages: registrar.counter(
                 "precinto_refused_messages_total",
                 "Raft messages dropped as malformed or impossible.",
             )?,
-            elections: to.counter(
+            elections: registrar.counter(
                 "precinto_raft_elections_total",
                 "Elections in which this node was a candidate.",
             )?,
-            leader_changes: to.counter(
+            leader_changes: registrar.counter(
                 "precinto_raft_leader_changes_total",
                 "Changes of the known leader, including to none.",
             )?,
@@ -79,7 +81,7 @@ impl RaftMetrics {
         self.unpersisted.set(lacks(status.persisted));
         self.queue.set(status.queued_transactions as i64);
         self.first_index.set(status.first_index as i64);
-        follow(&self.refused_messages, status.refused_messages);
+        raise_to(&self.refused_messages, status.refused_messages);
         self.follower_lag.reset();
         for peer in &status.peers {
             self.follower_lag.with_label_values(&[peer.node.to_string()]).set(lacks(peer.matched));

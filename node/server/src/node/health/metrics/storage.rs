@@ -4,7 +4,7 @@ use precinto_storage::StoreFigures;
 use prometheus::{Histogram, IntGauge, IntGaugeVec, Result};
 
 use super::register::Registrar;
-use crate::node::health::disk::Room;
+use crate::node::health::disk::FreeSpace;
 
 const LOG_WRITE_SECONDS: &[f64] =
     &[0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0];
@@ -19,24 +19,28 @@ pub(in crate::node) struct StorageMetrics {
 }
 
 impl StorageMetrics {
-    pub(super) fn register(to: &Registrar<'_>) -> Result<StorageMetrics> {
+    pub(super) fn register(registrar: &Registrar<'_>) -> Result<StorageMetrics> {
         Ok(StorageMetrics {
-            bytes: to.gauges("precinto_storage_bytes", "Size of a store's files.", &["store"])?,
-            write_stopped: to.gauges(
+            bytes: registrar.gauges(
+                "precinto_storage_bytes",
+                "Size of a store's files.",
+                &["store"],
+            )?,
+            write_stopped: registrar.gauges(
                 "precinto_storage_write_stalled",
                 "1 while a store stalls writes because compaction is behind.",
                 &["store"],
             )?,
-            log_write: to.histogram(
+            log_write: registrar.histogram(
                 "precinto_log_write_seconds",
                 "Duration of a synced Raft log write.",
                 LOG_WRITE_SECONDS,
             )?,
-            disk_free: to.gauge(
+            disk_free: registrar.gauge(
                 "precinto_disk_free_bytes",
                 "Free space on the fullest disk that the node writes to.",
             )?,
-            disk_full: to.gauge(
+            disk_full: registrar.gauge(
                 "precinto_disk_full",
                 "1 while the node refuses writes for lack of disk space.",
             )?,
@@ -48,8 +52,8 @@ impl StorageMetrics {
         self.write_stopped.with_label_values(&[name]).set(i64::from(figures.write_stalled));
     }
 
-    pub(in crate::node) fn room(&self, room: &Room) {
-        self.disk_free.set(room.free as i64);
-        self.disk_full.set(i64::from(room.full));
+    pub(in crate::node) fn set_free_space(&self, space: &FreeSpace) {
+        self.disk_free.set(space.free as i64);
+        self.disk_full.set(i64::from(space.full));
     }
 }

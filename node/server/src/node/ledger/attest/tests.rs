@@ -1,6 +1,6 @@
 //! Attestation over real connections, with synthetic blocks.
 
-mod world;
+mod fixture;
 
 use std::sync::Arc;
 
@@ -24,9 +24,9 @@ use precinto_core::{
 };
 
 use crate::node::health::halt::WritesStopped;
-use world::{
-    LEAVES, ORIGIN, Place, SUBJECT, World, attestation_key, false_root, gossip, identity, nodes,
-    signed, until,
+use fixture::{
+    Fixture, LEAVES, ORIGIN, SUBJECT, TestLedger, attestation_key, false_root, gossip, identity,
+    nodes, signed, until,
 };
 
 fn verifies(signed: &SignedCheckpoint) -> bool {
@@ -36,17 +36,17 @@ fn verifies(signed: &SignedCheckpoint) -> bool {
 
 #[tokio::test]
 async fn a_new_height_is_signed_and_safe_before_a_peer_hears_of_it() {
-    let mut world = World::start(Place::new(), &[2]).await;
-    world.grow();
-    let expected = world.grow();
-    let heard = world.hear(2, expected.size).await;
-    assert_eq!((heard.checkpoint, heard.node), (expected, SUBJECT));
-    assert!(verifies(&heard));
+    let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
+    fixture.grow();
+    let expected = fixture.grow();
+    let received = fixture.receive(2, expected.size).await;
+    assert_eq!((received.checkpoint, received.node), (expected, SUBJECT));
+    assert!(verifies(&received));
     // The checkpoint survives a power failure at this moment.
-    world.place.disk.crash(0);
-    let reopened = Ledger::open_in_memory(&world.place.disk, &identity()).unwrap();
+    fixture.storage.disk.crash(0);
+    let reopened = Ledger::open_in_memory(&fixture.storage.disk, &identity()).unwrap();
     let kept = reopened.view().last_checkpoint(SUBJECT).unwrap();
-    assert_eq!(kept, Some(stored(&heard)));
+    assert_eq!(kept, Some(stored(&received)));
     let beside = stored(&signed(SUBJECT, false_root(expected, 1)));
     let refused = reopened.save_own_checkpoint(&beside);
     assert!(matches!(refused, Err(StorageError::ContradictsSigned { .. })));
@@ -54,106 +54,106 @@ async fn a_new_height_is_signed_and_safe_before_a_peer_hears_of_it() {
 
 #[tokio::test]
 async fn after_a_restart_it_tells_the_same_and_signs_only_larger_ones() {
-    let mut world = World::start(Place::new(), &[2]).await;
-    let first = world.grow();
-    let before = world.hear(2, first.size).await;
-    let place = world.stop().await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
+    let first = fixture.grow();
+    let before = fixture.receive(2, first.size).await;
+    let storage = fixture.stop().await;
 
-    let mut world = World::start(place, &[2]).await;
-    assert_eq!(world.hear(2, first.size).await, before, "told again, not signed again");
-    let second = world.grow();
-    assert_eq!(world.hear(2, second.size).await.checkpoint, second);
-    assert_eq!(world.signed(), 1);
-    let mut place = world.stop().await;
+    let mut fixture = Fixture::start(storage, &[2]).await;
+    assert_eq!(fixture.receive(2, first.size).await, before, "told again, not signed again");
+    let second = fixture.grow();
+    assert_eq!(fixture.receive(2, second.size).await.checkpoint, second);
+    assert_eq!(fixture.signed(), 1);
+    let mut storage = fixture.stop().await;
 
     // This block is executed while attestation is stopped, so it is not signed yet.
-    let third = place.grow();
-    let mut world = World::start(place, &[2]).await;
-    assert_eq!(world.hear(2, third.size).await.checkpoint, third);
+    let third = storage.grow();
+    let mut fixture = Fixture::start(storage, &[2]).await;
+    assert_eq!(fixture.receive(2, third.size).await.checkpoint, third);
 }
 
 #[tokio::test]
 async fn what_storage_refuses_to_sign_halts_the_node() {
     for lie in [|c| false_root(c, 9), |c: Checkpoint| Checkpoint { size: c.size + 1, ..c }] {
-        let mut place = Place::new();
-        let executed = place.grow();
+        let mut storage = TestLedger::new();
+        let executed = storage.grow();
         let before = signed(SUBJECT, lie(executed));
-        place.ledger.save_own_checkpoint(&stored(&before)).unwrap();
-        let mut world = World::start(place, &[2]).await;
-        until(|| world.halt.reason().is_some()).await;
-        assert!(world.halt.reason().unwrap().contains("contradicts its own earlier checkpoint"));
+        storage.ledger.save_own_checkpoint(&stored(&before)).unwrap();
+        let mut fixture = Fixture::start(storage, &[2]).await;
+        until(|| fixture.halt.reason().is_some()).await;
+        assert!(fixture.halt.reason().unwrap().contains("contradicts its own earlier checkpoint"));
         // The halted node does not sign even a checkpoint that storage would accept.
-        world.grow_attended(2).await;
-        assert_eq!(world.signed(), 0);
-        assert_eq!(world.place.last_signed(), Some(before.checkpoint.size));
+        fixture.grow_and_wait(2).await;
+        assert_eq!(fixture.signed(), 0);
+        assert_eq!(fixture.storage.last_signed(), Some(before.checkpoint.size));
     }
 }
 
 #[tokio::test]
 async fn agreeing_checkpoints_are_kept_and_those_ahead_wait() {
-    let mut world = World::start(Place::new(), &[2, 3]).await;
-    let first = world.grow();
-    world.say(2, first);
-    until(|| world.place.has(2, &first)).await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
+    let first = fixture.grow();
+    fixture.send(2, first);
+    until(|| fixture.storage.has(2, &first)).await;
     // Node 2 is ahead of this node. Node 3 signs a false root for the same size.
-    let ahead = world.place.ahead();
-    world.say(3, false_root(ahead, 9));
-    world.grow_attended(2).await;
-    until(|| world.alarms("contradiction") == 1).await;
-    assert_eq!(world.place.evidence().len(), 1);
-    assert!(world.place.ledger.view().last_checkpoint(3).unwrap().is_none());
-    assert_eq!(world.halt.reason(), None);
+    let ahead = fixture.storage.ahead();
+    fixture.send(3, false_root(ahead, 9));
+    fixture.grow_and_wait(2).await;
+    until(|| fixture.alarms("contradiction") == 1).await;
+    assert_eq!(fixture.storage.evidence().len(), 1);
+    assert!(fixture.storage.ledger.view().last_checkpoint(3).unwrap().is_none());
+    assert_eq!(fixture.halt.reason(), None);
 }
 
 #[tokio::test]
 async fn a_minority_that_contradicts_is_on_record_and_the_node_goes_on() {
-    let mut world = World::start(Place::new(), &[2, 3]).await;
-    let size = world.grow();
-    world.hear(3, size.size).await;
-    world.say(2, false_root(size, 9));
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
+    let size = fixture.grow();
+    fixture.receive(3, size.size).await;
+    fixture.send(2, false_root(size, 9));
     // A repeated checkpoint raises no second alarm.
-    world.say(2, false_root(size, 9));
-    world.say(2, size);
-    until(|| world.place.has(2, &size)).await;
-    assert_eq!(world.alarms("contradiction"), 1);
+    fixture.send(2, false_root(size, 9));
+    fixture.send(2, size);
+    until(|| fixture.storage.has(2, &size)).await;
+    assert_eq!(fixture.alarms("contradiction"), 1);
     // Node 2 signed both roots.
-    assert_eq!(world.place.convictions(), [(2, "two-histories")]);
+    assert_eq!(fixture.storage.convictions(), [(2, "two-histories")]);
     // Only one member of four equivocates, so attestation continues.
-    let next = world.grow();
-    assert_eq!(world.hear(3, next.size).await.checkpoint, next);
-    assert_eq!((world.halt.reason(), world.alarms("split")), (None, 0));
+    let next = fixture.grow();
+    assert_eq!(fixture.receive(3, next.size).await.checkpoint, next);
+    assert_eq!((fixture.halt.reason(), fixture.alarms("split")), (None, 0));
 }
 
 #[tokio::test]
-async fn who_told_others_otherwise_is_convicted_by_its_own_signatures() {
-    let mut world = World::start(Place::new(), &[2, 3]).await;
-    let size = world.grow();
-    world.say(3, size);
-    until(|| world.place.has(3, &size)).await;
-    assert_eq!(world.place.evidence(), []);
+async fn equivocation_is_proven_by_the_signers_own_checkpoints() {
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
+    let size = fixture.grow();
+    fixture.send(3, size);
+    until(|| fixture.storage.has(3, &size)).await;
+    assert_eq!(fixture.storage.evidence(), []);
     // Node 3 had sent node 2 a different checkpoint, which node 2 forwards.
-    world.peers[&2].say(gossip(signed(3, false_root(size, 9))));
-    until(|| !world.place.evidence().is_empty()).await;
-    assert_eq!(world.place.convictions(), [(3, "two-histories")]);
-    assert_eq!(world.alarms("contradiction"), 1);
+    fixture.peers[&2].send(gossip(signed(3, false_root(size, 9))));
+    until(|| !fixture.storage.evidence().is_empty()).await;
+    assert_eq!(fixture.storage.convictions(), [(3, "two-histories")]);
+    assert_eq!(fixture.alarms("contradiction"), 1);
 }
 
 #[tokio::test]
 async fn what_contradicts_is_passed_on_once() {
-    let mut world = World::start(Place::new(), &[2, 3]).await;
-    let first = world.grow();
-    let second = world.grow();
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
+    let first = fixture.grow();
+    let second = fixture.grow();
     let lie = false_root(first, 9);
-    world.say(2, lie);
-    assert_eq!(world.peers.get_mut(&3).unwrap().hear_of(2).await, signed(2, lie));
-    world.say(2, false_root(second, 9));
-    until(|| world.alarms("contradiction") == 2).await;
-    let third = world.grow();
+    fixture.send(2, lie);
+    assert_eq!(fixture.peers.get_mut(&3).unwrap().receive_signed_by(2).await, signed(2, lie));
+    fixture.send(2, false_root(second, 9));
+    until(|| fixture.alarms("contradiction") == 2).await;
+    let third = fixture.grow();
     loop {
         // Check every checkpoint that node 3 receives, up to the next one of this node.
-        let heard = world.peers.get_mut(&3).unwrap().next().await;
-        assert_eq!(heard.node, SUBJECT, "{heard:?}");
-        if heard.checkpoint == third {
+        let received = fixture.peers.get_mut(&3).unwrap().next().await;
+        assert_eq!(received.node, SUBJECT, "{received:?}");
+        if received.checkpoint == third {
             break;
         }
     }
@@ -161,162 +161,162 @@ async fn what_contradicts_is_passed_on_once() {
 
 #[tokio::test]
 async fn a_lie_is_proven_by_a_later_truth() {
-    let mut world = World::start(Place::new(), &[2]).await;
-    let sizes: Vec<Checkpoint> = (0..5).map(|_| world.grow()).collect();
-    world.say(2, false_root(sizes[1], 9));
-    until(|| world.alarms("contradiction") == 1).await;
-    world.say(2, sizes[0]);
-    world.heard(2).await;
-    assert_eq!(world.place.convictions(), [], "what came before may well be true");
-    world.say(2, sizes[4]);
-    until(|| !world.place.convictions().is_empty()).await;
-    assert_eq!(world.place.convictions(), [(2, "two-histories")]);
+    let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
+    let sizes: Vec<Checkpoint> = (0..5).map(|_| fixture.grow()).collect();
+    fixture.send(2, false_root(sizes[1], 9));
+    until(|| fixture.alarms("contradiction") == 1).await;
+    fixture.send(2, sizes[0]);
+    fixture.wait_processed(2).await;
+    assert_eq!(fixture.storage.convictions(), [], "what came before may well be true");
+    fixture.send(2, sizes[4]);
+    until(|| !fixture.storage.convictions().is_empty()).await;
+    assert_eq!(fixture.storage.convictions(), [(2, "two-histories")]);
 }
 
 #[tokio::test]
 async fn two_lies_about_one_size_contradict_each_other() {
-    let mut world = World::start(Place::new(), &[2]).await;
-    let size = world.grow();
-    world.say(2, false_root(size, 8));
-    world.say(2, false_root(size, 9));
-    until(|| !world.place.convictions().is_empty()).await;
-    assert_eq!(world.place.convictions(), [(2, "two-histories")]);
+    let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
+    let size = fixture.grow();
+    fixture.send(2, false_root(size, 8));
+    fixture.send(2, false_root(size, 9));
+    until(|| !fixture.storage.convictions().is_empty()).await;
+    assert_eq!(fixture.storage.convictions(), [(2, "two-histories")]);
 }
 
 #[tokio::test]
-async fn who_keeps_to_its_lie_is_outvoted_by_a_majority_of_the_members() {
-    let mut world = World::start(Place::new(), &[2, 3, 4]).await;
-    let size = world.grow();
-    world.hear(3, size.size).await;
-    world.say(3, size);
-    until(|| world.place.has(3, &size)).await;
-    world.show_block(2);
-    world.say(2, false_root(size, 9));
-    until(|| world.alarms("contradiction") == 1).await;
-    assert_eq!(world.place.convictions(), [], "two of four members are no majority");
-    world.say(4, size);
-    until(|| !world.place.convictions().is_empty()).await;
-    assert_eq!(world.place.convictions(), [(2, "outvoted")]);
+async fn a_consistent_false_history_is_outvoted_by_a_majority() {
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
+    let size = fixture.grow();
+    fixture.receive(3, size.size).await;
+    fixture.send(3, size);
+    until(|| fixture.storage.has(3, &size)).await;
+    fixture.show_block(2);
+    fixture.send(2, false_root(size, 9));
+    until(|| fixture.alarms("contradiction") == 1).await;
+    assert_eq!(fixture.storage.convictions(), [], "two of four members are no majority");
+    fixture.send(4, size);
+    until(|| !fixture.storage.convictions().is_empty()).await;
+    assert_eq!(fixture.storage.convictions(), [(2, "outvoted")]);
 }
 
 #[tokio::test]
 async fn what_a_liar_signed_counts_no_more() {
-    let mut world = World::start(Place::new(), &[2, 3, 4]).await;
-    let first = world.grow();
-    world.hear(3, first.size).await;
-    world.say(2, first);
-    world.say(3, first);
-    until(|| world.proven() == Some((first.size, vec![1, 2, 3]))).await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
+    let first = fixture.grow();
+    fixture.receive(3, first.size).await;
+    fixture.send(2, first);
+    fixture.send(3, first);
+    until(|| fixture.proven() == Some((first.size, vec![1, 2, 3]))).await;
     // Node 4 forwards a conflicting checkpoint that node 2 also signed.
-    world.peers[&4].say(gossip(signed(2, false_root(first, 9))));
-    until(|| world.proven().is_none()).await;
-    world.say(4, first);
-    until(|| world.proven() == Some((first.size, vec![1, 3, 4]))).await;
+    fixture.peers[&4].send(gossip(signed(2, false_root(first, 9))));
+    until(|| fixture.proven().is_none()).await;
+    fixture.send(4, first);
+    until(|| fixture.proven() == Some((first.size, vec![1, 3, 4]))).await;
 
-    let second = world.grow();
-    world.hear(3, second.size).await;
-    world.say(2, second);
-    until(|| world.place.has(2, &second)).await;
-    world.heard(2).await;
-    assert_eq!(world.attested(), first.size as i64, "the liar and this node are not two");
-    world.say(3, second);
-    until(|| world.attested() == second.size as i64).await;
-    assert_eq!(world.proven().unwrap().0, first.size, "two of four members are no majority");
+    let second = fixture.grow();
+    fixture.receive(3, second.size).await;
+    fixture.send(2, second);
+    until(|| fixture.storage.has(2, &second)).await;
+    fixture.wait_processed(2).await;
+    assert_eq!(fixture.attested(), first.size as i64, "the liar and this node are not two");
+    fixture.send(3, second);
+    until(|| fixture.attested() == second.size as i64).await;
+    assert_eq!(fixture.proven().unwrap().0, first.size, "two of four members are no majority");
 }
 
 #[tokio::test]
-async fn a_lie_about_the_empty_log_is_kept_although_nothing_shows_what_begins_with_it() {
-    let mut world = World::start(Place::new(), &[2, 3]).await;
-    let size = world.grow();
-    world.say(3, size);
-    until(|| world.place.has(3, &size)).await;
-    world.say(2, false_root(Checkpoint { size: 0, ..size }, 9));
-    until(|| world.place.evidence().len() == 1).await;
+async fn a_false_checkpoint_of_the_empty_log_is_stored_as_evidence() {
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3]).await;
+    let size = fixture.grow();
+    fixture.send(3, size);
+    until(|| fixture.storage.has(3, &size)).await;
+    fixture.send(2, false_root(Checkpoint { size: 0, ..size }, 9));
+    until(|| fixture.storage.evidence().len() == 1).await;
 }
 
 #[tokio::test]
 async fn evidence_against_one_node_is_kept_once_across_restarts() {
-    let mut place = Place::new();
-    let sizes: Vec<Checkpoint> = (0..20).map(|_| place.grow()).collect();
+    let mut storage = TestLedger::new();
+    let sizes: Vec<Checkpoint> = (0..20).map(|_| storage.grow()).collect();
     // After the restart, the node remembers the one checkpoint that it stored as evidence.
     for (round, news) in [(0, 20), (1, 19)] {
-        let world = World::start(place, &[2]).await;
+        let fixture = Fixture::start(storage, &[2]).await;
         for size in &sizes {
             // Sign with a new timestamp in each round, so that each would be separate evidence.
             let key = attestation_key(2);
             let lie = SignedCheckpoint::sign(false_root(*size, 9), 2, round, &key);
-            world.peers[&2].say(gossip(lie));
+            fixture.peers[&2].send(gossip(lie));
         }
-        until(|| world.alarms("contradiction") == news).await;
-        world.heard(2).await;
-        assert_eq!(world.place.evidence().len(), 1, "round {round}");
-        place = world.stop().await;
+        until(|| fixture.alarms("contradiction") == news).await;
+        fixture.wait_processed(2).await;
+        assert_eq!(fixture.storage.evidence().len(), 1, "round {round}");
+        storage = fixture.stop().await;
     }
 }
 
 #[tokio::test]
 async fn a_majority_that_contradicts_halts_the_node_for_good() {
-    let mut world = World::start(Place::new(), &[2, 3, 4]).await;
-    let size = world.grow();
-    world.hear(2, size.size).await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
+    let size = fixture.grow();
+    fixture.receive(2, size.size).await;
     // Each node signs a different root, but all of them contradict this node.
     for node in [2, 3, 4] {
-        assert_eq!(world.halt.reason(), None);
-        world.say(node, false_root(size, 8 + node as u8));
-        until(|| world.alarms("contradiction") == node - 1).await;
+        assert_eq!(fixture.halt.reason(), None);
+        fixture.send(node, false_root(size, 8 + node as u8));
+        until(|| fixture.alarms("contradiction") == node - 1).await;
     }
-    until(|| world.halt.reason().is_some()).await;
-    assert!(world.halt.reason().unwrap().contains("3 of 4 members at size 2"));
-    assert_eq!(world.place.evidence().len(), 3);
-    world.grow_attended(2).await;
-    assert_eq!(world.signed(), 1);
-    assert_eq!(world.place.last_signed(), Some(size.size));
-    let place = world.stop().await;
-    let refused = super::Halt::open(place.data.path()).err().unwrap().to_string();
+    until(|| fixture.halt.reason().is_some()).await;
+    assert!(fixture.halt.reason().unwrap().contains("3 of 4 members at size 2"));
+    assert_eq!(fixture.storage.evidence().len(), 3);
+    fixture.grow_and_wait(2).await;
+    assert_eq!(fixture.signed(), 1);
+    assert_eq!(fixture.storage.last_signed(), Some(size.size));
+    let storage = fixture.stop().await;
+    let refused = super::Halt::open(storage.data.path()).err().unwrap().to_string();
     assert!(refused.contains("3 of 4 members at size 2"), "{refused}");
 }
 
 #[tokio::test]
 async fn with_half_of_the_members_against_it_nothing_is_signed_until_a_majority_backs_it() {
-    let mut world = World::start(Place::new(), &[2, 3, 4]).await;
-    let size = world.grow();
-    world.hear(4, size.size).await;
-    world.say(2, false_root(size, 9));
-    world.say(3, false_root(size, 9));
-    until(|| world.alarms("split") == 1).await;
-    assert_eq!(world.halt.writes_stopped(), Some(WritesStopped::Disputed));
-    let during = world.grow_attended(4).await;
-    assert_eq!(world.place.last_signed(), Some(size.size));
-    assert_eq!(world.halt.reason(), None);
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
+    let size = fixture.grow();
+    fixture.receive(4, size.size).await;
+    fixture.send(2, false_root(size, 9));
+    fixture.send(3, false_root(size, 9));
+    until(|| fixture.alarms("split") == 1).await;
+    assert_eq!(fixture.halt.writes_stopped(), Some(WritesStopped::Disputed));
+    let during = fixture.grow_and_wait(4).await;
+    assert_eq!(fixture.storage.last_signed(), Some(size.size));
+    assert_eq!(fixture.halt.reason(), None);
     // Node 2 was repaired. With nodes 2 and 4, three of four members agree with this node.
-    world.say(2, during);
-    until(|| world.place.has(2, &during)).await;
-    let after = world.grow();
-    assert_eq!(world.hear(4, after.size).await.checkpoint, after);
-    assert_eq!(world.alarms("split"), 1);
-    assert_eq!(world.halt.writes_stopped(), None);
+    fixture.send(2, during);
+    until(|| fixture.storage.has(2, &during)).await;
+    let after = fixture.grow();
+    assert_eq!(fixture.receive(4, after.size).await.checkpoint, after);
+    assert_eq!(fixture.alarms("split"), 1);
+    assert_eq!(fixture.halt.writes_stopped(), None);
 }
 
 #[tokio::test]
 async fn a_dispute_is_over_when_a_node_that_contradicts_is_replaced() {
-    let mut world = World::start(Place::new(), &[2, 3, 4]).await;
-    let size = world.grow();
-    world.hear(4, size.size).await;
-    world.say(2, false_root(size, 9));
-    world.say(3, false_root(size, 9));
-    until(|| world.halt.writes_stopped() == Some(WritesStopped::Disputed)).await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2, 3, 4]).await;
+    let size = fixture.grow();
+    fixture.receive(4, size.size).await;
+    fixture.send(2, false_root(size, 9));
+    fixture.send(3, false_root(size, 9));
+    until(|| fixture.halt.writes_stopped() == Some(WritesStopped::Disputed)).await;
     let mut nodes = nodes();
     nodes[1].retired_ms = Some(1);
-    world.nodes.send_replace(Arc::new(nodes));
-    until(|| world.halt.writes_stopped().is_none()).await;
+    fixture.nodes.send_replace(Arc::new(nodes));
+    until(|| fixture.halt.writes_stopped().is_none()).await;
 }
 
 #[tokio::test]
 async fn bad_gossip_is_dropped_and_counted_and_nothing_more() {
-    let mut world = World::start(Place::new(), &[2]).await;
-    let within = world.place.ahead_by(1);
-    let size = world.grow();
-    world.hear(2, size.size).await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
+    let within = fixture.storage.ahead_by(1);
+    let size = fixture.grow();
+    fixture.receive(2, size.size).await;
     let good = signed(2, size);
     let lie = false_root(size, 9);
     let mut broken = good;
@@ -329,86 +329,86 @@ async fn bad_gossip_is_dropped_and_counted_and_nothing_more() {
     let mut bad = vec![broken, by_another_key, signed(SUBJECT, lie), signed(9, lie)];
     bad.extend(elsewhere.map(|checkpoint| signed(2, checkpoint)));
     for checkpoint in &bad {
-        world.peers[&2].say(gossip(*checkpoint));
+        fixture.peers[&2].send(gossip(*checkpoint));
     }
     let mut long = gossip(good);
     long.push(0);
     for malformed in [b"".to_vec(), vec![0xff; 100], long, cbor::encode(&good)] {
-        world.peers[&2].say(malformed);
+        fixture.peers[&2].send(malformed);
     }
-    world.say(2, within);
+    fixture.send(2, within);
     // A valid checkpoint after all the bad gossip is still processed.
-    world.peers[&2].say(gossip(good));
-    until(|| world.place.has(2, &size)).await;
+    fixture.peers[&2].send(gossip(good));
+    until(|| fixture.storage.has(2, &size)).await;
     let counted = ["bad-checkpoint", "malformed-gossip", "checkpoint-within-block"];
-    assert_eq!(counted.map(|kind| world.alarms(kind)), [bad.len() as u64, 4, 1]);
-    assert_eq!((world.alarms("contradiction"), world.place.evidence().len()), (0, 0));
-    assert_eq!(world.halt.reason(), None);
+    assert_eq!(counted.map(|kind| fixture.alarms(kind)), [bad.len() as u64, 4, 1]);
+    assert_eq!((fixture.alarms("contradiction"), fixture.storage.evidence().len()), (0, 0));
+    assert_eq!(fixture.halt.reason(), None);
 }
 
 #[tokio::test]
 async fn gossip_before_the_first_height_and_between_two_is_not_lost() {
-    let mut world = World::connected(Place::new(), &[2, 3]).await;
-    let ahead = world.place.ahead();
-    world.say(2, ahead);
-    world.run();
-    let first = world.grow();
+    let mut fixture = Fixture::connected(TestLedger::new(), &[2, 3]).await;
+    let ahead = fixture.storage.ahead();
+    fixture.send(2, ahead);
+    fixture.run();
+    let first = fixture.grow();
     assert_eq!(first, ahead);
-    until(|| world.place.has(2, &first)).await;
+    until(|| fixture.storage.has(2, &first)).await;
     // No new checkpoint is due yet, but gossip is still processed.
-    world.hear(3, first.size).await;
-    let second = world.grow();
+    fixture.receive(3, first.size).await;
+    let second = fixture.grow();
     for _ in 0..100 {
-        world.peers[&3].say(b"?".to_vec());
+        fixture.peers[&3].send(b"?".to_vec());
     }
-    world.say(3, first);
-    world.say(3, second);
-    until(|| world.place.has(3, &first) && world.place.has(3, &second)).await;
-    assert_eq!(world.alarms("malformed-gossip"), 100);
-    world.hear(3, second.size).await;
+    fixture.send(3, first);
+    fixture.send(3, second);
+    until(|| fixture.storage.has(3, &first) && fixture.storage.has(3, &second)).await;
+    assert_eq!(fixture.alarms("malformed-gossip"), 100);
+    fixture.receive(3, second.size).await;
 }
 
 #[tokio::test]
 async fn while_a_snapshot_takes_the_ledgers_place_nothing_is_signed_and_nothing_ends() {
-    let mut world = World::start(Place::new(), &[2]).await;
-    let first = world.grow();
-    world.hear(2, first.size).await;
+    let mut fixture = Fixture::start(TestLedger::new(), &[2]).await;
+    let first = fixture.grow();
+    fixture.receive(2, first.size).await;
     // Node 2's checkpoint is within a block. It raises an alarm only after this node has handled
     // the next height.
-    world.say(2, world.place.ahead_by(1));
-    world.heard(2).await;
-    let second = world.place.grow();
+    fixture.send(2, fixture.storage.ahead_by(1));
+    fixture.wait_processed(2).await;
+    let second = fixture.storage.grow();
     // The ledger refuses writes, as it does while a snapshot replaces it.
-    world.place.disk.fail_writes();
-    assert!(world.place.ledger.sync().is_err());
-    assert!(matches!(world.place.ledger.sync(), Err(StorageError::WritesDisabled)));
-    world.announce();
-    until(|| world.alarms("checkpoint-within-block") == 1).await;
-    assert_eq!((world.signed(), world.place.last_signed()), (1, Some(first.size)));
+    fixture.storage.disk.fail_writes();
+    assert!(fixture.storage.ledger.sync().is_err());
+    assert!(matches!(fixture.storage.ledger.sync(), Err(StorageError::WritesDisabled)));
+    fixture.announce();
+    until(|| fixture.alarms("checkpoint-within-block") == 1).await;
+    assert_eq!((fixture.signed(), fixture.storage.last_signed()), (1, Some(first.size)));
     // A new ledger replaces the old one.
-    world.place.disk.crash(usize::MAX);
-    world.place.ledger = Ledger::open_in_memory(&world.place.disk, &identity()).unwrap();
-    world.cell.replace(world.place.ledger.clone());
-    world.announce();
-    assert_eq!(world.hear(2, second.size).await.checkpoint, second);
+    fixture.storage.disk.crash(usize::MAX);
+    fixture.storage.ledger = Ledger::open_in_memory(&fixture.storage.disk, &identity()).unwrap();
+    fixture.cell.replace(fixture.storage.ledger.clone());
+    fixture.announce();
+    assert_eq!(fixture.receive(2, second.size).await.checkpoint, second);
 }
 
 #[test]
 fn the_first_block_of_each_slot_is_signed() {
-    let mut place = Place::new();
-    place.per_slot = 3;
+    let mut storage = TestLedger::new();
+    storage.per_slot = 3;
     let attester = Attester {
         node: SUBJECT,
         member: "uy".into(),
         origin: ORIGIN,
         key: attestation_key(SUBJECT),
-        ledger: LedgerCell::new(place.ledger.clone()),
+        ledger: LedgerCell::new(storage.ledger.clone()),
         provable: Provable::default(),
     };
     let mut steps = Attestation::new(attester, Arc::new(nodes())).unwrap();
     let mut heights = Vec::new();
     for height in 1..=10 {
-        place.grow();
+        storage.grow();
         // An idle period after block 4 causes that block to be signed in the middle of its slot.
         if let Some(draft) = steps.draft(height == 4, 1).unwrap() {
             heights.push(steps.saved(draft.save()).unwrap().unwrap().checkpoint.size / LEAVES);
@@ -419,11 +419,11 @@ fn the_first_block_of_each_slot_is_signed() {
 
 #[test]
 fn a_boundary_is_found_at_any_distance_from_the_head() {
-    let mut place = Place::new();
+    let mut storage = TestLedger::new();
     for head in 1..=20 {
-        place.grow();
+        storage.grow();
         for height in 0..=head {
-            let found = boundary(&place.ledger.view(), height * LEAVES).unwrap();
+            let found = boundary(&storage.ledger.view(), height * LEAVES).unwrap();
             assert!(matches!(found, Boundary::At(it) if it.height == height), "{height} of {head}");
         }
     }
@@ -432,9 +432,9 @@ fn a_boundary_is_found_at_any_distance_from_the_head() {
 /// Uses a ledger of three blocks, and a ledger loaded from its snapshot with one more block.
 #[test]
 fn a_size_is_found_at_a_boundary_or_nowhere() {
-    let mut place = Place::new();
-    let sizes: Vec<Checkpoint> = (0..3).map(|_| place.grow()).collect();
-    let view = place.ledger.view();
+    let mut storage = TestLedger::new();
+    let sizes: Vec<Checkpoint> = (0..3).map(|_| storage.grow()).collect();
+    let view = storage.ledger.view();
     for (height, checkpoint) in (1..).zip(&sizes) {
         let found = boundary(&view, checkpoint.size).unwrap();
         let Boundary::At(summary) = found else { panic!("size {}", checkpoint.size) };
@@ -455,10 +455,10 @@ fn a_size_is_found_at_a_boundary_or_nowhere() {
     let disk = MemoryDisk::new();
     let mut loader = SnapshotLoader::in_memory(&disk, identity(), manifest.unwrap()).unwrap();
     chunks.iter().for_each(|chunk| loader.put_chunk(chunk).unwrap());
-    loader.verify(|_| Ok(())).unwrap().take_over(&place.ledger).unwrap();
-    place.ledger = Ledger::open_in_memory(&disk, &identity()).unwrap();
-    let newest = place.grow();
-    let view = place.ledger.view();
+    loader.verify(|_| Ok(())).unwrap().take_over(&storage.ledger).unwrap();
+    storage.ledger = Ledger::open_in_memory(&disk, &identity()).unwrap();
+    let newest = storage.grow();
+    let view = storage.ledger.view();
     for size in 0..3 * LEAVES {
         assert!(matches!(boundary(&view, size).unwrap(), Boundary::Unknown), "size {size}");
     }

@@ -25,20 +25,20 @@ pub(super) struct Candidate {
 
 /// A node's reply to an endorsement request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum Reply {
     /// The node endorsed the transaction.
     Endorsed(Endorsement),
     /// The node refused to endorse the transaction.
     Refused { code: String, message: String },
     /// There is no usable reply, for this reason.
-    Nothing(String),
+    Unavailable(String),
 }
 
 /// The next step of a collection.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// Request endorsements from these nodes.
-    Ask(Vec<NodeId>),
+    Request(Vec<NodeId>),
     /// The transaction has the endorsements that its policy requires.
     Complete(Box<Transaction>),
     /// The remaining candidates cannot satisfy the policy. The error lists no members if the policy
@@ -53,74 +53,78 @@ pub(in crate::node) struct EndorsementFailed {
     pub method: String,
     pub policy: String,
     /// The members that were asked and did not endorse.
-    pub members: Vec<Missing>,
+    pub members: Vec<MissingEndorser>,
 }
 
 /// A member that was asked and did not endorse.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::node) struct Missing {
+pub(in crate::node) struct MissingEndorser {
     pub member: MemberId,
     /// The code and message of the member's refusal, or the reason why there was no usable reply.
-    pub why: Result<(String, String), String>,
+    pub cause: Result<(String, String), String>,
 }
 
 impl EndorsementFailed {
     /// Returns whether a retry may succeed, because a member gave no usable reply.
     pub(in crate::node) fn retryable(&self) -> bool {
-        self.members.iter().any(|missing| missing.why.is_err())
+        self.members.iter().any(|missing| missing.cause.is_err())
     }
 
     /// Returns whether a member refused because the call fails in its state, and not because of one
     /// of its own rules.
     pub(super) fn call_failed(&self) -> bool {
-        self.members.iter().any(|it| it.why.as_ref().is_ok_and(|(code, _)| code != REFUSED_BY_RULE))
+        self.members
+            .iter()
+            .any(|it| it.cause.as_ref().is_ok_and(|(code, _)| code != REFUSED_BY_RULE))
     }
 }
 
-impl fmt::Display for Missing {
+impl fmt::Display for MissingEndorser {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.why {
+        match &self.cause {
             Ok((code, message)) => write!(f, "{} refused [{code}] {message}", self.member),
             Err(reason) => write!(f, "{} did not respond ({reason})", self.member),
         }
     }
 }
 
-fn list(members: &[Missing]) -> String {
-    members.iter().map(Missing::to_string).collect::<Vec<_>>().join("; ")
+fn list(members: &[MissingEndorser]) -> String {
+    members.iter().map(MissingEndorser::to_string).collect::<Vec<_>>().join("; ")
 }
 
 /// The progress of collecting one transaction's endorsements.
 pub(super) struct Collection {
     proposal: Proposal,
-    given: Vec<(Signer, Endorsement)>,
+    collected: Vec<(Signer, Endorsement)>,
     /// The nodes not asked yet, in order of preference.
     candidates: Vec<Candidate>,
-    missing: Vec<Missing>,
+    missing: Vec<MissingEndorser>,
 }
 
 impl Collection {
     /// Starts a collection for `proposal`. Earlier `candidates` are preferred.
     pub(super) fn new(proposal: Proposal, candidates: Vec<Candidate>) -> Collection {
-        Collection { proposal, given: Vec::new(), candidates, missing: Vec::new() }
+        Collection { proposal, collected: Vec::new(), candidates, missing: Vec::new() }
     }
 
     /// Returns the next step.
     pub(super) fn step(&self) -> Step {
-        let given = self.given.iter().map(|(signer, _)| signer);
+        let collected = self.collected.iter().map(|(signer, _)| signer);
         let open = self.candidates.iter().map(|candidate| &candidate.signer);
-        let pool: Vec<Signer> = given.chain(open).cloned().collect();
+        let pool: Vec<Signer> = collected.chain(open).cloned().collect();
         let Some(chosen) = self.proposal.policy.completion(&self.proposal.signers, &pool) else {
             return Step::Failed(self.failure());
         };
-        let (given, asked): (Vec<_>, Vec<_>) =
-            chosen.into_iter().partition(|index| *index < self.given.len());
+        let (collected, asked): (Vec<_>, Vec<_>) =
+            chosen.into_iter().partition(|index| *index < self.collected.len());
         if !asked.is_empty() {
-            let node = |index: usize| self.candidates[index - self.given.len()].node;
-            return Step::Ask(asked.into_iter().map(node).collect());
+            let node = |index: usize| self.candidates[index - self.collected.len()].node;
+            return Step::Request(asked.into_iter().map(node).collect());
         }
         let mut transaction = self.proposal.transaction.clone();
-        transaction.endorsements.extend(given.into_iter().map(|index| self.given[index].1.clone()));
+        transaction
+            .endorsements
+            .extend(collected.into_iter().map(|index| self.collected[index].1.clone()));
         transaction.endorsements.sort_by_key(|endorsement| endorsement.key_id);
         Step::Complete(Box::new(transaction))
     }
@@ -141,23 +145,23 @@ impl Collection {
     }
 
     /// Records the reply of `node`, and removes the node from the candidates.
-    pub(super) fn answered(&mut self, node: NodeId, answer: Answer, keys: &KeyCache) {
+    pub(super) fn add_reply(&mut self, node: NodeId, answer: Reply, keys: &KeyCache) {
         let Some(index) = self.candidates.iter().position(|candidate| candidate.node == node)
         else {
             return;
         };
         let Candidate { signer, key, .. } = self.candidates.remove(index);
         match answer {
-            Answer::Endorsed(endorsement) if self.is_valid(&endorsement, &key, keys) => {
+            Reply::Endorsed(endorsement) if self.is_valid(&endorsement, &key, keys) => {
                 self.missing.retain(|missing| missing.member != signer.member);
-                self.given.push((signer, endorsement));
+                self.collected.push((signer, endorsement));
             }
-            Answer::Endorsed(_) => self.miss(signer.member, Err("invalid signature".into())),
-            Answer::Nothing(reason) => self.miss(signer.member, Err(reason)),
+            Reply::Endorsed(_) => self.add_missing(signer.member, Err("invalid signature".into())),
+            Reply::Unavailable(reason) => self.add_missing(signer.member, Err(reason)),
             // A refusal counts for the whole member, because its other nodes would refuse too.
-            Answer::Refused { code, message } => {
+            Reply::Refused { code, message } => {
                 self.candidates.retain(|candidate| candidate.signer.member != signer.member);
-                self.miss(signer.member, Ok((code, message)));
+                self.add_missing(signer.member, Ok((code, message)));
             }
         }
     }
@@ -170,9 +174,9 @@ impl Collection {
     }
 
     /// Records why `member` did not endorse, replacing any earlier reason.
-    fn miss(&mut self, member: MemberId, why: Result<(String, String), String>) {
+    fn add_missing(&mut self, member: MemberId, cause: Result<(String, String), String>) {
         self.missing.retain(|missing| missing.member != member);
-        self.missing.push(Missing { member, why });
+        self.missing.push(MissingEndorser { member, cause });
     }
 }
 

@@ -23,8 +23,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    Endorser, Present,
-    collection::{Answer, Candidate, Collection, EndorsementFailed, Step},
+    Endorser, Simulator,
+    collection::{Candidate, Collection, EndorsementFailed, Reply, Step},
     endorser::MAX_TRANSACTIONS,
 };
 use crate::node::{
@@ -34,17 +34,17 @@ use crate::node::{
 
 /// Timeout of one endorsement request. The endorser may wait a second for the requester's last
 /// block, and then runs at most [`MAX_TRANSACTIONS`] calls of a few milliseconds each.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Time limit of a whole collection. A client waits longer, so it learns which members did not
 /// reply.
-const COLLECT_WITHIN: Duration = Duration::from_secs(9);
+const COLLECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
-/// Time beyond [`COLLECT_WITHIN`] for requests over a link that is busy with bulk data.
+/// Time beyond [`COLLECTION_TIMEOUT`] for requests over a link that is busy with bulk data.
 const BUSY_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
 /// Concurrent requests to one node for one collection: enough to keep that node busy.
-const REQUESTS_AT_ONCE: usize = 2;
+const CONCURRENT_REQUESTS: usize = 2;
 
 /// Maximum bytes of transactions in one request: a quarter of the lane's limit.
 const REQUEST_BYTES: usize = 512 * 1024;
@@ -79,24 +79,24 @@ pub(in crate::node) struct Collector {
     parts: CollectorParts,
     /// Decides which member is asked first. It advances once for every `MAX_TRANSACTIONS`
     /// transactions (rounded up), so that the members share the work and each gets few requests.
-    turn: AtomicUsize,
+    rotation: AtomicUsize,
 }
 
 /// An encoded transaction with its endorsements, or the reason why it has none.
-type Collected = Result<Vec<u8>, CollectError>;
+type CollectResult = Result<Vec<u8>, CollectError>;
 
 /// A local check of a transaction: either a full simulation, or only the checks that precede the
 /// call.
-type Examine = fn(&mut Simulation<'_>, &[u8]) -> Result<Proposal, SimulationError>;
-const RUN: Examine = |simulation, bytes| simulation.run(bytes);
-const CHECK: Examine = |simulation, bytes| simulation.check(bytes);
+type LocalCheck = fn(&mut Simulation<'_>, &[u8]) -> Result<Proposal, SimulationError>;
+const RUN: LocalCheck = |simulation, bytes| simulation.run(bytes);
+const CHECK: LocalCheck = |simulation, bytes| simulation.check(bytes);
 
 /// The dependencies of a [`Collector`].
 pub(in crate::node) struct CollectorParts {
     /// This node.
     pub node: NodeId,
     /// Simulates calls against the current state.
-    pub present: Present,
+    pub simulator: Simulator,
     /// This node's own endorser, which is asked like any other.
     pub endorser: Endorser,
     /// The connections to the other nodes.
@@ -130,18 +130,18 @@ impl Collector {
         if transactions.is_empty() {
             return Vec::new();
         }
-        let place = self.parts.endorser.places().clone().acquire_owned().await;
-        let place = place.expect("the semaphore is never closed");
-        let present = self.parts.present.clone();
+        let permit = self.parts.endorser.slots().clone().acquire_owned().await;
+        let permit = permit.expect("the semaphore is never closed");
+        let simulator = self.parts.simulator.clone();
         let simulate = move || {
-            let _place = place;
+            let _permit = permit;
             let failure = |error: SimulationError| match error {
                 SimulationError::Fatal(error) => CollectError::Unavailable(error.to_string()),
                 error => {
                     CollectError::Rejected { code: error.code().into(), message: error.to_string() }
                 }
             };
-            let results = present.simulate(|simulation, _| {
+            let results = simulator.simulate(|simulation, _| {
                 transactions
                     .iter()
                     .map(|bytes| simulation.run(bytes).map(drop).map_err(failure))
@@ -159,15 +159,15 @@ impl Collector {
 
     /// Creates a collector.
     pub(in crate::node) fn new(parts: CollectorParts) -> Collector {
-        Collector { parts, turn: AtomicUsize::default() }
+        Collector { parts, rotation: AtomicUsize::default() }
     }
 
     /// Adds the missing endorsements to encoded transactions, and returns one result for each, in
     /// order.
     ///
-    /// Each transaction is paired with whether it [lacks](Collector::lacking) endorsements. A
-    /// transaction to which nothing can be added is returned unchanged. So is one that admission
-    /// will refuse, because admission reports the reason.
+    /// Each transaction is paired with whether it [lacks](Collector::needs_endorsements)
+    /// endorsements. A transaction to which nothing can be added is returned unchanged. So is one
+    /// that admission will refuse, because admission reports the reason.
     ///
     /// A call that fails is refused with its own error code. Endorsers run the call too, so with
     /// `is_bulk` this node runs only the calls that were not endorsed.
@@ -175,20 +175,20 @@ impl Collector {
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
         is_bulk: bool,
-    ) -> Vec<Collected> {
+    ) -> Vec<CollectResult> {
         let examine = if is_bulk { CHECK } else { RUN };
         let mut results = self.ask_all(self.prepare(transactions.clone(), examine).await).await;
         if is_bulk {
-            let lacks_still = |(bytes, lacks): &(Vec<u8>, bool), result: &Collected| {
+            let lacks_still = |(bytes, lacks): &(Vec<u8>, bool), result: &CollectResult| {
                 *lacks && !result.as_ref().is_ok_and(|endorsed| endorsed != bytes)
             };
             self.explain(&transactions, &mut results, lacks_still).await;
         }
         // The endorsers may have executed a competing transaction before this node did.
         let is_overtaken =
-            |it: &Collected| matches!(it, Err(CollectError::Failed(it)) if it.call_failed());
+            |it: &CollectResult| matches!(it, Err(CollectError::Failed(it)) if it.call_failed());
         if results.iter().any(is_overtaken) {
-            self.parts.endorser.raft().read_barrier(ANSWER_WITHIN).await;
+            self.parts.endorser.raft().read_barrier(REPLY_TIMEOUT).await;
             self.explain(&transactions, &mut results, |_, it| is_overtaken(it)).await;
         }
         results
@@ -199,8 +199,8 @@ impl Collector {
     async fn explain(
         self: &Arc<Self>,
         transactions: &[(Vec<u8>, bool)],
-        results: &mut [Collected],
-        is_doubtful: impl Fn(&(Vec<u8>, bool), &Collected) -> bool,
+        results: &mut [CollectResult],
+        is_doubtful: impl Fn(&(Vec<u8>, bool), &CollectResult) -> bool,
     ) {
         let indices: Vec<_> = (0..results.len())
             .filter(|at| is_doubtful(&transactions[*at], &results[*at]))
@@ -218,26 +218,27 @@ impl Collector {
         }
     }
 
-    async fn ask_all(&self, mut works: Vec<Work>) -> Vec<Collected> {
-        let keys = &self.parts.present.tools.keys;
-        let until = Instant::now() + COLLECT_WITHIN;
+    async fn ask_all(&self, mut states: Vec<Work>) -> Vec<CollectResult> {
+        let keys = &self.parts.simulator.tools.keys;
+        let until = Instant::now() + COLLECTION_TIMEOUT;
         loop {
-            let asks = asks(&mut works, Instant::now() >= until);
-            if asks.is_empty() {
+            let next_requests = next_requests(&mut states, Instant::now() >= until);
+            if next_requests.is_empty() {
                 break;
             }
-            let round = Round { height: self.parts.present.height(), until };
-            let answers =
-                asks.into_iter().map(|(node, indices)| self.ask(node, round, indices, &works));
+            let round = Round { height: self.parts.simulator.height(), until };
+            let answers = next_requests
+                .into_iter()
+                .map(|(node, indices)| self.ask(node, round, indices, &states));
             for (node, answers) in join_all(answers).await {
                 for (index, answer) in answers {
-                    if let Work::Open(collection) = &mut works[index] {
-                        collection.answered(node, answer, keys);
+                    if let Work::Open(collection) = &mut states[index] {
+                        collection.add_reply(node, answer, keys);
                     }
                 }
             }
         }
-        let done = works.into_iter().map(|work| match work {
+        let done = states.into_iter().map(|work| match work {
             Work::Done(result) => result,
             Work::Open(collection) => Err(collection.failure().into()),
         });
@@ -248,13 +249,13 @@ impl Collector {
     async fn prepare(
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
-        examine: Examine,
+        examine: LocalCheck,
     ) -> Vec<Work> {
-        let place = self.parts.endorser.places().clone().acquire_owned().await;
-        let place = place.expect("the semaphore is never closed");
+        let permit = self.parts.endorser.slots().clone().acquire_owned().await;
+        let permit = permit.expect("the semaphore is never closed");
         let collector = self.clone();
         let open = move || {
-            let _place = place;
+            let _permit = permit;
             collector.open(transactions, examine)
         };
         owner::blocking(open).await
@@ -263,43 +264,45 @@ impl Collector {
     /// Returns, for each transaction, whether its policy may require more signatures than it has.
     /// The result is `false` if that cannot be determined, because admission refuses such a
     /// transaction.
-    pub(in crate::node) fn lacking<'t>(
+    pub(in crate::node) fn needs_endorsements<'t>(
         &self,
         transactions: impl Iterator<Item = &'t Vec<u8>>,
     ) -> Vec<bool> {
-        let state = StatePort(self.parts.present.ledger.view());
+        let state = StatePort(self.parts.simulator.ledger.view());
         let registry = Registry::new(&state);
-        let mut most: BTreeMap<(String, String), usize> = BTreeMap::new();
+        let mut max_signatures: BTreeMap<(String, String), usize> = BTreeMap::new();
         let lacks = |bytes: &Vec<u8>| {
             let Ok(transaction) = Transaction::decode(bytes) else { return false };
             let call = transaction.statement.call();
-            let most =
-                most.entry((call.contract.clone(), call.method.clone())).or_insert_with(|| {
+            let max_signatures = max_signatures
+                .entry((call.contract.clone(), call.method.clone()))
+                .or_insert_with(|| {
                     let contract = registry.contract(&call.contract).ok().flatten();
                     let policy =
                         contract.and_then(|contract| contract.policy(&call.method)?.parse().ok());
                     policy.map_or(0, |policy: Policy| policy.most_signatures())
                 });
-            1 + transaction.endorsements.len() < *most
+            1 + transaction.endorsements.len() < *max_signatures
         };
         transactions.map(lacks).collect()
     }
 
-    fn open(&self, transactions: Vec<(Vec<u8>, bool)>, examine: Examine) -> Vec<Work> {
+    fn open(&self, transactions: Vec<(Vec<u8>, bool)>, examine: LocalCheck) -> Vec<Work> {
         let count = transactions.len();
-        let works = self.parts.present.simulate(|simulation, state| {
+        let states = self.parts.simulator.simulate(|simulation, state| {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
-            let turn = self.turn.fetch_add(count.div_ceil(MAX_TRANSACTIONS), Ordering::Relaxed);
+            let rotation =
+                self.rotation.fetch_add(count.div_ceil(MAX_TRANSACTIONS), Ordering::Relaxed);
             let work = |(at, (bytes, lacks)): (usize, (Vec<u8>, bool))| match lacks {
                 true => {
-                    let turn = turn.wrapping_add(at / MAX_TRANSACTIONS);
-                    open(examine(simulation, &bytes), (&nodes, turn), bytes)
+                    let rotation = rotation.wrapping_add(at / MAX_TRANSACTIONS);
+                    open(examine(simulation, &bytes), (&nodes, rotation), bytes)
                 }
                 false => Work::Done(Ok(bytes)),
             };
             Ok(transactions.into_iter().enumerate().map(work).collect())
         });
-        works.unwrap_or_else(Err).unwrap_or_else(|error: ViewError| {
+        states.unwrap_or_else(Err).unwrap_or_else(|error: ViewError| {
             (0..count).map(|_| Work::Done(Err(error.clone().into()))).collect()
         })
     }
@@ -310,21 +313,21 @@ impl Collector {
         node: NodeId,
         round: Round,
         indices: Vec<usize>,
-        works: &[Work],
-    ) -> (NodeId, Vec<(usize, Answer)>) {
-        let batches = batches(&indices, works);
+        states: &[Work],
+    ) -> (NodeId, Vec<(usize, Reply)>) {
+        let batches = batches(&indices, states);
         let answers = stream::iter(batches).map(|batch| async move {
             let (indices, transactions): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
             let request = EndorseRequest { height: round.height, transactions };
             let answers = self.request(node, request, round.until).await;
             let answers = match answers {
                 Ok(answers) if answers.len() == indices.len() => answers,
-                Ok(_) => vec![Answer::Nothing("malformed reply".into()); indices.len()],
-                Err(reason) => vec![Answer::Nothing(reason); indices.len()],
+                Ok(_) => vec![Reply::Unavailable("malformed reply".into()); indices.len()],
+                Err(reason) => vec![Reply::Unavailable(reason); indices.len()],
             };
             stream::iter(indices.into_iter().zip(answers))
         });
-        (node, answers.buffered(REQUESTS_AT_ONCE).flatten().collect().await)
+        (node, answers.buffered(CONCURRENT_REQUESTS).flatten().collect().await)
     }
 
     /// Sends one request to `node`. Returns its replies, or the reason why there are none.
@@ -333,13 +336,13 @@ impl Collector {
         node: NodeId,
         request: EndorseRequest,
         until: Instant,
-    ) -> Result<Vec<Answer>, String> {
+    ) -> Result<Vec<Reply>, String> {
         let answers = if node == self.parts.node {
             self.parts.endorser.answer(request).await.ok_or("this node cannot endorse now")?
         } else {
             let body = cbor::encode(&PeerRequest::Endorse(request));
             let network = &self.parts.network;
-            let within = ANSWER_WITHIN.min(until.saturating_duration_since(Instant::now()));
+            let within = REPLY_TIMEOUT.min(until.saturating_duration_since(Instant::now()));
             let answer = network.request(node, RequestLane::Request, body, within);
             let left = (until + BUSY_LINK_EXTENSION).saturating_duration_since(Instant::now());
             let answer = tokio::time::timeout(left, answer).await;
@@ -350,28 +353,28 @@ impl Collector {
                 "malformed reply".to_owned()
             })?
         };
-        Ok(answers.into_iter().map(Answer::from).collect())
+        Ok(answers.into_iter().map(Reply::from).collect())
     }
 }
 
-impl From<EndorseAnswer> for Answer {
-    fn from(answer: EndorseAnswer) -> Answer {
+impl From<EndorseAnswer> for Reply {
+    fn from(answer: EndorseAnswer) -> Reply {
         match answer {
-            EndorseAnswer::Endorsed(endorsement) => Answer::Endorsed(endorsement),
+            EndorseAnswer::Endorsed(endorsement) => Reply::Endorsed(endorsement),
             EndorseAnswer::Refused { code, message } => {
                 let (code, message) = readable(&code, &message);
-                Answer::Refused { code, message }
+                Reply::Refused { code, message }
             }
         }
     }
 }
 
 /// Finishes the collections that have succeeded or failed. Returns, for each node, the indices of
-/// the open transactions to request from it. Returns no requests if `is_up` (the deadline has
+/// the open transactions to request from it. Returns no requests if `is_expired` (the deadline has
 /// passed).
-fn asks(works: &mut [Work], is_up: bool) -> BTreeMap<NodeId, Vec<usize>> {
-    let mut asks: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
-    for (index, work) in works.iter_mut().enumerate() {
+fn next_requests(states: &mut [Work], is_expired: bool) -> BTreeMap<NodeId, Vec<usize>> {
+    let mut next_requests: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
+    for (index, work) in states.iter_mut().enumerate() {
         let Work::Open(collection) = work else { continue };
         match collection.step() {
             Step::Complete(transaction) => *work = Work::Done(Ok(transaction.encode())),
@@ -380,22 +383,22 @@ fn asks(works: &mut [Work], is_up: bool) -> BTreeMap<NodeId, Vec<usize>> {
                 *work = Work::Done(Ok(collection.transaction().encode()));
             }
             Step::Failed(failed) => *work = Work::Done(Err(failed.into())),
-            Step::Ask(_) if is_up => {}
-            Step::Ask(nodes) => {
-                nodes.into_iter().for_each(|node| asks.entry(node).or_default().push(index))
-            }
+            Step::Request(_) if is_expired => {}
+            Step::Request(nodes) => nodes
+                .into_iter()
+                .for_each(|node| next_requests.entry(node).or_default().push(index)),
         }
     }
-    asks
+    next_requests
 }
 
 /// Splits the transactions into requests within the lane's size limit and the endorser's count
 /// limit.
-fn batches(indices: &[usize], works: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
+fn batches(indices: &[usize], states: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
     let mut batches: Vec<Vec<(usize, ByteVec)>> = Vec::new();
     let mut bytes = 0;
     for &index in indices {
-        let Work::Open(collection) = &works[index] else { continue };
+        let Work::Open(collection) = &states[index] else { continue };
         let transaction = collection.transaction().encode();
         bytes += transaction.len();
         let item = (index, ByteVec::from(transaction));
@@ -414,12 +417,12 @@ fn batches(indices: &[usize], works: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
 
 fn open(
     examined: Result<Proposal, SimulationError>,
-    (candidates, turn): (&Candidates, usize),
+    (candidates, rotation): (&Candidates, usize),
     bytes: Vec<u8>,
 ) -> Work {
     match examined {
         Ok(proposal) => {
-            let candidates = candidates.for_proposal(&proposal, turn);
+            let candidates = candidates.for_proposal(&proposal, rotation);
             Work::Open(Box::new(Collection::new(proposal, candidates)))
         }
         // Admission reports the reason.
@@ -436,13 +439,13 @@ fn open(
 
 /// The nodes that may endorse: those whose identity is currently valid.
 struct Candidates {
-    nodes: Vec<(Place, Candidate)>,
+    nodes: Vec<(Rank, Candidate)>,
     members: usize,
 }
 
 /// The values that determine a node's position in the request order.
 #[derive(Clone, Copy)]
-struct Place {
+struct Rank {
     /// Index of the node's member.
     member: usize,
     /// Number of nodes of the same member that precede this node.
@@ -469,10 +472,10 @@ impl Candidates {
         for (member, of_member) in nodes_of.into_values().enumerate() {
             for (before, node) in of_member.into_iter().enumerate() {
                 let key_id = KeyId::of(&node.identity_key);
-                let key = parts.present.tools.keys.resolve(&key_id, &node.identity_key);
+                let key = parts.simulator.tools.keys.resolve(&key_id, &node.identity_key);
                 if let (Some(signer), Some(key)) = (simulation.signer(&key_id)?, key) {
-                    let place = Place { member, before, connected: connected(node.id) };
-                    nodes.push((place, Candidate { node: node.id, signer, key }));
+                    let rank = Rank { member, before, connected: connected(node.id) };
+                    nodes.push((rank, Candidate { node: node.id, signer, key }));
                 }
             }
         }
@@ -481,14 +484,14 @@ impl Candidates {
 
     /// Returns the candidates in request order. The author's member comes last. Connected nodes
     /// precede disconnected ones, and every member's first node precedes any member's second node.
-    /// `turn` decides which member is first.
-    fn for_proposal(&self, proposal: &Proposal, turn: usize) -> Vec<Candidate> {
+    /// `rotation` decides which member is first.
+    fn for_proposal(&self, proposal: &Proposal, rotation: usize) -> Vec<Candidate> {
         let author = &proposal.signers[0].member;
-        let mut nodes: Vec<&(Place, Candidate)> = self.nodes.iter().collect();
-        nodes.sort_by_key(|(place, candidate)| {
-            let Place { member, before, connected } = *place;
-            let turn = member.wrapping_add(turn) % self.members;
-            (candidate.signer.member == *author, !connected, before, turn)
+        let mut nodes: Vec<&(Rank, Candidate)> = self.nodes.iter().collect();
+        nodes.sort_by_key(|(rank, candidate)| {
+            let Rank { member, before, connected } = *rank;
+            let rotation = member.wrapping_add(rotation) % self.members;
+            (candidate.signer.member == *author, !connected, before, rotation)
         });
         nodes.into_iter().map(|(_, candidate)| candidate.clone()).collect()
     }

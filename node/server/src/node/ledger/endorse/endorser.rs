@@ -10,7 +10,7 @@ use precinto_protocol::{
 };
 use tokio::sync::{Semaphore, watch};
 
-use super::{Present, Rules};
+use super::{Rules, Simulator};
 use crate::node::{
     health::{halt::Halt, metrics::Metrics},
     ledger::raft::RaftHandle,
@@ -24,11 +24,11 @@ pub(super) const MAX_TRANSACTIONS: usize = 64;
 /// Maximum number of concurrent simulations, for peers' requests and this node's collections
 /// together. The engine allows 32 concurrent calls. Half of them are for queries, and the apply
 /// thread must never wait for a slot.
-pub(super) const PLACES: usize = 8;
+pub(super) const SIMULATION_SLOTS: usize = 8;
 
 /// Maximum time that a request waits for a simulation slot, and for this node to reach the
 /// requester's height.
-const READY_WITHIN: Duration = Duration::from_secs(1);
+const READY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Code of a refusal by the member's own rules.
 pub(super) const REFUSED_BY_RULE: &str = "refused-by-rule";
@@ -36,33 +36,33 @@ pub(super) const REFUSED_BY_RULE: &str = "refused-by-rule";
 /// Endorses with the node's identity, in the name of its member. Clones share everything.
 #[derive(Clone)]
 pub(in crate::node) struct Endorser {
-    present: Present,
+    simulator: Simulator,
     key: Arc<SigningKey>,
     rules: Rules,
     heights: watch::Receiver<u64>,
     raft: RaftHandle,
     halt: Halt,
-    places: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
     metrics: Arc<Metrics>,
 }
 
 impl Endorser {
     /// Creates an endorser that signs with the node's identity `key`, unless `rules` refuse a call.
     pub(in crate::node) fn new(
-        present: Present,
+        simulator: Simulator,
         (key, rules): (SigningKey, Rules),
         (heights, raft): (watch::Receiver<u64>, RaftHandle),
         halt: Halt,
         metrics: Arc<Metrics>,
     ) -> Endorser {
         let key = Arc::new(key);
-        let places = Arc::new(Semaphore::new(PLACES));
-        Endorser { present, key, rules, heights, raft, halt, places, metrics }
+        let slots = Arc::new(Semaphore::new(SIMULATION_SLOTS));
+        Endorser { simulator, key, rules, heights, raft, halt, slots, metrics }
     }
 
     /// Returns the semaphore of simulation slots, which this node's collector shares.
-    pub(super) fn places(&self) -> &Arc<Semaphore> {
-        &self.places
+    pub(super) fn slots(&self) -> &Arc<Semaphore> {
+        &self.slots
     }
 
     /// Returns the node's replica, with which the collector catches up.
@@ -82,22 +82,22 @@ impl Endorser {
             return None;
         }
         let mut heights = self.heights.clone();
-        let ready = self.raft.within(READY_WITHIN, async {
+        let ready = self.raft.within(READY_TIMEOUT, async {
             // This node must have executed every commit that the requester's officer has seen.
             heights.wait_for(|executed| *executed >= height).await.ok()?;
-            self.places.clone().acquire_owned().await.ok()
+            self.slots.clone().acquire_owned().await.ok()
         });
-        let place = ready.await??;
+        let permit = ready.await??;
         let endorser = self.clone();
         let work = move || {
-            let _place = place;
+            let _permit = permit;
             endorser.endorse_all(&transactions)
         };
         owner::blocking(work).await
     }
 
     fn endorse_all(&self, transactions: &[ByteVec]) -> Option<Vec<EndorseAnswer>> {
-        let answers = self.present.simulate(|simulation, _| {
+        let answers = self.simulator.simulate(|simulation, _| {
             transactions.iter().map(|bytes| self.endorse(simulation, bytes)).collect::<Option<_>>()
         });
         answers.unwrap_or_else(|error| {
@@ -132,7 +132,7 @@ impl Endorser {
             return EndorseAnswer::refused(REFUSED_BY_RULE, &message);
         }
         let digest = endorsement_digest(&statement.id(), call.contract_version);
-        let signature = self.present.tools.keys.sign(&self.key, digest.as_bytes());
+        let signature = self.simulator.tools.keys.sign(&self.key, digest.as_bytes());
         tracing::debug!(id = %statement.id(), %author, method = call.method, "endorsed");
         EndorseAnswer::Endorsed(Endorsement { key_id: self.key.key_id(), signature })
     }

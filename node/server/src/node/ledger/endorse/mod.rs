@@ -19,10 +19,10 @@
 mod collection;
 mod collector;
 mod endorser;
-mod present;
 mod rules;
+mod simulator;
 
 pub(in crate::node) use collector::{CollectError, Collector, CollectorParts};
 pub(in crate::node) use endorser::Endorser;
-pub(in crate::node) use present::Present;
 pub use rules::Rules;
+pub(in crate::node) use simulator::Simulator;

@@ -11,14 +11,14 @@ use tokio::time::{Instant, sleep};
 use crate::node::messages::SnapshotRequest;
 
 /// Timeout of one chunk request.
-const CHUNK_WITHIN: Duration = Duration::from_secs(10);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Pause before a chunk request is retried.
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 
 /// Time for which one chunk is retried before the download fails. It allows for a restart of the
 /// peer.
-const CHUNK_PATIENCE: Duration = Duration::from_secs(20);
+const CHUNK_RETRY_PERIOD: Duration = Duration::from_secs(20);
 
 /// A snapshot that a peer has.
 pub(super) struct Chunks<'a> {
@@ -37,11 +37,11 @@ impl Chunks<'_> {
     /// The peer no longer has the snapshot, or does not reply in time.
     pub(super) async fn fetch(&self, chunk: u32) -> anyhow::Result<Bytes> {
         let request = cbor::encode(&SnapshotRequest::Chunk { index: self.index, chunk });
-        let give_up = Instant::now() + CHUNK_PATIENCE;
+        let give_up = Instant::now() + CHUNK_RETRY_PERIOD;
         loop {
             let lane = RequestLane::Snapshot;
             let body = request.clone();
-            match self.network.request(self.from, lane, body, CHUNK_WITHIN).await {
+            match self.network.request(self.from, lane, body, CHUNK_TIMEOUT).await {
                 Ok(bytes) if bytes.is_empty() => bail!("the peer no longer has the snapshot"),
                 Ok(bytes) => return Ok(bytes),
                 Err(error) if Instant::now() >= give_up => {

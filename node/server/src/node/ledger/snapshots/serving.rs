@@ -11,15 +11,15 @@ use precinto_storage::{
 };
 
 /// Number of snapshots served. Storage retains the files of the two newest.
-const SERVED: usize = 2;
+const MAX_SERVED: usize = 2;
 
 /// The snapshots this node serves, by Raft index.
 #[derive(Default)]
-pub(super) struct Serving(Mutex<BTreeMap<u64, Arc<SnapshotFiles>>>);
+pub(super) struct SnapshotServer(Mutex<BTreeMap<u64, Arc<SnapshotFiles>>>);
 
 /// The result of a chunk request.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Served {
+pub(super) enum ChunkLookup {
     /// The chunk.
     Chunk {
         /// Its bytes.
@@ -31,9 +31,9 @@ pub(super) enum Served {
     Gone,
 }
 
-impl Serving {
+impl SnapshotServer {
     /// Builds a snapshot of `view`, or returns the newest snapshot if it has the same Raft index.
-    /// `has_room` returns whether the disk has space for the given number of additional bytes.
+    /// `has_space` returns whether the disk has space for the given number of additional bytes.
     ///
     /// # Errors
     /// As [`SnapshotFiles::build_within`].
@@ -41,7 +41,7 @@ impl Serving {
         &self,
         parent: &Path,
         view: &LedgerView,
-        has_room: impl Fn(u64) -> bool,
+        has_space: impl Fn(u64) -> bool,
     ) -> Result<SnapshotSource, StorageError> {
         let applied = view.head()?.map(|head| head.applied.index);
         let newest = self.0.lock().last_key_value().map(|(_, files)| files.clone());
@@ -51,14 +51,14 @@ impl Serving {
                 return source(manifest);
             }
             // Remove the oldest snapshot first, to free its disk space.
-            self.keep(SERVED - 1);
-            SnapshotFiles::remove_old(parent, SERVED - 1)?;
+            self.keep(MAX_SERVED - 1);
+            SnapshotFiles::remove_old(parent, MAX_SERVED - 1)?;
             // The new snapshot will be about as large as the last, so fail now, not halfway.
-            if !has_room((manifest.chunks.len() * SNAPSHOT_CHUNK_BYTES) as u64) {
+            if !has_space((manifest.chunks.len() * SNAPSHOT_CHUNK_BYTES) as u64) {
                 return Err(StorageError::DiskFull("not enough free space for a snapshot".into()));
             }
         }
-        self.serve(SnapshotFiles::build_within(parent, view, has_room)?)
+        self.serve(SnapshotFiles::build_within(parent, view, has_space)?)
     }
 
     /// Serves the newest snapshot from before a restart, so that peers can resume their downloads.
@@ -72,7 +72,7 @@ impl Serving {
     fn serve(&self, files: SnapshotFiles) -> Result<SnapshotSource, StorageError> {
         let source = source(files.manifest())?;
         self.0.lock().insert(source.mark.index, Arc::new(files));
-        self.keep(SERVED);
+        self.keep(MAX_SERVED);
         Ok(source)
     }
 
@@ -88,17 +88,17 @@ impl Serving {
     ///
     /// # Errors
     /// As [`SnapshotFiles::chunk`]. After an error, the snapshot is no longer served.
-    pub(super) fn chunk(&self, index: u64, number: usize) -> Result<Served, StorageError> {
+    pub(super) fn chunk(&self, index: u64, number: usize) -> Result<ChunkLookup, StorageError> {
         let files = self.0.lock().get(&index).cloned();
-        let Some(files) = files else { return Ok(Served::Gone) };
+        let Some(files) = files else { return Ok(ChunkLookup::Gone) };
         match files.chunk(number) {
             Ok(Some(bytes)) => {
                 let last = number + 1 == files.manifest().chunks.len();
-                Ok(Served::Chunk { bytes, last })
+                Ok(ChunkLookup::Chunk { bytes, last })
             }
-            Ok(None) => Ok(Served::Gone),
+            Ok(None) => Ok(ChunkLookup::Gone),
             // A newer snapshot replaced this one during the read, and its files were removed.
-            Err(_) if self.0.lock().remove(&index).is_none() => Ok(Served::Gone),
+            Err(_) if self.0.lock().remove(&index).is_none() => Ok(ChunkLookup::Gone),
             Err(error) => Err(error),
         }
     }

@@ -39,7 +39,7 @@ pub(super) struct Staging<E>(Mutex<State<E>>);
 
 impl<E> Default for Staging<E> {
     fn default() -> Self {
-        Staging(Mutex::new(State { staged: None, left: None }))
+        Staging(Mutex::new(State { staged: None, leftovers_since: None }))
     }
 }
 
@@ -47,7 +47,7 @@ struct State<E> {
     staged: Option<(SnapshotMark, Staged<E>)>,
     /// When a download, a discarded snapshot or an installation left an unneeded ledger on disk.
     /// `None` if that ledger was removed, or a new download has begun since.
-    left: Option<Instant>,
+    leftovers_since: Option<Instant>,
 }
 
 impl<E> Staging<E> {
@@ -63,7 +63,7 @@ impl<E> Staging<E> {
     ) -> Result<LedgerInstall, StorageError> {
         let mut state = self.0.lock();
         // Close the staged ledger before its files are removed.
-        *state = State { staged: None, left: None };
+        *state = State { staged: None, leftovers_since: None };
         directory.remove_leftovers()?;
         directory.begin_install(identity, manifest)
     }
@@ -75,14 +75,14 @@ impl<E> Staging<E> {
 
     /// Records that a download failed, so that its files are removed later.
     pub(super) fn failed(&self) {
-        self.0.lock().left.get_or_insert_with(Instant::now);
+        self.0.lock().leftovers_since.get_or_insert_with(Instant::now);
     }
 
     /// Drops the staged snapshot of this index, if there is one.
     pub(super) fn discard(&self, index: u64) {
         let mut state = self.0.lock();
         if state.staged.take_if(|(mark, _)| mark.index == index).is_some() {
-            state.left = Some(Instant::now());
+            state.leftovers_since = Some(Instant::now());
         }
     }
 
@@ -93,7 +93,7 @@ impl<E> Staging<E> {
 
     /// Records that the snapshot replaced the ledger, so that the old ledger is removed later.
     pub(super) fn installed(&self) {
-        self.0.lock().left = Some(Instant::now());
+        self.0.lock().leftovers_since = Some(Instant::now());
     }
 
     /// Removes the leftover files if they are at least `grace` old.
@@ -107,7 +107,7 @@ impl<E> Staging<E> {
     ) -> Result<(), StorageError> {
         // Hold the lock throughout, or a new download's files could be removed as leftovers.
         let mut state = self.0.lock();
-        match state.left.take_if(|since| since.elapsed() >= grace) {
+        match state.leftovers_since.take_if(|since| since.elapsed() >= grace) {
             Some(_) => directory.remove_leftovers(),
             None => Ok(()),
         }
@@ -116,15 +116,15 @@ impl<E> Staging<E> {
 
 /// Peers whose snapshot was refused, and when. Bounded by the nodes of the group.
 #[derive(Default)]
-pub(super) struct Refused(Mutex<BTreeMap<NodeId, Instant>>);
+pub(super) struct RefusedPeers(Mutex<BTreeMap<NodeId, Instant>>);
 
-impl Refused {
-    pub(super) fn note(&self, peer: NodeId) {
+impl RefusedPeers {
+    pub(super) fn record(&self, peer: NodeId) {
         self.0.lock().insert(peer, Instant::now());
     }
 
     /// Returns whether a snapshot from `peer` was refused within the last [`REFUSED_PAUSE`].
-    pub(super) fn lately(&self, peer: NodeId) -> bool {
+    pub(super) fn is_recent(&self, peer: NodeId) -> bool {
         self.0.lock().get(&peer).is_some_and(|since| since.elapsed() < REFUSED_PAUSE)
     }
 }

@@ -20,15 +20,15 @@ const IDENTITY: StorageIdentity =
 const NOW: Duration = Duration::ZERO;
 
 /// A channel on disk with its genesis.
-struct Place {
+struct TestLedger {
     temporary: TempDir,
     directory: ChannelDirectory,
     raft_log: RaftLog,
     ledger: Ledger,
 }
 
-impl Place {
-    fn new() -> Place {
+impl TestLedger {
+    fn new() -> TestLedger {
         let temporary = tempfile::tempdir().unwrap();
         let directory = ChannelDirectory::new(temporary.path().join("channel"));
         let (raft_log, ledger) = directory.create(IDENTITY).unwrap();
@@ -58,7 +58,7 @@ impl Place {
             membership: membership(),
         };
         ledger.commit_block(&batch).unwrap();
-        Place { temporary, directory, raft_log, ledger }
+        TestLedger { temporary, directory, raft_log, ledger }
     }
 
     /// Advances the ledger to the Raft entry at `index`.
@@ -108,10 +108,10 @@ fn mark(index: u64) -> SnapshotMark {
     SnapshotMark { index, term: 1 }
 }
 
-fn bytes(served: Served) -> Vec<u8> {
+fn bytes(served: ChunkLookup) -> Vec<u8> {
     match served {
-        Served::Chunk { bytes, .. } => bytes,
-        Served::Gone => panic!("it is served"),
+        ChunkLookup::Chunk { bytes, .. } => bytes,
+        ChunkLookup::Gone => panic!("it is served"),
     }
 }
 
@@ -121,83 +121,84 @@ fn chunk_file(parent: &Path, index: u64) -> std::path::PathBuf {
 
 #[test]
 fn the_two_newest_snapshots_are_served_and_the_newest_again_after_a_restart() {
-    let place = Place::new();
-    let parent = place.directory.snapshots();
-    let serving = Serving::default();
+    let storage = TestLedger::new();
+    let parent = storage.directory.snapshots();
+    let serving = SnapshotServer::default();
     assert!(serving.reopen(&parent).unwrap().is_none());
     for index in 1..=3 {
-        place.advance(index);
-        let source = serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
+        storage.advance(index);
+        let source = serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
         assert_eq!(source.mark, mark(index));
         let manifest = Manifest::decode(&source.manifest).unwrap();
         assert_eq!(manifest.applied.index, index);
     }
-    assert_eq!(serving.chunk(1, 0).unwrap(), Served::Gone);
-    let expected = place.snapshot_at(3).1;
+    assert_eq!(serving.chunk(1, 0).unwrap(), ChunkLookup::Gone);
+    let expected = storage.snapshot_at(3).1;
     assert_eq!(expected.len(), 1);
     for index in [2, 3] {
         let served = serving.chunk(index, 0).unwrap();
-        assert_eq!(served, Served::Chunk { bytes: expected[0].clone(), last: true });
-        assert_eq!(serving.chunk(index, 1).unwrap(), Served::Gone);
+        assert_eq!(served, ChunkLookup::Chunk { bytes: expected[0].clone(), last: true });
+        assert_eq!(serving.chunk(index, 1).unwrap(), ChunkLookup::Gone);
     }
-    let restarted = Serving::default();
+    let restarted = SnapshotServer::default();
     assert_eq!(restarted.reopen(&parent).unwrap().unwrap().mark, mark(3));
     assert_eq!(bytes(restarted.chunk(3, 0).unwrap()), expected[0]);
-    assert_eq!(restarted.chunk(2, 0).unwrap(), Served::Gone);
+    assert_eq!(restarted.chunk(2, 0).unwrap(), ChunkLookup::Gone);
 }
 
 #[test]
 fn a_snapshot_of_the_same_moment_is_not_made_again() {
-    let place = Place::new();
-    let parent = place.directory.snapshots();
-    let serving = Serving::default();
-    place.advance(1);
-    let first = serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
+    let storage = TestLedger::new();
+    let parent = storage.directory.snapshots();
+    let serving = SnapshotServer::default();
+    storage.advance(1);
+    let first = serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
     // The files must not be rewritten, because a peer may be reading them.
     fs::write(chunk_file(&parent, 1), b"a mark").unwrap();
-    let again = serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
+    let again = serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
     assert_eq!((again.mark, again.manifest), (first.mark, first.manifest));
     assert_eq!(fs::read(chunk_file(&parent, 1)).unwrap(), b"a mark");
 }
 
 #[test]
 fn a_damaged_snapshot_is_an_error_once_and_can_be_made_again() {
-    let place = Place::new();
-    let parent = place.directory.snapshots();
-    let serving = Serving::default();
-    place.advance(1);
-    serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
+    let storage = TestLedger::new();
+    let parent = storage.directory.snapshots();
+    let serving = SnapshotServer::default();
+    storage.advance(1);
+    serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
     let good = bytes(serving.chunk(1, 0).unwrap());
     fs::write(chunk_file(&parent, 1), b"damage").unwrap();
     assert!(serving.chunk(1, 0).is_err());
-    assert_eq!(serving.chunk(1, 0).unwrap(), Served::Gone);
-    serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
+    assert_eq!(serving.chunk(1, 0).unwrap(), ChunkLookup::Gone);
+    serving.build(&parent, &storage.ledger.view(), |_| true).unwrap();
     assert_eq!(bytes(serving.chunk(1, 0).unwrap()), good);
 }
 
 #[test]
 fn a_snapshot_is_of_one_moment_while_the_ledger_goes_on() {
-    let place = Place::new();
-    place.advance(1);
-    let view = place.ledger.view();
-    place.advance(2);
-    let source = Serving::default().build(&place.directory.snapshots(), &view, |_| true).unwrap();
+    let storage = TestLedger::new();
+    storage.advance(1);
+    let view = storage.ledger.view();
+    storage.advance(2);
+    let source =
+        SnapshotServer::default().build(&storage.directory.snapshots(), &view, |_| true).unwrap();
     assert_eq!(source.mark, mark(1));
-    let newest = SnapshotFiles::open_newest(&place.directory.snapshots()).unwrap().unwrap();
+    let newest = SnapshotFiles::open_newest(&storage.directory.snapshots()).unwrap().unwrap();
     assert_eq!(newest.manifest().encode(), source.manifest);
 }
 
 #[test]
 fn only_what_is_staged_is_handed_out_and_only_once() {
-    let place = Place::new();
+    let storage = TestLedger::new();
     let staging = Staging::<()>::default();
-    let install = place.begin(&staging, 5);
+    let install = storage.begin(&staging, 5);
     staging.stage(mark(5), checked(install));
     assert!(staging.take(SnapshotMark { index: 5, term: 2 }).is_none());
     staging.discard(4);
     assert!(staging.take(mark(5)).is_some());
     assert!(staging.take(mark(5)).is_none());
-    let install = place.begin(&staging, 6);
+    let install = storage.begin(&staging, 6);
     staging.stage(mark(6), checked(install));
     staging.discard(6);
     assert!(staging.take(mark(6)).is_none());
@@ -205,9 +206,9 @@ fn only_what_is_staged_is_handed_out_and_only_once() {
 
 #[test]
 fn a_manifest_of_another_entry_or_group_is_false() {
-    let place = Place::new();
-    place.advance(5);
-    let (manifest, _) = place.snapshot_at(5);
+    let storage = TestLedger::new();
+    storage.advance(5);
+    let (manifest, _) = storage.snapshot_at(5);
     let offer = |index, voter: NodeId| SnapshotOffer {
         from: 2,
         mark: mark(index),
@@ -221,72 +222,72 @@ fn a_manifest_of_another_entry_or_group_is_false() {
 }
 
 #[test]
-fn only_who_sent_a_false_snapshot_is_not_asked_for_a_while() {
-    let refused = Refused::default();
-    refused.note(2);
-    assert!(refused.lately(2) && !refused.lately(3));
+fn only_the_sender_of_an_invalid_snapshot_is_avoided() {
+    let refused = RefusedPeers::default();
+    refused.record(2);
+    assert!(refused.is_recent(2) && !refused.is_recent(3));
 }
 
 #[test]
 fn a_new_download_ends_the_one_before_and_leaves_nothing_of_it() {
-    let place = Place::new();
+    let storage = TestLedger::new();
     let staging = Staging::<()>::default();
     // One download is abandoned, the next is staged, and a third is staged at the same entry.
-    drop(place.begin(&staging, 5));
-    assert_eq!(place.ledgers(), ["ledger-0", "ledger-5.tmp"]);
-    let install = place.begin(&staging, 6);
+    drop(storage.begin(&staging, 5));
+    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5.tmp"]);
+    let install = storage.begin(&staging, 6);
     staging.stage(mark(6), checked(install));
-    assert_eq!(place.ledgers(), ["ledger-0", "ledger-6.tmp"]);
-    let install = place.begin(&staging, 6);
+    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-6.tmp"]);
+    let install = storage.begin(&staging, 6);
     assert!(staging.take(mark(6)).is_none(), "an earlier one is over");
     staging.stage(mark(6), checked(install));
     let install = staging.take(mark(6)).unwrap();
-    drop(install.ledger.activate(&place.raft_log, &place.ledger).unwrap());
+    drop(install.ledger.activate(&storage.raft_log, &storage.ledger).unwrap());
 }
 
 #[test]
-fn what_a_download_left_that_came_to_nothing_is_removed_after_a_while() {
-    let place = Place::new();
+fn leftovers_of_a_failed_download_are_removed() {
+    let storage = TestLedger::new();
     let staging = Staging::<()>::default();
-    let sweep = || staging.sweep(&place.directory, NOW).unwrap();
-    drop(place.begin(&staging, 5));
+    let sweep = || staging.sweep(&storage.directory, NOW).unwrap();
+    drop(storage.begin(&staging, 5));
     staging.failed();
     sweep();
-    assert_eq!(place.ledgers(), ["ledger-0"]);
-    let install = place.begin(&staging, 6);
+    assert_eq!(storage.ledgers(), ["ledger-0"]);
+    let install = storage.begin(&staging, 6);
     staging.discard(6);
     sweep();
-    assert_eq!(place.ledgers(), ["ledger-0", "ledger-6.tmp"], "it is not staged yet");
+    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-6.tmp"], "it is not staged yet");
     staging.stage(mark(6), checked(install));
     staging.discard(6);
     sweep();
-    assert_eq!(place.ledgers(), ["ledger-0"]);
+    assert_eq!(storage.ledgers(), ["ledger-0"]);
 }
 
 #[test]
 fn the_replaced_ledger_is_removed_after_a_while_and_a_download_never() {
-    let place = Place::new();
+    let storage = TestLedger::new();
     let staging = Staging::<()>::default();
-    let sweep = |grace| staging.sweep(&place.directory, grace).unwrap();
-    let install = place.begin(&staging, 5);
+    let sweep = |grace| staging.sweep(&storage.directory, grace).unwrap();
+    let install = storage.begin(&staging, 5);
     sweep(NOW);
     staging.stage(mark(5), checked(install));
     sweep(NOW);
-    assert_eq!(place.ledgers(), ["ledger-0", "ledger-5.tmp"]);
+    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5.tmp"]);
     let install = staging.take(mark(5)).unwrap();
-    let ledger = install.ledger.activate(&place.raft_log, &place.ledger).unwrap();
+    let ledger = install.ledger.activate(&storage.raft_log, &storage.ledger).unwrap();
     staging.installed();
     sweep(GRACE);
-    assert_eq!(place.ledgers(), ["ledger-0", "ledger-5"], "it may still be read");
+    assert_eq!(storage.ledgers(), ["ledger-0", "ledger-5"], "it may still be read");
     // The next download begins within the grace period. The sweep must not remove it.
-    let install = place.begin(&staging, 9);
-    assert_eq!(place.ledgers(), ["ledger-5", "ledger-9.tmp"]);
+    let install = storage.begin(&staging, 9);
+    assert_eq!(storage.ledgers(), ["ledger-5", "ledger-9.tmp"]);
     sweep(NOW);
-    assert_eq!(place.ledgers(), ["ledger-5", "ledger-9.tmp"]);
+    assert_eq!(storage.ledgers(), ["ledger-5", "ledger-9.tmp"]);
     drop(install);
     staging.installed();
     sweep(NOW);
-    assert_eq!(place.ledgers(), ["ledger-5"]);
+    assert_eq!(storage.ledgers(), ["ledger-5"]);
     assert_eq!(ledger.view().state(b"key").unwrap(), Some(b"value".to_vec()));
 }
 

@@ -28,9 +28,9 @@ use precinto_storage::LedgerView;
 use tokio::sync::watch;
 
 pub use witness::WitnessAddress;
-pub(in crate::node) use witness::{Rounds, Witnessed};
+pub(in crate::node) use witness::{WitnessTask, WitnessedCheckpoint};
 
-use super::roster::Registered;
+use super::allow_list::RegisteredNodes;
 use crate::node::port::internal;
 
 /// Serves the receipts, proofs, checkpoints and tiles of a channel's transparency log.
@@ -48,11 +48,11 @@ pub(in crate::node) struct Tlog {
     /// The states that a majority of the members signed.
     pub provable: Provable,
     /// All nodes of the channel.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// The connections to the other nodes, used to collect their receipts.
     pub network: NetworkHandle,
     /// The latest checkpoint that external witnesses cosigned.
-    pub witnessed: watch::Sender<Option<Witnessed>>,
+    pub witnessed: watch::Sender<Option<WitnessedCheckpoint>>,
 }
 
 impl TlogPort for Tlog {
@@ -73,7 +73,7 @@ impl TlogPort for Tlog {
     }
 
     fn checkpoint(&self) -> BoxFuture<'_, Result<String, NodeError>> {
-        async move { Ok(self.convincing(0)?.note.to_string()) }.boxed()
+        async move { Ok(self.best_checkpoint(0)?.note.to_string()) }.boxed()
     }
 
     fn policy(&self) -> BoxFuture<'_, Result<String, NodeError>> {
@@ -87,7 +87,7 @@ impl TlogPort for Tlog {
 
 impl Tlog {
     /// This node's newest checkpoint, if it covers leaf `index`.
-    fn checkpoint_over(&self, index: u64) -> Result<Checkpoint, NodeError> {
+    fn checkpoint_covering(&self, index: u64) -> Result<Checkpoint, NodeError> {
         let stored = or_internal(self.ledger.get().own_checkpoint())?;
         let newest = stored.map(|stored| cbor::decode::<SignedCheckpoint>(&stored.bytes));
         let newest = or_internal(newest.transpose())?.map(|signed| signed.checkpoint);

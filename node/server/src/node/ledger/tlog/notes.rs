@@ -20,7 +20,7 @@ use super::{Tlog, or_internal, path};
 
 /// A checkpoint and its note.
 #[derive(Clone)]
-pub(super) struct Noted {
+pub(super) struct CheckpointNote {
     pub checkpoint: Checkpoint,
     pub note: Note,
 }
@@ -29,22 +29,26 @@ impl Tlog {
     /// Returns the best checkpoint that covers leaf `index`. In order of preference, that is the
     /// newest one recently cosigned by external witnesses, the newest one signed by a majority of
     /// the members, or this node's own.
-    pub(super) fn convincing(&self, index: u64) -> Result<Noted, NodeError> {
+    pub(super) fn best_checkpoint(&self, index: u64) -> Result<CheckpointNote, NodeError> {
         let witnessed = self.witnessed.borrow().clone();
-        let witnessed = witnessed.filter(|it| it.is_recent() && it.noted.checkpoint.size > index);
+        let witnessed =
+            witnessed.filter(|it| it.is_recent() && it.signed_note.checkpoint.size > index);
         if let Some(witnessed) = witnessed {
-            return Ok(witnessed.noted);
+            return Ok(witnessed.signed_note);
         }
-        match self.signed_by_most(index)? {
-            Some(noted) => Ok(noted),
-            None => self.note(self.checkpoint_over(index)?),
+        match self.signed_by_majority(index)? {
+            Some(signed_note) => Ok(signed_note),
+            None => self.note(self.checkpoint_covering(index)?),
         }
     }
 
     /// Returns the newest checkpoint that a majority of the members signed, if it covers leaf
     /// `index`.
-    pub(super) fn signed_by_most(&self, index: u64) -> Result<Option<Noted>, NodeError> {
-        let newest = self.checkpoint_over(index)?;
+    pub(super) fn signed_by_majority(
+        &self,
+        index: u64,
+    ) -> Result<Option<CheckpointNote>, NodeError> {
+        let newest = self.checkpoint_covering(index)?;
         let proven = self.provable.proven().map_or(0, |proven| proven.version.block.log_size);
         // Use only a checkpoint that this node has also signed and persisted.
         let own = or_internal(self.ledger.view().checkpoint(self.node, proven))?;
@@ -55,7 +59,7 @@ impl Tlog {
 
     /// Builds the checkpoint's signed note, with this node's log signature and the cosignatures of
     /// all nodes that signed the same size and root.
-    fn note(&self, checkpoint: Checkpoint) -> Result<Noted, NodeError> {
+    fn note(&self, checkpoint: Checkpoint) -> Result<CheckpointNote, NodeError> {
         let view = self.ledger.view();
         let mut signatures = vec![checkpoint.log_signature(&self.key)];
         for signer in signer_set(&view)?.nodes() {
@@ -65,13 +69,13 @@ impl Tlog {
                 signatures.push(signed.note_signature(&signer.key));
             }
         }
-        Ok(Noted { checkpoint, note: Note { text: checkpoint.body(), signatures } })
+        Ok(CheckpointNote { checkpoint, note: Note { text: checkpoint.body(), signatures } })
     }
 
     /// Returns a committed transaction's statement with its inclusion proof (C2SP tlog-proof).
     pub(super) fn proof_of(&self, id: TransactionId) -> Result<String, NodeError> {
         let (index, leaf) = self.statement(id)?;
-        let Noted { checkpoint, note } = self.convincing(index)?;
+        let CheckpointNote { checkpoint, note } = self.best_checkpoint(index)?;
         let view = self.ledger.view();
         let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
         let leaf = Base64::encode_string(&leaf);

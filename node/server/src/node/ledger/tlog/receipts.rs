@@ -32,7 +32,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 impl Tlog {
     pub(super) fn receipt_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
         let (index, leaf) = self.statement(id)?;
-        let checkpoint = self.checkpoint_over(index)?;
+        let checkpoint = self.checkpoint_covering(index)?;
         // Take the view after the checkpoint, so that it contains all that the checkpoint covers.
         let view = self.ledger.view();
         let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
@@ -59,9 +59,9 @@ impl Tlog {
         let replies =
             join_all(others.map(|it| timeout(COLLECTED_WITHIN, self.request(it, id)))).await;
         let mut all = own.into_iter().chain(replies.into_iter().flatten().flatten());
-        let mut whole = all.next().ok_or_else(not_held)?;
-        whole.receipts.extend(all.flat_map(|it| it.receipts));
-        Ok(whole.encode())
+        let mut combined = all.next().ok_or_else(not_held)?;
+        combined.receipts.extend(all.flat_map(|it| it.receipts));
+        Ok(combined.encode())
     }
 
     /// Requests a node's receipt until the node has one. Returns `None` if the node is unreachable
@@ -86,7 +86,7 @@ impl Tlog {
     }
 
     pub(super) fn receipt_since(&self, old: u64) -> Result<Vec<u8>, NodeError> {
-        let checkpoint = self.checkpoint_over(old)?;
+        let checkpoint = self.checkpoint_covering(old)?;
         let view = self.ledger.view();
         let path = path(&view, |node| consistency_proof(old, checkpoint.size, node))?;
         let evidence = Evidence::Consistency { old, path };

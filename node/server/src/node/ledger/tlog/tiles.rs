@@ -20,7 +20,7 @@ impl Tlog {
         let leaves = 1_u64.checked_shl(u32::from(level) * u32::from(TILE_HEIGHT));
         // On overflow use `u64::MAX`, which no checkpoint covers.
         let end = leaves.and_then(|leaves| end.checked_mul(leaves)).unwrap_or(u64::MAX);
-        self.checkpoint_over(end - 1)?;
+        self.checkpoint_covering(end - 1)?;
         let view = self.ledger.view();
         let width = usize::from(tile.width);
         let (found, bytes) = match tile.kind {

@@ -19,26 +19,26 @@ use tokio::{fs, sync::watch, task::spawn_blocking, time::sleep};
 
 use super::{
     Tlog,
-    notes::{Noted, hash_lines},
+    notes::{CheckpointNote, hash_lines},
     path,
 };
 use crate::{node::health::clock::wall_clock_ms, node_config::NodeConfig};
 
 /// Time between rounds. Cosignatures serve later audits, so no client waits for them.
-const EVERY: Duration = Duration::from_secs(60);
+const ROUND_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Time between checks for a first checkpoint.
-const FIRST: Duration = Duration::from_secs(1);
+const FIRST_CHECKPOINT_POLL: Duration = Duration::from_secs(1);
 
 /// Time for which a cosigned checkpoint is preferred to newer ones, in seconds. This allows for a
 /// few failed rounds.
 const RECENT_S: u64 = 5 * 60;
 
 /// Maximum size of a witness's response, in bytes. A response has only a few signature lines.
-const MAX_ANSWER: usize = 16 * 1024;
+const MAX_RESPONSE_BYTES: usize = 16 * 1024;
 
 /// Cap on the failure count. A failing witness is skipped for 1, 3, 7, 15 and at most 31 rounds.
-const MOST_FAILURES: u32 = 5;
+const MAX_FAILURES: u32 = 5;
 
 /// The URL and verifier key of a witness. The text format is `<verifier key> <URL>`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,13 +64,13 @@ impl FromStr for WitnessAddress {
 
 /// A checkpoint that external witnesses cosigned.
 #[derive(Clone)]
-pub(in crate::node) struct Witnessed {
-    pub(super) noted: Noted,
+pub(in crate::node) struct WitnessedCheckpoint {
+    pub(super) signed_note: CheckpointNote,
     /// Time of the latest cosignature, by the witness's clock, as Unix time in seconds.
     time_s: u64,
 }
 
-impl Witnessed {
+impl WitnessedCheckpoint {
     /// Returns whether the latest cosignature is less than `RECENT_S` seconds old.
     pub(super) fn is_recent(&self) -> bool {
         self.time_s.saturating_add(RECENT_S) > wall_clock_ms() / 1000
@@ -78,23 +78,26 @@ impl Witnessed {
 
     /// Loads the checkpoint that an earlier run stored, if it belongs to `epoch` and at least one
     /// of its cosigners is still a configured witness.
-    pub(in crate::node) fn recall(config: &NodeConfig, epoch: u32) -> Option<Witnessed> {
+    pub(in crate::node) fn load(config: &NodeConfig, epoch: u32) -> Option<WitnessedCheckpoint> {
         let witnessed =
             Self::read(&std::fs::read_to_string(&config.witnessed).ok()?, &config.witnesses);
-        witnessed.filter(|it| it.noted.checkpoint.epoch == u64::from(epoch))
+        witnessed.filter(|it| it.signed_note.checkpoint.epoch == u64::from(epoch))
     }
 
     /// Parses a signed note. Returns `None` unless one of `witnesses` cosigned it.
-    fn read(note: &str, witnesses: &[WitnessAddress]) -> Option<Witnessed> {
+    fn read(note: &str, witnesses: &[WitnessAddress]) -> Option<WitnessedCheckpoint> {
         let note = Note::parse(note).ok()?;
         let checkpoint = Checkpoint::parse_body(&note.text).ok()?;
         let times = witnesses.iter().filter_map(|it| checkpoint.cosigned(&it.key, &note));
-        Some(Witnessed { time_s: times.max()?, noted: Noted { checkpoint, note } })
+        Some(WitnessedCheckpoint {
+            time_s: times.max()?,
+            signed_note: CheckpointNote { checkpoint, note },
+        })
     }
 }
 
 /// The task that periodically submits a checkpoint to the witnesses.
-pub(in crate::node) struct Rounds {
+pub(in crate::node) struct WitnessTask {
     tlog: Arc<Tlog>,
     witnesses: Vec<WitnessAddress>,
     http: Outbound,
@@ -107,7 +110,7 @@ pub(in crate::node) struct Rounds {
     missing: IntGauge,
 }
 
-impl Rounds {
+impl WitnessTask {
     /// Creates the task for the configured witnesses, and initializes the two gauges.
     pub(in crate::node) fn new(
         tlog: &Arc<Tlog>,
@@ -115,12 +118,12 @@ impl Rounds {
         time: IntGauge,
         missing: IntGauge,
         http: Outbound,
-    ) -> anyhow::Result<Rounds> {
+    ) -> anyhow::Result<WitnessTask> {
         if let Some(witnessed) = &*tlog.witnessed.borrow() {
             time.set(witnessed.time_s as i64);
         }
         missing.set(config.witnesses.len() as i64);
-        Ok(Rounds {
+        Ok(WitnessTask {
             tlog: tlog.clone(),
             witnesses: config.witnesses.clone(),
             http,
@@ -135,9 +138,9 @@ impl Rounds {
         loop {
             while let Err(error) = self.round(&mut sessions).await {
                 tracing::debug!(error = format!("{error:#}"), "nothing to be witnessed yet");
-                sleep(FIRST).await;
+                sleep(FIRST_CHECKPOINT_POLL).await;
             }
-            sleep(EVERY).await;
+            sleep(ROUND_INTERVAL).await;
             // An idle network produces one block a minute.
             if heights.changed().await.is_err() {
                 return;
@@ -149,24 +152,27 @@ impl Rounds {
     /// of the members signed.
     async fn round(&self, sessions: &mut [Session<'_>]) -> anyhow::Result<()> {
         let tlog = self.tlog.clone();
-        let signed = spawn_blocking(move || tlog.signed_by_most(0)).await??;
-        let Noted { checkpoint, mut note } = signed.context("too few members have signed")?;
-        let asked = sessions.iter_mut().map(|session| session.ask(self, &checkpoint, &note));
-        let lines = join_all(asked).await;
+        let signed = spawn_blocking(move || tlog.signed_by_majority(0)).await??;
+        let CheckpointNote { checkpoint, mut note } =
+            signed.context("too few members have signed")?;
+        let requests = sessions
+            .iter_mut()
+            .map(|session| session.request_cosignature(self, &checkpoint, &note));
+        let lines = join_all(requests).await;
         self.missing.set(lines.iter().filter(|it| it.is_none()).count() as i64);
         note.signatures.extend(lines.into_iter().flatten());
         let note = note.to_string();
-        if let Some(witnessed) = Witnessed::read(&note, &self.witnesses) {
+        if let Some(witnessed) = WitnessedCheckpoint::read(&note, &self.witnesses) {
             self.time.set(witnessed.time_s as i64);
             self.tlog.witnessed.send_replace(Some(witnessed));
-            if let Err(error) = self.keep(&note).await {
+            if let Err(error) = self.store(&note).await {
                 tracing::warn!(%error, "failed to store the cosigned checkpoint");
             }
         }
         Ok(())
     }
 
-    async fn keep(&self, note: &str) -> std::io::Result<()> {
+    async fn store(&self, note: &str) -> std::io::Result<()> {
         let beside = self.file.with_extension("new");
         fs::write(&beside, note).await?;
         fs::rename(&beside, &self.file).await
@@ -178,26 +184,26 @@ struct Session<'a> {
     witness: &'a WitnessAddress,
     /// Log size that the witness last cosigned, as far as this node knows.
     seen: u64,
-    /// Number of consecutive failures, up to [`MOST_FAILURES`].
+    /// Number of consecutive failures, up to [`MAX_FAILURES`].
     failures: u32,
     /// Number of rounds for which the witness is still skipped.
-    rest: u32,
+    rounds_to_skip: u32,
 }
 
 impl Session<'_> {
     fn new(witness: &WitnessAddress) -> Session<'_> {
-        Session { witness, seen: 0, failures: 0, rest: 0 }
+        Session { witness, seen: 0, failures: 0, rounds_to_skip: 0 }
     }
 
     /// Requests the witness's cosignature, and backs off after a failure.
-    async fn ask(
+    async fn request_cosignature(
         &mut self,
-        rounds: &Rounds,
+        rounds: &WitnessTask,
         checkpoint: &Checkpoint,
         note: &Note,
     ) -> Option<NoteSignature> {
-        if self.rest > 0 {
-            self.rest -= 1;
+        if self.rounds_to_skip > 0 {
+            self.rounds_to_skip -= 1;
             return None;
         }
         match self.submit(rounds, checkpoint, note).await {
@@ -206,11 +212,16 @@ impl Session<'_> {
                 cosignature
             }
             Err(error) => {
-                self.failures = (self.failures + 1).min(MOST_FAILURES);
-                self.rest = (1 << self.failures) - 1;
+                self.failures = (self.failures + 1).min(MAX_FAILURES);
+                self.rounds_to_skip = (1 << self.failures) - 1;
                 let witness = &self.witness.key.name;
                 let error = format!("{error:#}");
-                tracing::warn!(witness, error, rest = self.rest, "a witness did not cosign");
+                tracing::warn!(
+                    witness,
+                    error,
+                    rest = self.rounds_to_skip,
+                    "a witness did not cosign"
+                );
                 None
             }
         }
@@ -220,7 +231,7 @@ impl Session<'_> {
     /// another node.
     async fn submit(
         &mut self,
-        rounds: &Rounds,
+        rounds: &WitnessTask,
         checkpoint: &Checkpoint,
         note: &Note,
     ) -> anyhow::Result<Option<NoteSignature>> {
@@ -229,7 +240,7 @@ impl Session<'_> {
             if self.seen > checkpoint.size {
                 return Ok(None);
             }
-            let proof = continuation(rounds.tlog.clone(), self.seen, checkpoint.size).await?;
+            let proof = consistency_lines(rounds.tlog.clone(), self.seen, checkpoint.size).await?;
             let body = format!("old {}\n{proof}\n{note}", self.seen);
             let (status, answer) = post(&rounds.http, &self.witness.url, body).await?;
             match status {
@@ -257,7 +268,7 @@ impl Session<'_> {
 
 /// Returns the consistency proof from the log of `old` leaves to the log of `new` leaves, as text
 /// lines.
-async fn continuation(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Result<String> {
+async fn consistency_lines(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Result<String> {
     let prove = move || path(&tlog.ledger.view(), |node| consistency_proof(old, new, node));
     Ok(hash_lines(&spawn_blocking(prove).await??))
 }
@@ -267,7 +278,10 @@ async fn post(http: &Outbound, url: &Url, body: String) -> anyhow::Result<(Statu
     let mut answer = Vec::new();
     while let Some(chunk) = response.chunk().await? {
         answer.extend_from_slice(&chunk);
-        ensure!(answer.len() <= MAX_ANSWER, "the witness's response exceeds {MAX_ANSWER} bytes");
+        ensure!(
+            answer.len() <= MAX_RESPONSE_BYTES,
+            "the witness's response exceeds {MAX_RESPONSE_BYTES} bytes"
+        );
     }
     Ok((response.status(), String::from_utf8(answer)?))
 }

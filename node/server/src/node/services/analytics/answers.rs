@@ -5,7 +5,7 @@ use precinto_api::{
     ModelHealth, ModelWarning, MoneyAtStake, ScoreDetails, ScoreReason, Scored, ThreatAnswer,
 };
 
-use super::testing::Judged;
+use super::testing::VerdictReport;
 
 pub(super) fn scored(reference: &str, random: bool, score: Score) -> Scored {
     let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results, .. } =
@@ -50,9 +50,12 @@ fn explained(reasons: Vec<Reason>) -> Vec<ScoreReason> {
     reasons.into_iter().map(reason).collect()
 }
 
-pub(super) fn health(health: Health, (since_training, judged): Judged) -> ModelHealth {
+pub(super) fn health(
+    health: Health,
+    (since_training, verdict_warnings): VerdictReport,
+) -> ModelHealth {
     let Health { records, uncovered, new_members, warnings } = health;
-    let warnings = judged.into_iter().chain(warnings).map(warning).collect();
+    let warnings = verdict_warnings.into_iter().chain(warnings).map(warning).collect();
     ModelHealth { records, uncovered, new_members, warnings, since_training }
 }
 

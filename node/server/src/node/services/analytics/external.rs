@@ -18,11 +18,11 @@ use precinto_records::RecordType;
 use super::lineage::MAX_MANIFEST_BYTES;
 use crate::node::{
     port::internal,
-    services::exchange::{Agreed, Exchange},
+    services::exchange::{AgreementView, Exchange},
 };
 
 /// A registered external model.
-pub(super) struct Registered {
+pub(super) struct ExternalModel {
     /// Commitment of the model's card.
     pub(super) commitment: Hash,
     pub(super) record: RecordRef,
@@ -38,7 +38,7 @@ fn unusable(
     records: Vec<TrainingRecord>,
 ) -> Result<Vec<(TrainingRecord, &'static str)>, NodeError> {
     let record_type: RecordType = card.external.record_type.parse().map_err(|it| invalid(&it))?;
-    let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
+    let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
     let cause = |it: &TrainingRecord| {
         let record = RecordRef { owner: it.owner.clone(), record_type, id: it.id };
         let Some(newest) = agreed.ledger.version(&record)? else {
@@ -46,7 +46,9 @@ fn unusable(
         };
         let used = match newest.number == it.version {
             true => Some(newest.commitment),
-            false => agreed.ledger.numbered(&record, it.version)?.map(|it| it.0.commitment),
+            false => {
+                agreed.ledger.version_by_number(&record, it.version)?.map(|it| it.0.commitment)
+            }
         };
         Ok::<_, NodeError>(if used != Some(it.commitment) {
             Some("has no such version and commitment on the ledger")

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use precinto_analytics::{Health, TrainedOn};
 use precinto_api::{NodeError, codes};
 use precinto_protocol::records::RecordId;
-use tokio::sync::Mutex as Turn;
+use tokio::sync::Mutex as AsyncMutex;
 
 use super::{models::Models, rates::Rates};
 use crate::node::owner;
@@ -52,35 +52,35 @@ impl Lineage {
     }
 }
 
-type Read = Result<Arc<Lineage>, NodeError>;
+type LineageResult = Result<Arc<Lineage>, NodeError>;
 
 /// A cache of lineages, the most recently used first, each with the time at which it was read.
 pub(super) struct Lineages {
     models: Arc<Models>,
-    cache: Mutex<VecDeque<(RecordId, Read, Instant)>>,
+    cache: Mutex<VecDeque<(RecordId, LineageResult, Instant)>>,
     /// Held while a manifest is read, so that concurrent requests do not multiply memory use.
-    turn: Arc<Turn<()>>,
+    load_lock: Arc<AsyncMutex<()>>,
 }
 
 impl Lineages {
     pub(super) fn new(models: Arc<Models>) -> Lineages {
-        Lineages { models, cache: Mutex::default(), turn: Arc::default() }
+        Lineages { models, cache: Mutex::default(), load_lock: Arc::default() }
     }
 
     /// Returns the lineage of a model that is not withdrawn.
-    pub(super) async fn of(self: &Arc<Self>, id: RecordId) -> Read {
+    pub(super) async fn of(self: &Arc<Self>, id: RecordId) -> LineageResult {
         let (record, commitment) = self.models.locate(id, &id.to_string())?;
         if let Some(read) = self.cached(id) {
             return read;
         }
-        let turn = self.turn.clone().lock_owned().await;
+        let load_lock = self.load_lock.clone().lock_owned().await;
         let this = self.clone();
         if let Some(read) = self.cached(id) {
             return read;
         }
         // The read continues if its request is cancelled, as the load of a model does.
         let reading = tokio::spawn(async move {
-            let _turn = turn;
+            let _guard = load_lock;
             let read = async {
                 let card = this.models.card(&record, &commitment)?;
                 let file = this.models.file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
@@ -96,7 +96,7 @@ impl Lineages {
         reading.await.map_err(|error| unreadable(id, &error))?
     }
 
-    fn cached(&self, id: RecordId) -> Option<Read> {
+    fn cached(&self, id: RecordId) -> Option<LineageResult> {
         let mut cache = self.cache.lock();
         cache.retain(|(_, read, at)| read.is_ok() || at.elapsed() < RETRY_AFTER);
         let at = cache.iter().position(|it| it.0 == id)?;
@@ -105,10 +105,10 @@ impl Lineages {
         Some(entry.1)
     }
 
-    fn insert(&self, id: RecordId, read: Read) {
+    fn insert(&self, id: RecordId, read: LineageResult) {
         let mut cache = self.cache.lock();
         cache.push_front((id, read, Instant::now()));
-        let records = |read: &Read| read.as_ref().map_or(0, |it| it.trained_on.records());
+        let records = |read: &LineageResult| read.as_ref().map_or(0, |it| it.trained_on.records());
         while cache.len() > MAX_MODELS
             || cache.iter().map(|it| records(&it.1)).sum::<usize>() > MAX_RECORDS
         {

@@ -40,22 +40,22 @@ use zeroize::Zeroizing;
 
 pub(in crate::node) use self::rates::Rates;
 use self::{
-    evaluations::{Evaluations, Stamp},
+    evaluations::{Evaluations, RatesVersion},
     lineage::{Lineages, MAX_MANIFEST_BYTES},
-    models::{Models, Tested},
+    models::{EvaluableModel, Models},
     tables::Tables,
 };
 use super::{
     controls::Controls,
     exchange::Exchange,
     follower::{Follower, Live, Tracker},
-    ledger_state::Notarized,
+    ledger_state::LedgerState,
     search::Indexes,
 };
 use crate::node::{owner, port::internal};
 
 /// Interval at which the rates are updated from the ledger between scoring requests.
-const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Maximum time that a request waits for current rates, and separately for its turn.
 const WAIT: Duration = Duration::from_secs(15);
@@ -72,7 +72,7 @@ const WITHOUT_REGISTRY: &str =
     "This network has no model registry. Use `precinto score --model-file`.";
 
 /// A read lock on the rates.
-type HeldRates = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
+type RatesGuard = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
 
 /// The analytics of one channel at a node.
 pub(in crate::node) struct Analytics {
@@ -86,7 +86,7 @@ pub(in crate::node) struct Analytics {
     controls: Arc<Live<Controls>>,
     /// Whether the rates have been requested since the node started.
     has_rates: AtomicBool,
-    turns: Arc<Semaphore>,
+    scoring_slots: Arc<Semaphore>,
     /// Held while an external model's manifest is checked, so that concurrent requests do not
     /// multiply memory use.
     manifests: Arc<tokio::sync::Mutex<()>>,
@@ -109,7 +109,7 @@ impl Analytics {
             tables: Tables::new(exchange.clone(), indexes, lookup_key),
             controls,
             has_rates: AtomicBool::default(),
-            turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
+            scoring_slots: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             manifests: Arc::default(),
             exchange,
         });
@@ -119,7 +119,7 @@ impl Analytics {
     }
 
     async fn follow(self: Arc<Self>) {
-        let mut timer = interval(FOLLOW_EVERY);
+        let mut timer = interval(UPDATE_INTERVAL);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut unloadable: Option<(RecordId, Instant)> = None;
         loop {
@@ -157,7 +157,7 @@ impl Analytics {
             };
             match self.current_rates().await {
                 Ok((rates, _)) => {
-                    self.watch(model.as_ref().zip(Some(&Stamp::of(&rates))));
+                    self.watch(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
                     let (all, uncovered) = health.map_or((0, 0), |it| (it.records, it.uncovered));
                     self.exchange.metrics.training_records(all, uncovered);
@@ -169,7 +169,7 @@ impl Analytics {
 
     /// Returns the rates of the node's current results, computed with the currently published
     /// tables.
-    async fn current_rates(&self) -> Result<(HeldRates, Arc<tables::Loaded>), NodeError> {
+    async fn current_rates(&self) -> Result<(RatesGuard, Arc<tables::LoadedTables>), NodeError> {
         self.begin_rates().await?;
         loop {
             let tables = self.tables.current().await?;
@@ -178,20 +178,20 @@ impl Analytics {
                 return Ok((OwnedRwLockReadGuard::map(controls, |it| &*it.rates), tables));
             }
             drop(controls);
-            self.count_by_tables().await?;
+            self.recount_with_tables().await?;
         }
     }
 
     /// Sets the tables before the first result is counted, so that no result is counted twice.
     async fn begin_rates(&self) -> Result<(), NodeError> {
         if !self.has_rates.load(Ordering::Acquire) {
-            self.count_by_tables().await?;
+            self.recount_with_tables().await?;
             self.has_rates.store(true, Ordering::Release);
         }
         Ok(())
     }
 
-    async fn count_by_tables(&self) -> Result<(), NodeError> {
+    async fn recount_with_tables(&self) -> Result<(), NodeError> {
         let references = self.tables.current().await?.references.clone();
         let recount = move |controls: &mut Controls| {
             // Another request may have recounted with these tables in the meantime.
@@ -204,7 +204,7 @@ impl Analytics {
         Ok(())
     }
 
-    async fn turn_of_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
+    async fn lock_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
         let busy = |_| {
             NodeError::new(codes::OVERLOADED, "the node is checking another manifest").retryable()
         };
@@ -212,7 +212,7 @@ impl Analytics {
     }
 
     /// Waits at most `WAIT` for data that the node loads after a start.
-    async fn patiently<T>(
+    async fn wait_for_loading<T>(
         &self,
         loading: impl Future<Output = Result<T, NodeError>>,
     ) -> Result<T, NodeError> {
@@ -224,7 +224,7 @@ impl Analytics {
     /// Returns the id of the named model, or of the active model, and the name to use in errors.
     fn find(&self, keys: &IdKeys, name: Option<&str>) -> Result<(RecordId, String), NodeError> {
         let found = match name {
-            Some(name) => Notarized::newest(&self.exchange.ledger)
+            Some(name) => LedgerState::newest(&self.exchange.ledger)
                 .and_then(|it| self.exchange.locate((&it, keys), RecordType::Model, name))
                 .map(|it| (it.record.id, name.into())),
             None => active_model(&self.exchange).map(|id| (id, id.to_string())),
@@ -240,19 +240,19 @@ impl Analytics {
         let keys = self.exchange.id_keys().await?;
         let (id, name) = self.find(&keys, request.model.as_deref())?;
         let loaded = self.models.load(id, &name).await?;
-        let most = MAX_EXPLAINED_NODES / loaded.model.overall().nodes();
-        if request.reasons > 0 && request.declarations.len() > most {
-            let message = format!("this model can explain at most {most} declarations at a time");
+        let limit = MAX_EXPLAINED_NODES / loaded.model.overall().nodes();
+        if request.reasons > 0 && request.declarations.len() > limit {
+            let message = format!("this model can explain at most {limit} declarations at a time");
             let hint = Some("Send fewer declarations, or do not request reasons.".into());
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
-        let lineage = self.patiently(self.lineages.of(loaded.record.id)).await;
-        let turn = timeout(WAIT, self.turns.clone().acquire_owned()).await;
+        let lineage = self.wait_for_loading(self.lineages.of(loaded.record.id)).await;
+        let turn = timeout(WAIT, self.scoring_slots.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
-        let (rates, tables) = self.patiently(self.current_rates()).await?;
-        let (since_training, mut warnings) = self.known_verdict(&loaded, &Stamp::of(&rates));
+        let (rates, tables) = self.wait_for_loading(self.current_rates()).await?;
+        let (since_training, mut warnings) = self.known_verdict(&loaded, &RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
         let model = loaded.clone();
         let is_active = request.model.is_none()
@@ -261,7 +261,7 @@ impl Analytics {
         let waiting = Arc::new(());
         let client = Arc::downgrade(&waiting);
         let (scores, results, health) = owner::blocking(move || {
-            let _turn = turn;
+            let _guard = turn;
             let scorer = rates.history.scorer(&model.model, &member);
             let score = |text: &String| {
                 let declaration = read_declaration(text.as_bytes())?;
@@ -312,7 +312,7 @@ impl Analytics {
 }
 
 fn active_model(exchange: &Exchange) -> Result<RecordId, NodeError> {
-    Notarized::newest(&exchange.ledger)?.active_model(&exchange.member)?.ok_or_else(|| {
+    LedgerState::newest(&exchange.ledger)?.active_model(&exchange.member)?.ok_or_else(|| {
         NodeError::new(codes::NO_ACTIVE_MODEL, format!("{} has no active model", exchange.member))
     })
 }
@@ -337,23 +337,26 @@ impl AnalyticsPort for Analytics {
     fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let model = self.models.tested(id, &id.to_string()).await?;
-            if let Tested::External(it) = model.clone() {
-                let turn = self.turn_of_manifests().await?;
+            let model = self.models.evaluable(id, &id.to_string()).await?;
+            if let EvaluableModel::External(it) = model.clone() {
+                let turn = self.lock_manifests().await?;
                 let manifest =
                     self.models.file(&it.record, &it.card.manifest, MAX_MANIFEST_BYTES).await?;
                 let exchange = self.exchange.clone();
                 let check = move || (external::health(&exchange, &it.card, &manifest), turn).0;
                 let health = owner::blocking(check).await?;
-                let stamp = Stamp::of(&self.patiently(self.current_rates()).await?.0);
-                return Ok(answers::health(health, self.verdict(&model, &stamp).await));
+                let rates_version =
+                    RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
+                return Ok(answers::health(health, self.verdict(&model, &rates_version).await));
             }
             let (lineage, (rates, _)) = self
-                .patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
+                .wait_for_loading(async {
+                    Ok((self.lineages.of(id).await?, self.current_rates().await?))
+                })
                 .await?;
-            let (stamp, health) =
-                owner::blocking(move || (Stamp::of(&rates), lineage.health(&rates))).await;
-            Ok(answers::health(health, self.verdict(&model, &stamp).await))
+            let (rates_version, health) =
+                owner::blocking(move || (RatesVersion::of(&rates), lineage.health(&rates))).await;
+            Ok(answers::health(health, self.verdict(&model, &rates_version).await))
         })
     }
 
@@ -364,7 +367,7 @@ impl AnalyticsPort for Analytics {
     fn tables(&self) -> PortFuture<'_, Value> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let loaded = self.patiently(self.tables.current()).await?;
+            let loaded = self.wait_for_loading(self.tables.current()).await?;
             serde_json::to_value(&loaded.tables).map_err(|error| internal(&error.into()))
         })
     }
@@ -394,7 +397,7 @@ impl AnalyticsPort for Analytics {
             // Schema validation refuses a card that cannot be parsed.
             let Ok(AnyCard::External(card)) = AnyCard::read(&card) else { return Ok(()) };
             self.exchange.check_caught_up().await?;
-            let turn = self.turn_of_manifests().await?;
+            let turn = self.lock_manifests().await?;
             let exchange = self.exchange.clone();
             owner::blocking(move || (external::check(&exchange, &card), turn).0).await
         })

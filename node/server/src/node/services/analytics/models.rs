@@ -16,19 +16,19 @@ use precinto_protocol::{
     records::RecordId,
 };
 use precinto_records::RecordType;
-use tokio::sync::Mutex as Turn;
+use tokio::sync::Mutex as AsyncMutex;
 
-use super::external::Registered;
+use super::external::ExternalModel;
 use crate::node::{
     owner,
-    services::{exchange::Exchange, ledger_state::Notarized},
+    services::{exchange::Exchange, ledger_state::LedgerState},
 };
 
 /// Number of models kept in memory: the active one, and a few that are being compared with it.
-const CACHED: usize = 4;
+const MAX_CACHED: usize = 4;
 
 /// A model that is ready to score.
-pub(super) struct Loaded {
+pub(super) struct LoadedModel {
     /// Commitment of the model's card.
     pub(super) commitment: Hash,
     pub(super) record: RecordRef,
@@ -38,24 +38,24 @@ pub(super) struct Loaded {
 
 /// A model that the node can evaluate.
 #[derive(Clone)]
-pub(super) enum Tested {
-    BuiltIn(Arc<Loaded>),
-    External(Arc<Registered>),
+pub(super) enum EvaluableModel {
+    BuiltIn(Arc<LoadedModel>),
+    External(Arc<ExternalModel>),
 }
 
-impl Tested {
+impl EvaluableModel {
     /// Returns the commitment of the model's card.
     pub(super) fn commitment(&self) -> Hash {
         match self {
-            Tested::BuiltIn(it) => it.commitment,
-            Tested::External(it) => it.commitment,
+            EvaluableModel::BuiltIn(it) => it.commitment,
+            EvaluableModel::External(it) => it.commitment,
         }
     }
 
     pub(super) fn name(&self) -> &str {
         match self {
-            Tested::BuiltIn(it) => &it.card.reference,
-            Tested::External(it) => &it.card.reference,
+            EvaluableModel::BuiltIn(it) => &it.card.reference,
+            EvaluableModel::External(it) => &it.card.reference,
         }
     }
 }
@@ -63,14 +63,14 @@ impl Tested {
 pub(super) struct Models {
     exchange: Arc<Exchange>,
     /// The loaded models, the most recently loaded first.
-    cache: Mutex<VecDeque<Arc<Loaded>>>,
+    cache: Mutex<VecDeque<Arc<LoadedModel>>>,
     /// Held while a file is read, so that concurrent requests do not multiply memory use.
-    turn: Arc<Turn<()>>,
+    load_lock: Arc<AsyncMutex<()>>,
 }
 
 impl Models {
     pub(super) fn new(exchange: Arc<Exchange>) -> Models {
-        Models { exchange, cache: Mutex::default(), turn: Arc::default() }
+        Models { exchange, cache: Mutex::default(), load_lock: Arc::default() }
     }
 
     /// Returns a model's record and the commitment of its card, unless the model is withdrawn.
@@ -78,7 +78,7 @@ impl Models {
     pub(super) fn locate(&self, id: RecordId, name: &str) -> Result<(RecordRef, Hash), NodeError> {
         let owner = self.exchange.member.clone();
         let record = RecordRef { owner, record_type: RecordType::Model, id };
-        let version = Notarized::newest(&self.exchange.ledger)?.version(&record)?;
+        let version = LedgerState::newest(&self.exchange.ledger)?.version(&record)?;
         let version = version.filter(|it| it.withdrawn.is_none()).ok_or_else(|| {
             let message = format!("{} has no model {name:?}, or has withdrawn it", record.owner);
             NodeError::new(codes::UNKNOWN_MODEL, message)
@@ -91,13 +91,13 @@ impl Models {
         self: &Arc<Self>,
         id: RecordId,
         name: &str,
-    ) -> Result<Arc<Loaded>, NodeError> {
+    ) -> Result<Arc<LoadedModel>, NodeError> {
         let (record, commitment) = self.locate(id, name)?;
         let cached = || self.cache.lock().iter().find(|it| it.commitment == commitment).cloned();
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
-        let turn = self.turn.clone().lock_owned().await;
+        let load_lock = self.load_lock.clone().lock_owned().await;
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
@@ -105,11 +105,11 @@ impl Models {
         // would restart it again and again.
         let this = self.clone();
         let loading = tokio::spawn(async move {
-            let _turn = turn;
+            let _guard = load_lock;
             let loaded = Arc::new(this.read(record, commitment).await?);
             let mut cache = this.cache.lock();
             cache.push_front(loaded.clone());
-            cache.truncate(CACHED);
+            cache.truncate(MAX_CACHED);
             Ok(loaded)
         });
         loading.await.map_err(|error| {
@@ -117,7 +117,7 @@ impl Models {
         })?
     }
 
-    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<Loaded, NodeError> {
+    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<LoadedModel, NodeError> {
         let refuse = |name: &str, kind: &str, hint: &str| {
             let message =
                 format!("model {name} is {kind}: it cannot score declarations or be activated");
@@ -155,7 +155,7 @@ impl Models {
             );
             return Err(invalid(&record, &problem));
         }
-        Ok(Loaded { commitment, record, card, model })
+        Ok(LoadedModel { commitment, record, card, model })
     }
 
     /// Returns the card of a model.
@@ -174,19 +174,19 @@ impl Models {
     }
 
     /// Returns a built-in or an external model that is not withdrawn. Error messages use `name`.
-    pub(super) async fn tested(
+    pub(super) async fn evaluable(
         self: &Arc<Self>,
         id: RecordId,
         name: &str,
-    ) -> Result<Tested, NodeError> {
+    ) -> Result<EvaluableModel, NodeError> {
         let (record, commitment) = self.locate(id, name)?;
         let AnyCard::External(card) = self.card(&record, &commitment)? else {
-            return self.load(id, name).await.map(Tested::BuiltIn);
+            return self.load(id, name).await.map(EvaluableModel::BuiltIn);
         };
-        let first = Notarized::newest(&self.exchange.ledger)?.numbered(&record, 1)?;
+        let first = LedgerState::newest(&self.exchange.ledger)?.version_by_number(&record, 1)?;
         let registered_ms =
             first.ok_or_else(|| invalid(&record, &"it has no first version"))?.0.recorded_ms;
-        Ok(Tested::External(Arc::new(Registered {
+        Ok(EvaluableModel::External(Arc::new(ExternalModel {
             commitment,
             record,
             card: *card,
@@ -194,15 +194,15 @@ impl Models {
         })))
     }
 
-    /// Returns a file that a card lists, if it has at most `most` bytes.
+    /// Returns a file that a card lists, if it has at most `limit` bytes.
     pub(super) async fn file(
         &self,
         record: &RecordRef,
         listed: &File,
-        most: u64,
+        limit: u64,
     ) -> Result<Vec<u8>, NodeError> {
-        if listed.bytes > most {
-            return Err(invalid(record, &format!("a file of the model exceeds {most} bytes")));
+        if listed.bytes > limit {
+            return Err(invalid(record, &format!("a file of the model exceeds {limit} bytes")));
         }
         let digest: Hash = listed.sha256.parse().map_err(|error| invalid(record, &error))?;
         let mut file = Vec::with_capacity(listed.bytes as usize);

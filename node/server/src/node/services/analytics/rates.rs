@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::results::training_basis;
 use crate::node::services::{
-    exchange::{Agreed, Basis, Exchange},
+    exchange::{AgreementView, Basis, Exchange},
     projection::Projection,
     search::Counters,
 };
@@ -31,7 +31,7 @@ impl Projection for Rates {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         Ok(training_basis(exchange, agreed, version)?.filter(|it| !it.findings_only()))

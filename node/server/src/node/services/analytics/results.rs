@@ -6,7 +6,7 @@ use precinto_records::{Facts, RecordType};
 
 use crate::node::services::{
     cursor::RecordKey,
-    exchange::{Agreed, Basis, Exchange},
+    exchange::{AgreementView, Basis, Exchange},
 };
 
 /// Maximum number of records that one page examines, usable or not.
@@ -18,14 +18,14 @@ const MAX_PAGE_BYTES: usize = 8 * 1024 * 1024;
 /// Returns the basis for training on the newest version of a control result, if there is one now.
 pub(super) fn training_basis<'a>(
     exchange: &Exchange,
-    agreed: &'a Agreed,
+    agreed: &'a AgreementView,
     version: &Version<Facts>,
 ) -> Result<Option<Basis<'a>>, NodeError> {
     exchange.rate_basis(agreed, version, Some(Purpose::RiskModels))
 }
 
 pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsPage, NodeError> {
-    let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
+    let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
     let after: Option<RecordKey> = query.after.as_deref().map(str::parse).transpose()?;
     let mut page = ResultsPage { results: Vec::new(), next: None };
     let mut examined = 0;
@@ -48,7 +48,7 @@ pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsP
 
 fn usable(
     exchange: &Exchange,
-    agreed: &Agreed,
+    agreed: &AgreementView,
     version: Version<Facts>,
     outline: bool,
 ) -> Result<Option<TrainingResult>, NodeError> {

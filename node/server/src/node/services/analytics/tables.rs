@@ -26,7 +26,7 @@ use crate::{
         owner,
         port::internal,
         services::{
-            exchange::Exchange, ledger_state::Notarized, records::tables::read, search::Indexes,
+            exchange::Exchange, ledger_state::LedgerState, records::tables::read, search::Indexes,
         },
     },
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
@@ -46,7 +46,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// The tables in two formats: as the API serves them, and as scoring uses them.
 #[derive(Default)]
-pub(super) struct Loaded {
+pub(super) struct LoadedTables {
     pub(super) tables: PublishedTables,
     pub(super) references: Arc<References>,
 }
@@ -55,14 +55,14 @@ pub(super) struct Tables {
     exchange: Arc<Exchange>,
     indexes: Arc<Indexes>,
     lookup_key: Zeroizing<[u8; 32]>,
-    known: Mutex<Known>,
+    known: Mutex<TableState>,
 }
 
 #[derive(Default)]
-struct Known {
+struct TableState {
     /// The tables on the ledger, with the times of their last changes.
     listed: Vec<Table>,
-    loaded: Arc<Loaded>,
+    loaded: Arc<LoadedTables>,
     /// The aliases of `loaded`.
     links: Arc<Links>,
     /// The time of the next attempt, if a file was missing.
@@ -83,7 +83,7 @@ impl Tables {
 
     /// Returns the currently published tables, and the aliases in force. Returns the same `Arc`
     /// until they change.
-    pub(super) async fn current(&self) -> Result<Arc<Loaded>, NodeError> {
+    pub(super) async fn current(&self) -> Result<Arc<LoadedTables>, NodeError> {
         let mut known = self.known.lock().await;
         let links = self.indexes.links(&self.lookup_key).await?;
         let tables = self.reload(&mut known).await?.filter(|it| *it != known.loaded.tables);
@@ -95,7 +95,7 @@ impl Tables {
             let references = References::new(&tables).with_aliases(move |scheme, identifier| {
                 aliases.firm(scheme, identifier, &|scheme, it| lookup_tag(&key, scheme, it))
             });
-            known.loaded = Arc::new(Loaded { references: Arc::new(references), tables });
+            known.loaded = Arc::new(LoadedTables { references: Arc::new(references), tables });
         }
         // Keep the newest pointer, so that the next comparison can skip the contents.
         known.links = links;
@@ -104,8 +104,8 @@ impl Tables {
 
     /// Reads the tables, unless the ledger's list is unchanged and no retry is due. A cancelled
     /// call keeps the files that it has decoded.
-    async fn reload(&self, known: &mut Known) -> Result<Option<PublishedTables>, NodeError> {
-        let ledger = Notarized::newest(&self.exchange.ledger)?;
+    async fn reload(&self, known: &mut TableState) -> Result<Option<PublishedTables>, NodeError> {
+        let ledger = LedgerState::newest(&self.exchange.ledger)?;
         let mut listed = ledger.tables(&self.exchange.member)?;
         listed.extend(ledger.tables(COMMON)?);
         listed.retain(|it| is_exchange_rates(it) || editions(it).is_some());
@@ -198,7 +198,7 @@ type Version = (TableVersion, Option<[u16; 2]>);
 
 /// Returns the versions to load. If two tables have the same name, uses the first that has a
 /// version.
-fn versions(ledger: &Notarized, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
+fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
     let mut all: Vec<Version> = Vec::new();
     for table in tables {
         if all.iter().any(|it| it.0.name == table.name) {

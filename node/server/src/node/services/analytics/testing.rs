@@ -16,8 +16,8 @@ use serde_json::Value;
 
 use super::{
     Analytics, WAIT,
-    evaluations::{Latest, Need, Outcome, Question, Stamp},
-    models::{Loaded, Tested},
+    evaluations::{EvaluationJob, Freshness, LatestOutcome, Outcome, RatesVersion},
+    models::{EvaluableModel, LoadedModel},
 };
 use crate::{
     evaluating,
@@ -28,32 +28,32 @@ use crate::{
 const VERDICT_WAIT: Duration = Duration::from_secs(5);
 
 /// A verdict with its warnings.
-pub(super) type Judged = (ModelStanding, Vec<Warning>);
+pub(super) type VerdictReport = (ModelStanding, Vec<Warning>);
 
 impl Analytics {
     /// Runs the queued evaluations, one at a time.
     pub(super) async fn evaluate_forever(self: Arc<Self>) {
         loop {
-            let question = self.evaluations.next().await;
+            let job = self.evaluations.next().await;
             let started = Instant::now();
-            let mut stamp = None;
-            let outcome = self.run(&question, &mut stamp).await;
+            let mut rates_version = None;
+            let outcome = self.run(&job, &mut rates_version).await;
             if let Err(error) = &outcome {
-                tracing::warn!(model = question.models[0].name(), %error, "failed to evaluate a model");
+                tracing::warn!(model = job.models[0].name(), %error, "failed to evaluate a model");
             }
-            self.evaluations.finish(&question, started, stamp, outcome);
+            self.evaluations.finish(&job, started, rates_version, outcome);
         }
     }
 
-    async fn run(&self, question: &Question, stamp: &mut Option<Stamp>) -> Outcome {
+    async fn run(&self, job: &EvaluationJob, rates_version: &mut Option<RatesVersion>) -> Outcome {
         let mut models = Vec::new();
-        for it in &question.models {
+        for it in &job.models {
             models.push(self.describe(it).await?);
         }
         let (rates, tables) = self.current_rates().await?;
-        *stamp = Some(Stamp::of(&rates));
+        *rates_version = Some(RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
-        let period = question.period;
+        let period = job.period;
         let today =
             Date::of_ms(std::time::UNIX_EPOCH.elapsed().map_or(0, |it| it.as_millis() as u64));
         let assign = move || {
@@ -68,14 +68,14 @@ impl Analytics {
     }
 
     /// Returns the model's file (empty for an external model) and its description for a review.
-    async fn describe(&self, model: &Tested) -> Result<(Vec<u8>, Described), NodeError> {
+    async fn describe(&self, model: &EvaluableModel) -> Result<(Vec<u8>, Described), NodeError> {
         match model {
-            Tested::BuiltIn(it) => {
+            EvaluableModel::BuiltIn(it) => {
                 let file =
                     self.models.file(&it.record, &it.card.file, MAX_MODEL_BYTES as u64).await?;
                 Ok((file, Described::BuiltIn(Box::new(it.card.clone()))))
             }
-            Tested::External(it) => {
+            EvaluableModel::External(it) => {
                 let lineage = self.lineages.of(it.record.id).await?;
                 let (rates, _) = self.current_rates().await?;
                 let unseen_from =
@@ -96,31 +96,50 @@ impl Analytics {
         let mut models = Vec::new();
         for name in [query.model.as_deref()].into_iter().chain(query.against.as_deref().map(Some)) {
             let (id, name) = self.find(&keys, name)?;
-            models.push(self.models.tested(id, &name).await?);
+            models.push(self.models.evaluable(id, &name).await?);
         }
-        let question = Question { models, period: Period { from: query.from, until: query.until } };
-        let stamp = Stamp::of(&self.patiently(self.current_rates()).await?.0);
-        let review =
-            self.evaluations.awaited(&question, (Need::Figures, &stamp), WAIT).await.figures()?;
+        let job = EvaluationJob { models, period: Period { from: query.from, until: query.until } };
+        let rates_version = RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
+        let review = self
+            .evaluations
+            .wait_for_current(&job, (Freshness::Metrics, &rates_version), WAIT)
+            .await
+            .into_current()?;
         serde_json::to_value(&*review).map_err(|error| internal(&error.into()))
     }
 
     /// Returns the latest verdict without waiting.
-    pub(super) fn known_verdict(&self, model: &Arc<Loaded>, stamp: &Stamp) -> Judged {
-        let model = &Tested::BuiltIn(model.clone());
-        judged(model, self.evaluations.latest(&since_training(model), Need::Background, stamp))
+    pub(super) fn known_verdict(
+        &self,
+        model: &Arc<LoadedModel>,
+        rates_version: &RatesVersion,
+    ) -> VerdictReport {
+        let model = &EvaluableModel::BuiltIn(model.clone());
+        verdict_report(
+            model,
+            self.evaluations.latest(&since_training(model), Freshness::Background, rates_version),
+        )
     }
 
     /// Waits briefly for a current verdict. The wait is shorter while other evaluations are running
     /// or queued, because a list of models waits once for each model.
-    pub(super) async fn verdict(&self, model: &Tested, stamp: &Stamp) -> Judged {
-        let patience = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
-        let question = since_training(model);
-        judged(model, self.evaluations.awaited(&question, (Need::Verdict, stamp), patience).await)
+    pub(super) async fn verdict(
+        &self,
+        model: &EvaluableModel,
+        rates_version: &RatesVersion,
+    ) -> VerdictReport {
+        let max_wait = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
+        let job = since_training(model);
+        verdict_report(
+            model,
+            self.evaluations
+                .wait_for_current(&job, (Freshness::Verdict, rates_version), max_wait)
+                .await,
+        )
     }
 
     /// Adds scores of the active model to those that the metrics describe.
-    pub(super) fn observe(&self, active: &Loaded, scores: &[&Score]) {
+    pub(super) fn observe(&self, active: &LoadedModel, scores: &[&Score]) {
         let mut observed = self.observed.lock();
         if observed.0 != Some(active.commitment) {
             *observed = (Some(active.commitment), Observed::default());
@@ -132,11 +151,11 @@ impl Analytics {
     }
 
     /// Updates the metrics of the active model, and keeps its verdict current.
-    pub(super) fn watch(&self, active: Option<(&Arc<Loaded>, &Stamp)>) {
+    pub(super) fn watch(&self, active: Option<(&Arc<LoadedModel>, &RatesVersion)>) {
         let mut warnings = Vec::new();
         let mut shares = Vec::new();
-        if let Some((active, stamp)) = active {
-            warnings = self.known_verdict(active, stamp).1;
+        if let Some((active, rates_version)) = active {
+            warnings = self.known_verdict(active, rates_version).1;
             let observed = self.observed.lock();
             if observed.0 == Some(active.commitment) {
                 warnings.extend(observed.1.warnings(&active.model));
@@ -148,16 +167,19 @@ impl Analytics {
     }
 }
 
-fn since_training(model: &Tested) -> Question {
-    Question { models: vec![model.clone()], period: Period::default() }
+fn since_training(model: &EvaluableModel) -> EvaluationJob {
+    EvaluationJob { models: vec![model.clone()], period: Period::default() }
 }
 
 /// Builds the verdict and its warnings from the latest outcome. The warnings of an outdated verdict
 /// apply until the next verdict.
-fn judged(model: &Tested, Latest { outcome, is_current }: Latest) -> Judged {
+fn verdict_report(
+    model: &EvaluableModel,
+    LatestOutcome { outcome, is_current }: LatestOutcome,
+) -> VerdictReport {
     let judgement = outcome.as_ref().and_then(|it| Some(&it.as_ref().ok()?.models[0].judgement));
     let mut warnings = judgement.map_or_else(Vec::new, |it| it.warnings.clone());
-    if let Tested::BuiltIn(model) = model
+    if let EvaluableModel::BuiltIn(model) = model
         && judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases)
     {
         warnings.extend(model.card.evaluation.as_ref().and_then(|it| it.weakness()));

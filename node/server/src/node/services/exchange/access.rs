@@ -16,7 +16,9 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Agreed, Basis, Exchange, Subject, alerts::ALERT_PURPOSES, state::Held, vault_error};
+use super::{
+    AgreementView, Basis, Exchange, Subject, alerts::ALERT_PURPOSES, state::CopyTerms, vault_error,
+};
 use crate::node::{
     health::clock::wall_clock_ms,
     services::ledger_state::{can_have_photos, shares_photos},
@@ -48,13 +50,13 @@ pub(in crate::node) struct Access {
 
 impl Exchange {
     /// Returns the terms for reading a partner's copy that `grants` cover and that lacks the fields
-    /// `lacking`. `None` means that the read is refused.
+    /// `absent`. `None` means that the read is refused.
     fn terms<'a>(
         &self,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         Subject { record_type, version, newest }: Subject<'_>,
         mut grants: Vec<Grant<'a>>,
-        lacking: &[String],
+        absent: &[String],
         purpose: Option<Purpose>,
     ) -> Result<Option<Terms<'a>>, NodeError> {
         let agreements = agreed.agreements.of(version);
@@ -76,9 +78,8 @@ impl Exchange {
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
             Basis::among(&[Grant { agreement, share }], None)
         });
-        let is_hidden = |field| {
-            lacking.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
-        };
+        let is_hidden =
+            |field| absent.contains(field) || basis.is_some_and(|it| it.withheld().contains(field));
         grants.retain(|it| it.share.withheld.iter().all(is_hidden));
         Ok(Some(Terms { basis, grants }))
     }
@@ -86,13 +87,13 @@ impl Exchange {
     /// Returns the readable part of a version's copy, for one purpose or for any.
     pub(in crate::node) fn access(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         subject @ Subject { record_type, version, .. }: Subject<'_>,
         mut entry: Entry,
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
-        let Held { state, mut grants, mut ends_ms } =
-            agreed.held(&self.member, subject, Some(&entry))?;
+        let CopyTerms { state, mut grants, mut ends_ms } =
+            agreed.copy_terms(&self.member, subject, Some(&entry))?;
         let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
         // Check the owner too, because any member can notarize the commitment of another member's
         // record.
@@ -104,8 +105,9 @@ impl Exchange {
         }
         self.check_owner(&version.member)?;
         if purpose.is_none() && can_have_photos(version) {
-            let together = agreed.together(&self.member, version)?;
-            grants = agreed.ledger.grants(together, &self.member, record_type, version)?;
+            let combined_agreements = agreed.combined_agreements(&self.member, version)?;
+            grants =
+                agreed.ledger.grants(combined_agreements, &self.member, record_type, version)?;
         }
         let Some(terms) = self.terms(agreed, subject, grants, &entry.withheld, purpose)? else {
             return Ok(None);
@@ -144,7 +146,7 @@ impl Exchange {
         }
         // The ledger and the vault are faster to read in key order.
         records.sort_unstable();
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let mut read = Vec::new();
         for record in records {
             let mut purposes = Vec::new();
@@ -153,19 +155,21 @@ impl Exchange {
                 if reader.alerts {
                     version = self.last_for_alerts(&agreed, version)?;
                 }
-                let of = (record.record_type, &version);
+                let versioned = (record.record_type, &version);
                 let agreements = match content {
-                    Content::Document => agreed.together(&self.member, &version)?,
+                    Content::Document => agreed.combined_agreements(&self.member, &version)?,
                     Content::Attachment => agreed.agreements.of(&version),
                 };
                 let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
                 let withholds = shares.any(|it| !it.withheld.is_empty());
-                let lacking = withholds.then(|| self.vault.withheld(&version.commitment));
-                let lacking = lacking.transpose().map_err(vault_error)?.unwrap_or_default();
-                let mut grants = agreed.ledger.grants(agreements, &self.member, of.0, of.1)?;
+                let absent = withholds.then(|| self.vault.withheld(&version.commitment));
+                let absent = absent.transpose().map_err(vault_error)?.unwrap_or_default();
+                let mut grants =
+                    agreed.ledger.grants(agreements, &self.member, versioned.0, versioned.1)?;
                 grants.retain(|it| content == Content::Document || shares_photos(it));
-                let terms =
-                    |purpose| self.terms(&agreed, of.into(), grants.clone(), &lacking, purpose);
+                let terms = |purpose| {
+                    self.terms(&agreed, versioned.into(), grants.clone(), &absent, purpose)
+                };
                 if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)
                     && terms(reader.purpose)?.is_none()
                 {
@@ -180,7 +184,7 @@ impl Exchange {
                 } else if let Some(purpose) = reader.purpose
                     && terms(reader.purpose)?.is_some()
                     && (content == Content::Document
-                        || self.shares_files_for(&agreed, of, purpose)?)
+                        || self.shares_files_for(&agreed, versioned, purpose)?)
                 {
                     purposes.push(purpose);
                     // An empty list of roles marks a read for training; see `Reads::training`.
@@ -194,14 +198,14 @@ impl Exchange {
             let RecordRef { owner, record_type, id } = record;
             read.push((owner, Reads { record_type, id, content, roles, purposes, count: 1 }));
         }
-        self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
+        self.vault.record_reads(&read, wall_clock_ms()).map_err(vault_error)
     }
 
     /// Whether every readable file of a record is shared for a purpose. A download is not limited
     /// to one purpose.
     fn shares_files_for(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         record: (RecordType, &Version<Facts>),
         purpose: Purpose,
     ) -> Result<bool, NodeError> {

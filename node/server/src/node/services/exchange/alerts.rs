@@ -15,7 +15,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType};
 use serde_json::Value;
 
-use super::{Agreed, Basis, Exchange, Subject};
+use super::{AgreementView, Basis, Exchange, Subject};
 use crate::node::{health::clock::wall_clock_ms, port::internal};
 
 /// The purposes that permit alerts, sorted.
@@ -35,7 +35,7 @@ impl Exchange {
     /// now.
     pub(in crate::node) fn alert_basis<'a>(
         &self,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         self.basis_by(agreed, (RecordType::ControlResult, version), for_alerts)
@@ -45,13 +45,13 @@ impl Exchange {
     /// replaced or withdrawn, because an alert also reports findings that no longer hold.
     pub(in crate::node) fn alert_document(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         version: &Version<Facts>,
         newest: &Version<Facts>,
     ) -> Result<Option<AlertDocument>, NodeError> {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
-        let held = agreed.held(&self.member, subject, Some(&copy))?;
+        let held = agreed.copy_terms(&self.member, subject, Some(&copy))?;
         let (basis, copy) = match for_alerts(&held.grants) {
             Some(basis) => (Some(basis), held.state.is_readable().then_some(copy)),
             // The end of an agreement must not hide which firm a retracted finding named. The alert
@@ -74,21 +74,21 @@ impl Exchange {
     /// in force.
     pub(in crate::node) fn former_alert_basis<'a>(
         &self,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Option<Basis<'a>> {
         let record_type = RecordType::ControlResult;
         let facts = Some(version.facts.scope(version.recorded_ms));
-        let asked = Asked { owner: &version.member, receiver: &self.member, record_type, facts };
+        let query = Asked { owner: &version.member, receiver: &self.member, record_type, facts };
         let all = agreed.agreements.of(version);
         all.iter().filter(|it| permits_alerts(it)).find_map(|agreement| {
-            let signed_ms = agreement.party(asked.owner)?.signed_ms?;
-            let signed_ms = signed_ms.max(agreement.party(asked.receiver)?.signed_ms?);
+            let signed_ms = agreement.party(query.owner)?.signed_ms?;
+            let signed_ms = signed_ms.max(agreement.party(query.receiver)?.signed_ms?);
             let began_ms = signed_ms.max(agreement.terms.valid_from.start_ms());
             let first_ms = began_ms.max(version.recorded_ms);
             let has_begun = agreement.terms.valid_from.start_ms() <= wall_clock_ms();
             let then = as_at(all, first_ms);
-            let mut grants = covering(&then, &asked, first_ms).into_iter();
+            let mut grants = covering(&then, &query, first_ms).into_iter();
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
             (has_begun && grants.any(|it| it.agreement.id == agreement.id))
                 .then(|| Basis::under(Grant { agreement, share }))
@@ -99,7 +99,7 @@ impl Exchange {
     /// the newest.
     pub(super) fn last_for_alerts(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         newest: Version<Facts>,
     ) -> Result<Version<Facts>, NodeError> {
         let record_type = RecordType::ControlResult;
@@ -118,18 +118,18 @@ impl Exchange {
 
     /// Returns the partners whose control results cannot raise an alert on a firm, because their
     /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
-    pub(in crate::node) fn without_alerts(&self, agreed: &Agreed) -> Vec<MemberId> {
+    pub(in crate::node) fn without_alerts(&self, agreed: &AgreementView) -> Vec<MemberId> {
         let is_without = |owner: &&MemberId| {
             let receiver = &*self.member;
             let record_type = RecordType::ControlResult;
-            let asked = Asked { owner, receiver, record_type, facts: None };
+            let query = Asked { owner, receiver, record_type, facts: None };
             let now_ms = wall_clock_ms();
-            let delivering = match granted(&agreed.agreements, &asked, now_ms) {
+            let delivering = match granted(&agreed.agreements, &query, now_ms) {
                 Ok(grant) => grant,
                 Err(obstacle) => return obstacle == Obstacle::Suspended,
             };
             let permitting =
-                for_alerts(&covering(&agreed.agreements, &asked, now_ms)).and_then(|it| it.grant);
+                for_alerts(&covering(&agreed.agreements, &query, now_ms)).and_then(|it| it.grant);
             permitting.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivering)
         };
         let parties = agreed.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);

@@ -6,7 +6,7 @@ use precinto_protocol::{agreements::RecordRef, outcome::Event};
 use precinto_records::{contract, encode_version};
 
 use super::{Exchange, vault_error};
-use crate::node::services::ledger_state::Notarized;
+use crate::node::services::ledger_state::LedgerState;
 
 impl Exchange {
     /// Returns at most `limit` of the `<contract>.received` events, starting at the cursor `from`.
@@ -16,7 +16,7 @@ impl Exchange {
         from: Cursor,
         limit: usize,
     ) -> Result<Vec<EventView>, NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         let first = first_number(from, self.vault.newest_arrival());
         let arrivals = self.vault.arrivals(first, limit).map_err(vault_error)?;
         let mut events = Vec::with_capacity(arrivals.len());
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_in_a_vault_that_was_lost_is_before_all_that_came_since() {
+    fn a_cursor_from_a_lost_vault_restarts_at_the_first_arrival() {
         let first = |height, index| first_number(Cursor { height, index }, 7);
         assert_eq!([first(0, 0), first(7, 0), first(7, 1), first(8, 0)], [0, 7, 8, 8]);
         assert_eq!([first(8, 1), first(5_000, 0), first(u64::MAX, 1)], [0, 0, 0]);

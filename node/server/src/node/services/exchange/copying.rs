@@ -18,17 +18,17 @@ use super::{Exchange, vault_error};
 use crate::node::owner;
 
 /// Pause before a file that could not be fetched is requested again.
-const AGAIN: Duration = Duration::from_secs(60);
+const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
 /// Pause after a scan of the vault, as a multiple of the scan's duration. A scan takes seconds with
 /// a million files.
-const REST: u32 = 9;
+const PAUSE_FACTOR: u32 = 9;
 
 /// Number of missing files to copy before the scan continues.
-const FILES: usize = 100;
+const BATCH_SIZE: usize = 100;
 
 /// A missing file, and the record that refers to it.
-struct Lacking {
+struct MissingFile {
     reference: Reference,
     record: RecordRef,
 }
@@ -36,12 +36,12 @@ struct Lacking {
 /// Copies missing files, for the life of the node.
 pub(super) async fn copy(exchange: Arc<Exchange>) {
     loop {
-        let (looked, has_all) = exchange.copy_files().await;
-        sleep(looked * REST).await;
-        let news = exchange.own_arrived.notified();
+        let (scan_time, has_all) = exchange.copy_files().await;
+        sleep(scan_time * PAUSE_FACTOR).await;
+        let arrival = exchange.own_arrived.notified();
         match has_all {
-            true => news.await,
-            false => drop(timeout(AGAIN, news).await),
+            true => arrival.await,
+            false => drop(timeout(REPEAT_AFTER, arrival).await),
         }
     }
 }
@@ -50,22 +50,22 @@ impl Exchange {
     /// Copies the missing files one by one. Returns the time spent on finding them, and whether no
     /// file is left to retry.
     async fn copy_files(self: &Arc<Self>) -> (Duration, bool) {
-        let mut looked = Duration::ZERO;
+        let mut scan_time = Duration::ZERO;
         let mut has_all = true;
         let mut after = (Hash::ZERO, Hash::ZERO);
         loop {
             let this = self.clone();
             let start = Instant::now();
-            let lacking = owner::blocking(move || this.lacking_files(&after)).await;
-            looked += start.elapsed();
-            let lacking = lacking.unwrap_or_else(|error| {
+            let missing = owner::blocking(move || this.missing_files(&after)).await;
+            scan_time += start.elapsed();
+            let missing = missing.unwrap_or_else(|error| {
                 tracing::error!(%error, "failed to determine which files to copy");
                 has_all = false;
                 Vec::new()
             });
-            let Some(last) = lacking.last() else { return (looked, has_all) };
+            let Some(last) = missing.last() else { return (scan_time, has_all) };
             after = last.reference;
-            for it in lacking {
+            for it in missing {
                 match self.copy_file(&it).await {
                     Ok(()) => {}
                     // The record was withdrawn, or replaced by a version without this file.
@@ -84,22 +84,22 @@ impl Exchange {
     }
 
     /// Returns the next batch of missing files of own records.
-    fn lacking_files(&self, after: &Reference) -> Result<Vec<Lacking>, VaultError> {
-        let mut lacking = Vec::new();
+    fn missing_files(&self, after: &Reference) -> Result<Vec<MissingFile>, VaultError> {
+        let mut missing = Vec::new();
         for reference in self.vault.references(after) {
             let reference = reference?;
-            lacking.extend(self.lacking(reference));
-            if lacking.len() == FILES {
+            missing.extend(self.missing_file(reference));
+            if missing.len() == BATCH_SIZE {
                 break;
             }
         }
-        Ok(lacking)
+        Ok(missing)
     }
 
     /// Returns the file to copy for a reference, if the file is missing and the record is an own
     /// one. Returns `None` if the vault is damaged there: the damage is reported when a client
     /// reads it.
-    fn lacking(&self, reference: Reference) -> Option<Lacking> {
+    fn missing_file(&self, reference: Reference) -> Option<MissingFile> {
         let (file, commitment) = &reference;
         if self.vault.file(file).ok()?.is_some_and(|it| it.complete) {
             return None;
@@ -107,22 +107,22 @@ impl Exchange {
         let entry = self.vault.get(commitment).ok()??;
         let record_type = entry.kind.parse().ok().filter(|it| NOTARIZED.contains(it))?;
         let record = RecordRef { owner: entry.member, record_type, id: entry.id };
-        (record.owner == self.member).then_some(Lacking { reference, record })
+        (record.owner == self.member).then_some(MissingFile { reference, record })
     }
 
     /// Copies a file chunk by chunk. No user has requested the file, so copying stops when disk
     /// space is low, to leave space for writes by this member's users.
-    async fn copy_file(self: &Arc<Self>, lacking: &Lacking) -> Result<(), NodeError> {
-        let file = lacking.reference.0;
+    async fn copy_file(self: &Arc<Self>, missing: &MissingFile) -> Result<(), NodeError> {
+        let file = missing.reference.0;
         loop {
             let this = self.clone();
-            let here = owner::blocking(move || this.vault.file(&file)).await;
-            let here = here.map_err(vault_error)?;
-            if here.is_some_and(|it| it.complete) {
+            let stored = owner::blocking(move || this.vault.file(&file)).await;
+            let stored = stored.map_err(vault_error)?;
+            if stored.is_some_and(|it| it.complete) {
                 return Ok(());
             }
-            self.check_spare_room()?;
-            self.chunk(lacking.record.clone(), file, here.map_or(0, |it| it.chunks)).await?;
+            self.check_spare_space()?;
+            self.chunk(missing.record.clone(), file, stored.map_or(0, |it| it.chunks)).await?;
         }
     }
 }

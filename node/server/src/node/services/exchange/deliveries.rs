@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use precinto_api::{Deliveries, NodeError, OutstandingErasures, Partner, UnerasedRecord};
-use precinto_exchange::Release;
+use precinto_exchange::DeliveryEntry;
 use precinto_protocol::{
     agreements::Grant,
     identity::MemberId,
@@ -14,15 +14,15 @@ use precinto_protocol::{
 };
 use precinto_records::{FILED, Facts, RecordType};
 
-use super::{Agreed, Exchange, holders::Erasures, vault_error};
+use super::{AgreementView, Exchange, holders::Erasures, vault_error};
 use crate::node::services::{
     cursor::RecordKey,
-    follower::{Again, Schedule, Tracker},
+    follower::{Recheck, Schedule, Tracker},
     record_map::RecordMap,
 };
 
 /// Maximum number of records per member that a report of outstanding erasures or of losses lists.
-pub(super) const LISTED: usize = 20;
+pub(super) const MAX_LISTED: usize = 20;
 
 /// The status of a record at one partner, under one agreement.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -77,13 +77,13 @@ impl Tracker for Counters {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (record_type, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
         for (at, version) in versions.iter().enumerate() {
             let end_ms = self.count(exchange, agreed, (record_type, version))?;
-            schedule.extend(end_ms.map(|it| (at, Again::At(it))));
+            schedule.extend(end_ms.map(|it| (at, Recheck::At(it))));
         }
         Ok(schedule)
     }
@@ -95,7 +95,7 @@ impl Counters {
     fn count(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
     ) -> Result<Option<u64>, NodeError> {
         let key = (record_type, version.id);
@@ -116,16 +116,16 @@ impl Counters {
                 records.remove(&key);
             }
             for holder in std::mem::take(&mut holders) {
-                if erasures.whole_ms(&agreed.ledger, &holder)?.is_some() {
+                if erasures.fully_erased_ms(&agreed.ledger, &holder)?.is_some() {
                     continue;
                 }
                 let replaced = erasures.replaced(&holder).filter(|it| it.destroyed_ms.is_none());
                 // A node that refused its copy has stored nothing.
-                let whole_ms = match state(Some(&holder)) {
+                let fully_erased_ms = match state(Some(&holder)) {
                     State::Refused => None,
                     _ => must_erase_since(agreed, version, &holder)?,
                 };
-                if let Some(since_ms) = whole_ms.or(replaced.map(|it| it.ordered_ms)) {
+                if let Some(since_ms) = fully_erased_ms.or(replaced.map(|it| it.ordered_ms)) {
                     self.unerased.entry(holder.member.clone()).or_default().insert(key, since_ms);
                 }
                 holders.push(holder);
@@ -134,7 +134,7 @@ impl Counters {
         let mut class = Vec::new();
         for (receiver, grant) in &grants {
             let (partner, state) = if is_own {
-                let is_current = |it: &&Release| {
+                let is_current = |it: &&DeliveryEntry| {
                     it.member == *receiver && it.record.commitment == version.commitment
                 };
                 // One verified copy at any of the partner's nodes is enough.
@@ -161,9 +161,9 @@ impl Counters {
 /// Returns the time at which the holder of a delivered copy became obliged to erase it; `None` if
 /// the holder may keep it.
 fn must_erase_since(
-    agreed: &Agreed,
+    agreed: &AgreementView,
     version: &Version<Facts>,
-    holder: &Release,
+    holder: &DeliveryEntry,
 ) -> Result<Option<u64>, NodeError> {
     if version.withdrawn == Some(WithdrawalReason::Rights) {
         return Ok(Some(version.recorded_ms));
@@ -171,7 +171,7 @@ fn must_erase_since(
     let agreement = agreed.agreements.iter().filter(|it| it.id == holder.agreement);
     let mut shares = agreement.flat_map(|it| &it.terms.shares);
     let share = shares.find(|it| it.record_type == holder.record.record_type);
-    if !agreed.bars_copy(&holder.member, version, share.map_or(&[], |it| &it.withheld))? {
+    if !agreed.forbids_copy(&holder.member, version, share.map_or(&[], |it| &it.withheld))? {
         return Ok(None);
     }
     agreed.ledger.lacks_consent_since(&agreed.agreements, &holder.member, version)
@@ -181,7 +181,7 @@ fn must_erase_since(
 /// with their grants.
 fn grants<'a>(
     exchange: &'a Exchange,
-    agreed: &'a Agreed,
+    agreed: &'a AgreementView,
     record_type: RecordType,
     version: &Version<Facts>,
 ) -> Result<Vec<(&'a str, Grant<'a>)>, NodeError> {
@@ -197,14 +197,14 @@ fn grants<'a>(
     receivers.dedup();
     let mut grants = Vec::new();
     for receiver in receivers {
-        let held = agreed.held(receiver, (record_type, version).into(), None)?;
+        let held = agreed.copy_terms(receiver, (record_type, version).into(), None)?;
         let grant = held.grants.into_iter().min_by_key(|it| it.share.withheld.len());
         grants.extend(grant.filter(|_| held.state.is_usable()).map(|grant| (receiver, grant)));
     }
     Ok(grants)
 }
 
-fn state(release: Option<&Release>) -> State {
+fn state(release: Option<&DeliveryEntry>) -> State {
     match release.map(|release| &release.answer) {
         Some(Some(answer)) if answer.fault.is_none() => State::Verified,
         Some(Some(_)) => State::Refused,
@@ -266,7 +266,7 @@ impl Counters {
         let report = |(member, records): (&MemberId, &BTreeMap<_, _>)| OutstandingErasures {
             member: member.clone(),
             count: records.len() as u64,
-            records: records.iter().take(LISTED).map(record).collect(),
+            records: records.iter().take(MAX_LISTED).map(record).collect(),
         };
         partners.map(report).collect()
     }

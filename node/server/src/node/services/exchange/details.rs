@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::Agreed;
+use super::AgreementView;
 
 /// Owner, authorization number and id of each record whose sharing depends on its authorization.
 #[derive(Default)]
@@ -23,7 +23,7 @@ impl DetailsIndex {
     /// between the two.
     pub(in crate::node) fn watch(
         &mut self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<u64>, NodeError> {
         match &version.facts {

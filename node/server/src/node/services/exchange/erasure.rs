@@ -25,9 +25,9 @@ use precinto_protocol::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::{Agreed, Exchange, vault_error};
+use super::{AgreementView, Exchange, vault_error};
 use crate::{
-    node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized},
+    node::{health::clock::wall_clock_ms, owner, services::ledger_state::LedgerState},
     vault_copy,
 };
 
@@ -35,29 +35,33 @@ use crate::{
 const DECLARE_EVERY: Duration = Duration::from_secs(3);
 
 /// Pause after a round, as a multiple of its duration: a wipe rewrites the whole search index.
-const REST: u32 = 4;
+const PAUSE_FACTOR: u32 = 4;
 
 /// Maximum number of declarations in one round. Many records may expire on the same day.
-const DECLARED_AT_ONCE: usize = 100;
+const DECLARATION_BATCH: usize = 100;
 
 /// Maximum number of records that are erased in one write.
-const DESTROYED_AT_ONCE: usize = 1000;
+const ERASURE_BATCH: usize = 1000;
 
 impl Exchange {
     /// Erases all stored documents of these records, including those that never reached the ledger.
-    pub(super) fn erase(&self, ledger: &Notarized, records: &[RecordRef]) -> Result<(), NodeError> {
-        for some in records.chunks(DESTROYED_AT_ONCE) {
+    pub(super) fn erase(
+        &self,
+        ledger: &LedgerState,
+        records: &[RecordRef],
+    ) -> Result<(), NodeError> {
+        for some in records.chunks(ERASURE_BATCH) {
             let mut last = BTreeSet::new();
-            let mut here = Vec::new();
+            let mut stored = Vec::new();
             for record in some {
                 let versions = self.versions(record)?;
                 if !versions.is_empty() {
                     last.insert(record.clone());
-                    here.extend(versions);
+                    stored.extend(versions);
                 }
             }
-            if !here.is_empty() {
-                self.destroy(ledger, last, &here)?;
+            if !stored.is_empty() {
+                self.destroy(ledger, last, &stored)?;
             }
         }
         Ok(())
@@ -70,17 +74,17 @@ impl Exchange {
     }
 
     /// Erases the copies whose retention period has ended.
-    fn destroy_ended(&self, ledger: &Notarized) -> Result<(), NodeError> {
+    fn erase_expired(&self, ledger: &LedgerState) -> Result<(), NodeError> {
         loop {
             let mut ended = Vec::new();
             let mut records = BTreeSet::new();
-            let see = |Entry { commitment, kind, member: owner, id, .. }: Entry| {
+            let visit = |Entry { commitment, kind, member: owner, id, .. }: Entry| {
                 ended.push(commitment);
                 if let Ok(record_type) = kind.parse() {
                     records.insert(RecordRef { owner, record_type, id });
                 }
             };
-            let seen = self.vault.each_ended(wall_clock_ms(), DESTROYED_AT_ONCE, see);
+            let seen = self.vault.each_expired(wall_clock_ms(), ERASURE_BATCH, visit);
             seen.map_err(vault_error)?;
             if ended.is_empty() {
                 return Ok(());
@@ -99,21 +103,21 @@ impl Exchange {
     /// so that their erasure must be declared.
     fn destroy(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         last_of: BTreeSet<RecordRef>,
         versions: &[Hash],
     ) -> Result<(), NodeError> {
-        let mut noted = Vec::new();
+        let mut recorded = Vec::new();
         for record in last_of {
             let before = self.declared_ms(ledger, &record)?;
-            noted.push((record, before));
+            recorded.push((record, before));
         }
         // Persist the erasure first. If the node stops between the two writes, it erases the
         // remaining versions before it declares anything.
-        self.vault.note_destroyed(&noted).map_err(vault_error)?;
+        self.vault.record_erasures(&recorded).map_err(vault_error)?;
         self.vault.destroy_all(versions).map_err(vault_error)?;
-        self.touch(noted.iter().map(|(record, _)| record.clone()).collect());
-        for (RecordRef { owner, id, .. }, _) in &noted {
+        self.touch(recorded.iter().map(|(record, _)| record.clone()).collect());
+        for (RecordRef { owner, id, .. }, _) in &recorded {
             tracing::info!(owner, record = %id, "destroyed a record");
         }
         Ok(())
@@ -121,7 +125,7 @@ impl Exchange {
 
     fn declared_ms(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         record: &RecordRef,
     ) -> Result<Option<u64>, NodeError> {
         let declared = ledger.destructions(record)?;
@@ -143,7 +147,7 @@ impl Exchange {
             if let Err(error) = owner::blocking(move || this.declare_all()).await {
                 tracing::error!(%error, "failed to erase records or to declare their erasure");
             }
-            sleep(DECLARE_EVERY.max(start.elapsed() * REST)).await;
+            sleep(DECLARE_EVERY.max(start.elapsed() * PAUSE_FACTOR)).await;
         }
     }
 
@@ -157,17 +161,18 @@ impl Exchange {
     }
 
     fn declare_all(&self) -> Result<(), NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
-        self.destroy_ended(&ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
+        self.erase_expired(&ledger)?;
         let mut undeclared = self.vault.undeclared().map_err(vault_error)?;
-        undeclared.truncate(DECLARED_AT_ONCE);
+        undeclared.truncate(DECLARATION_BATCH);
         // Erase any versions of these records that a crash left behind.
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
-        let replaced = self.replaced.undeclared(DECLARED_AT_ONCE);
+        let replaced = self.replaced.undeclared(DECLARATION_BATCH);
         let mut orders = Vec::new();
         if !replaced.is_empty() {
-            orders = self.follow_orders(&Agreed::newest(&self.ledger, &self.member)?, replaced)?;
+            orders =
+                self.follow_orders(&AgreementView::newest(&self.ledger, &self.member)?, replaced)?;
         }
         self.wipe()?;
         // The vault copy of a running backup may still have the erased keys, so declare nothing
@@ -179,7 +184,7 @@ impl Exchange {
         for (record, before) in undeclared {
             let declared = self.declared_ms(&ledger, &record)?;
             if declared.is_some() && declared != before {
-                self.vault.forget_destroyed(&record).map_err(vault_error)?;
+                self.vault.remove_declared(&record).map_err(vault_error)?;
             } else {
                 let args = cbor::encode(&Destroyed { record, node: self.node });
                 self.calls.submit(agreements::CONTRACT, "destroyed", args);

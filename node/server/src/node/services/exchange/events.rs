@@ -20,11 +20,11 @@ use super::DetailsIndex;
 use crate::node::port::internal;
 
 /// Maximum number of events in one read.
-const EVENTS: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
 /// The relevant content of a page of events.
 #[derive(Default)]
-pub(in crate::node) struct News {
+pub(in crate::node) struct EventPage {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
     /// Records to reconsider although they have no new version: records with an erasure order, and
@@ -40,7 +40,7 @@ pub(in crate::node) struct News {
     pub has_more: bool,
 }
 
-impl News {
+impl EventPage {
     fn is_empty(&self) -> bool {
         self.versions.is_empty()
             && self.destroyed.is_empty()
@@ -66,7 +66,7 @@ impl EventReader {
         view: &LedgerView,
         from: Position,
         details: &DetailsIndex,
-    ) -> Result<Option<News>, NodeError> {
+    ) -> Result<Option<EventPage>, NodeError> {
         let read = |start| read_page(view, start, details);
         // A follower that watches authorizations must not skip events. The other followers ignore
         // authorization events, so the skipped range may contain some.
@@ -76,16 +76,16 @@ impl EventReader {
     fn read_with(
         &self,
         from: Position,
-        read: impl FnOnce(Position) -> Result<Option<News>, NodeError>,
-    ) -> Result<Option<News>, NodeError> {
+        read: impl FnOnce(Position) -> Result<Option<EventPage>, NodeError>,
+    ) -> Result<Option<EventPage>, NodeError> {
         let known = self.irrelevant.lock().clone();
         let start = if known.contains(&from) { known.end } else { from };
-        let Some(news) = read(start)? else {
+        let Some(changes) = read(start)? else {
             let last = || Position { index: start.index - 1, ..start };
-            return Ok((start > from).then(|| News { last: last(), ..News::default() }));
+            return Ok((start > from).then(|| EventPage { last: last(), ..EventPage::default() }));
         };
-        if news.is_empty() {
-            let end = Position { index: news.last.index + 1, ..news.last };
+        if changes.is_empty() {
+            let end = Position { index: changes.last.index + 1, ..changes.last };
             let mut known = self.irrelevant.lock();
             if start > known.end {
                 *known = start..end;
@@ -93,7 +93,7 @@ impl EventReader {
                 known.end = end;
             }
         }
-        Ok(Some(news))
+        Ok(Some(changes))
     }
 }
 
@@ -122,34 +122,35 @@ fn read_page(
     view: &LedgerView,
     from: Position,
     details: &DetailsIndex,
-) -> Result<Option<News>, NodeError> {
-    let events = view.events(from, EVENTS).map_err(|error| internal(&error.into()))?;
+) -> Result<Option<EventPage>, NodeError> {
+    let events = view.events(from, PAGE_SIZE).map_err(|error| internal(&error.into()))?;
     let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
     let count = events.len();
-    let mut news = News { count, last, has_more: count == EVENTS, ..News::default() };
+    let mut changes =
+        EventPage { count, last, has_more: count == PAGE_SIZE, ..EventPage::default() };
     for stored in events {
         let record: EventRecord =
             cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
-        news.agreements_changed |= changes_agreements(&event);
+        changes.agreements_changed |= changes_agreements(&event);
         if !details.is_empty()
             && event.contract == aeo::CONTRACT
             && let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload)
         {
-            news.affected.extend(details.of(&authorization.member, &authorization.number));
+            changes.affected.extend(details.of(&authorization.member, &authorization.number));
         }
         match erasure(&event).map_err(|error| internal(&error.into()))? {
-            Some((record, true)) => news.affected.push(record),
-            Some((record, false)) => news.destroyed.push(record),
+            Some((record, true)) => changes.affected.push(record),
+            Some((record, false)) => changes.destroyed.push(record),
             None => {}
         }
         let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
         if let Some(record_type) = record_type {
             let version = decode_version(record_type, &event.payload);
-            news.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));
+            changes.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));
         }
     }
-    Ok(Some(news))
+    Ok(Some(changes))
 }
 
 #[cfg(test)]
@@ -157,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_looked_for_because_somebody_has_destroyed_a_record() {
+    fn an_erasure_does_not_count_as_a_change_of_agreements() {
         let changes = |contract: &str, topic: &str| {
             let contract = contract.into();
             let topic = topic.into();
@@ -192,15 +193,15 @@ mod tests {
         let read = |from: u32, size: u32| {
             let page = |start: Position| {
                 let events = start.index..size;
-                Ok((!events.is_empty()).then(|| News {
+                Ok((!events.is_empty()).then(|| EventPage {
                     agreements_changed: events.contains(&5),
                     count: events.len(),
                     last: at(size - 1),
-                    ..News::default()
+                    ..EventPage::default()
                 }))
             };
-            let news = reader.read_with(at(from), page).unwrap()?;
-            Some((news.count, news.last.index, news.agreements_changed))
+            let changes = reader.read_with(at(from), page).unwrap()?;
+            Some((changes.count, changes.last.index, changes.agreements_changed))
         };
         assert_eq!(read(0, 3), Some((3, 2, false)));
         assert_eq!(read(1, 3), Some((0, 2, false)));

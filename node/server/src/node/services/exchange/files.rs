@@ -9,8 +9,8 @@ use std::{
 
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{
-    CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Release, VaultError, Wanted,
-    WantedChunk,
+    CHUNK_BYTES, ChunkReply, ChunkRequest, DeliveryEntry, Entry, MAX_RECORD_REPLY_BYTES, NOT_HELD,
+    RecordReply, VaultError, VersionRef,
 };
 use precinto_network::RequestLane;
 use precinto_protocol::{
@@ -23,88 +23,91 @@ use precinto_protocol::{
 
 use super::{
     Exchange,
-    agreed::{Agreed, undecided},
+    agreement_view::{AgreementView, rules_error},
     vault_error,
 };
-use crate::node::{messages::PeerRequest, owner, services::ledger_state::Notarized};
+use crate::node::{messages::PeerRequest, owner, services::ledger_state::LedgerState};
 
 /// Timeout of a request for one chunk.
-const CHUNK_WITHIN: Duration = Duration::from_secs(20);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The result of looking up a chunk in the vault.
-enum Held {
+enum ChunkLookup {
     Content(Vec<u8>),
     /// The chunk was never fetched.
-    NotYet(WantedChunk),
+    NotFetched(ChunkRequest),
     /// The file was complete, and is gone or damaged.
-    Lost(WantedChunk, VaultError),
+    Lost(ChunkRequest, VaultError),
 }
 
 impl Exchange {
     /// Returns a chunk for the node `from`. Returns `None` if that node may not have the chunk or
     /// this node does not hold it, and `Some(None)` if the file is lost.
-    pub(in crate::node) async fn give_chunk(
+    pub(in crate::node) async fn serve_chunk(
         self: &Arc<Self>,
         from: NodeId,
-        asked: WantedChunk,
-    ) -> Option<Option<GivenChunk>> {
+        requested: ChunkRequest,
+    ) -> Option<Option<ChunkReply>> {
         let member = self.member_of(from)?;
-        let _turn = self.quotas.turn(&member).await;
+        let _guard = self.quotas.turn(&member).await;
         if !self.is_up_to_date().await {
             return None;
         }
         // The node may have been retired while it waited.
         let member = self.member_of(from)?;
         let this = self.clone();
-        let given = owner::blocking(move || this.chunk_as_agreed((&member, from), &asked)).await;
-        given.ok().flatten()
+        let reply =
+            owner::blocking(move || this.build_chunk_reply((&member, from), &requested)).await;
+        reply.ok().flatten()
     }
 
-    fn chunk_as_agreed(
+    fn build_chunk_reply(
         &self,
         (member, node): (&MemberId, NodeId),
-        asked: &WantedChunk,
-    ) -> Result<Option<Option<GivenChunk>>, NodeError> {
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        let clerk = self.clerk(&agreed);
-        let chosen = clerk.choose(member, &asked.record).map_err(undecided)?;
-        let Some(grant) = chosen.ok().filter(|_| self.may_have_more(member)) else {
+        requested: &ChunkRequest,
+    ) -> Result<Option<Option<ChunkReply>>, NodeError> {
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+        let rules = self.rules(&agreed);
+        let chosen = rules.grant_for(member, &requested.record).map_err(rules_error)?;
+        let Some(grant) = chosen.ok().filter(|_| self.within_quota(member)) else {
             return Ok(None);
         };
         let share = grant.map(|grant| grant.share);
-        let given = match &asked.file {
+        let reply = match &requested.file {
             None => {
-                let content = clerk.content(member, &asked.record, share).map_err(vault_error)?;
-                record_chunk(&content, asked.index)
+                let content =
+                    rules.content(member, &requested.record, share).map_err(vault_error)?;
+                record_chunk(&content, requested.index)
             }
-            Some(file) => self.file_chunk(&asked.record, share, (file, asked.index))?,
+            Some(file) => self.file_chunk(&requested.record, share, (file, requested.index))?,
         };
-        if let Some(GivenChunk { content, .. }) = &given {
-            let begins_record = asked.file.is_none() && asked.index == 0;
-            let release = clerk.release(asked.record, (member, node), grant);
-            self.note_chunk(release, begins_record, content.len())?;
+        if let Some(ChunkReply { content, .. }) = &reply {
+            let begins_record = requested.file.is_none() && requested.index == 0;
+            let release = rules.release(requested.record, (member, node), grant);
+            self.record_chunk_delivery(release, begins_record, content.len())?;
         }
         let is_lost = |it| {
-            self.lost_files.lock().contains(&(asked.record, it)) && self.stored_bytes(&it).is_none()
+            self.lost_files.lock().contains(&(requested.record, it))
+                && self.stored_bytes(&it).is_none()
         };
-        Ok((given.is_some() || asked.file.is_some_and(is_lost)).then_some(given))
+        Ok((reply.is_some() || requested.file.is_some_and(is_lost)).then_some(reply))
     }
 
     /// Charges a chunk to the receiver's quota, and records the delivery. A node that received any
     /// chunk counts as a holder of the record, whatever else it requested.
-    fn note_chunk(
+    fn record_chunk_delivery(
         &self,
-        release: Release,
+        release: DeliveryEntry,
         begins_record: bool,
         bytes: usize,
     ) -> Result<(), NodeError> {
-        let Release { record, member, node, .. } = &release;
-        let noted = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
-        let is_noted = noted.iter().any(|it| (it.record, it.node) == (*record, *node));
-        self.charge(member, usize::from(begins_record || !is_noted), bytes);
-        if !is_noted {
+        let DeliveryEntry { record, member, node, .. } = &release;
+        let recorded = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let is_recorded = recorded.iter().any(|it| (it.record, it.node) == (*record, *node));
+        self.charge(member, usize::from(begins_record || !is_recorded), bytes);
+        if !is_recorded {
             let record = self.own(record);
-            self.vault.note_given(&[release]).map_err(vault_error)?;
+            self.vault.record_deliveries(&[release]).map_err(vault_error)?;
             self.touch(vec![record]);
         }
         Ok(())
@@ -112,14 +115,14 @@ impl Exchange {
 
     fn file_chunk(
         &self,
-        record: &Wanted,
+        record: &VersionRef,
         share: Option<&Share>,
         (file, index): (&Hash, u32),
-    ) -> Result<Option<GivenChunk>, NodeError> {
+    ) -> Result<Option<ChunkReply>, NodeError> {
         let entry = self.vault.get(&record.commitment).map_err(vault_error)?;
         let share = share.filter(|share| !share.withheld.is_empty());
         let has_file = |entry: &Entry| {
-            entry.files.contains(file) && share.is_none_or(|share| shows(share, entry, file))
+            entry.files.contains(file) && share.is_none_or(|share| reveals_file(share, entry, file))
         };
         if !entry.as_ref().is_some_and(has_file) {
             return Ok(None);
@@ -127,18 +130,18 @@ impl Exchange {
         let state = self.vault.file(file).map_err(vault_error)?;
         let Some(state) = state.filter(|state| state.complete) else { return Ok(None) };
         let content = self.vault.chunk(file, index).map_err(vault_error)?;
-        Ok(content.map(|content| GivenChunk { bytes: state.bytes, content }))
+        Ok(content.map(|content| ChunkReply { bytes: state.bytes, content }))
     }
 
-    /// Fetches a record that is too large for one reply. Returns `Given::Nothing` unless all chunks
-    /// arrive.
-    pub(super) async fn in_chunks(&self, node: NodeId, record: Wanted) -> Given {
-        let request = |index| PeerRequest::Chunk(WantedChunk { record, file: None, index });
-        let Some(all) = self.download(node, MAX_GIVEN_BYTES, request).await else {
+    /// Fetches a record that is too large for one reply. Returns `RecordReply::Nothing` unless all
+    /// chunks arrive.
+    pub(super) async fn fetch_in_chunks(&self, node: NodeId, record: VersionRef) -> RecordReply {
+        let request = |index| PeerRequest::Chunk(ChunkRequest { record, file: None, index });
+        let Some(all) = self.download(node, MAX_RECORD_REPLY_BYTES, request).await else {
             tracing::warn!(node, record = %record.id, "a large record arrived incomplete; requesting it again");
-            return Given::Nothing(NOT_HELD.into());
+            return RecordReply::Nothing(NOT_HELD.into());
         };
-        cbor::decode(&all).unwrap_or(Given::Nothing(NOT_HELD.into()))
+        cbor::decode(&all).unwrap_or(RecordReply::Nothing(NOT_HELD.into()))
     }
 
     /// Requests all chunks of a record or a file from one node; `None` unless all of them arrive.
@@ -151,7 +154,7 @@ impl Exchange {
         let mut all = Vec::new();
         loop {
             let next = request((all.len() / CHUNK_BYTES) as u32);
-            let GivenChunk { bytes, content } = self.ask_chunk(node, next).await??;
+            let ChunkReply { bytes, content } = self.request_chunk(node, next).await??;
             let rest = bytes.checked_sub(all.len() as u64)?;
             if bytes > max_bytes || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
                 return None;
@@ -165,9 +168,13 @@ impl Exchange {
 
     /// Requests a chunk. Returns `None` if there is no valid reply, and `Some(None)` if the reply
     /// is null.
-    async fn ask_chunk(&self, node: NodeId, request: PeerRequest) -> Option<Option<GivenChunk>> {
+    async fn request_chunk(
+        &self,
+        node: NodeId,
+        request: PeerRequest,
+    ) -> Option<Option<ChunkReply>> {
         let body = cbor::encode(&request);
-        let answer = self.network.request(node, RequestLane::Request, body, CHUNK_WITHIN).await;
+        let answer = self.network.request(node, RequestLane::Request, body, CHUNK_TIMEOUT).await;
         cbor::decode(&answer.ok()?).ok()
     }
 
@@ -183,13 +190,13 @@ impl Exchange {
         let owner = record.owner.clone();
         let found = owner::blocking(move || this.own_chunk(record, file, index)).await;
         let (wanted, lost) = match found? {
-            Held::Content(content) => return Ok(content),
-            Held::NotYet(wanted) => (wanted, None),
+            ChunkLookup::Content(content) => return Ok(content),
+            ChunkLookup::NotFetched(wanted) => (wanted, None),
             // A lost file is fetched again from its first chunk.
-            Held::Lost(wanted, error) if index == 0 => (wanted, Some(error)),
-            Held::Lost(_, error) => return Err(vault_error(error)),
+            ChunkLookup::Lost(wanted, error) if index == 0 => (wanted, Some(error)),
+            ChunkLookup::Lost(_, error) => return Err(vault_error(error)),
         };
-        self.check_room_for(&owner)?;
+        self.check_space_for(&owner)?;
         let is_own = owner == self.member;
         let mut requests: Vec<_> =
             self.nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
@@ -202,15 +209,15 @@ impl Exchange {
         requests.rotate_left(first);
         for (node, reclaims) in requests {
             let request = if reclaims { PeerRequest::ReclaimChunk } else { PeerRequest::Chunk };
-            match self.ask_chunk(node, request(wanted)).await {
-                Some(Some(GivenChunk { bytes, content })) => {
+            match self.request_chunk(node, request(wanted)).await {
+                Some(Some(ChunkReply { bytes, content })) => {
                     let this = self.clone();
-                    let kept = owner::blocking(move || {
+                    let added = owner::blocking(move || {
                         this.vault
                             .add_fetched(&file, &owner, bytes, index, &content)
                             .map(|()| content)
                     });
-                    return kept.await.map_err(|error| {
+                    return added.await.map_err(|error| {
                         self.wrong_files.fetch_add(1, Ordering::Relaxed);
                         self.refused(error)
                     });
@@ -234,15 +241,15 @@ impl Exchange {
     /// Whether an own record's file counts as lost if no holder has it. That requires that all
     /// holders are known, and that the record was recorded before this node started. The files of a
     /// newer record may still be attached.
-    fn may_be_lost(&self, record: &Wanted) -> Result<bool, NodeError> {
-        let version = Notarized::newest(&self.ledger)?.version(&self.own(record))?;
+    fn may_be_lost(&self, record: &VersionRef) -> Result<bool, NodeError> {
+        let version = LedgerState::newest(&self.ledger)?.version(&self.own(record))?;
         Ok(version.is_some_and(|it| {
             it.commitment == record.commitment && it.recorded_ms < self.started_ms
         }) && self.recovery.borrow().as_ref().is_some_and(|it| it.awaited.is_empty()))
     }
 
     /// Returns the member's other nodes, and the active nodes that received an own record.
-    fn active_holders(&self, record: &Wanted) -> Result<BTreeSet<NodeId>, NodeError> {
+    fn active_holders(&self, record: &VersionRef) -> Result<BTreeSet<NodeId>, NodeError> {
         let releases = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
         let nodes = releases.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
         Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
@@ -254,7 +261,7 @@ impl Exchange {
         record: &RecordRef,
         file: Hash,
     ) -> Result<Entry, NodeError> {
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let version = agreed.ledger.version(record)?;
         let mut entry = None;
         if let Some(version) = &version
@@ -286,14 +293,21 @@ impl Exchange {
     }
 
     /// Reads a chunk from the vault, or returns the request with which to fetch it.
-    fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
+    fn own_chunk(
+        &self,
+        record: RecordRef,
+        file: Hash,
+        index: u32,
+    ) -> Result<ChunkLookup, NodeError> {
         let entry = self.entry_with(&record, file)?;
         let RecordRef { record_type, id, .. } = record;
-        let record = Wanted { record_type, id, commitment: entry.commitment };
-        let wanted = WantedChunk { record, file: Some(file), index };
+        let record = VersionRef { record_type, id, commitment: entry.commitment };
+        let wanted = ChunkRequest { record, file: Some(file), index };
         match self.vault.chunk(&file, index) {
-            Ok(content) => Ok(content.map_or(Held::NotYet(wanted), Held::Content)),
-            Err(error @ VaultError::MissingFile(_)) => Ok(Held::Lost(wanted, error)),
+            Ok(content) => {
+                Ok(content.map_or(ChunkLookup::NotFetched(wanted), ChunkLookup::Content))
+            }
+            Err(error @ VaultError::MissingFile(_)) => Ok(ChunkLookup::Lost(wanted, error)),
             Err(error) => Err(vault_error(error)),
         }
     }
@@ -315,7 +329,7 @@ impl Exchange {
 
 /// Whether a share reveals the digest of a record's file. A receiver that may not see the digest
 /// does not get the file.
-fn shows(share: &Share, entry: &Entry, file: &Hash) -> bool {
+fn reveals_file(share: &Share, entry: &Entry, file: &Hash) -> bool {
     let digest = Value::Text(file.to_hex());
     let shown = |it: &Field| it.value == digest && !share.withholds(&it.pointer);
     let record = Record::read(share.record_type, entry.schema, &entry.text);
@@ -323,13 +337,13 @@ fn shows(share: &Share, entry: &Entry, file: &Hash) -> bool {
 }
 
 /// Returns one chunk of the encoded reply for a record.
-fn record_chunk(given: &Given, index: u32) -> Option<GivenChunk> {
-    if matches!(given, Given::Nothing(_)) {
+fn record_chunk(reply: &RecordReply, index: u32) -> Option<ChunkReply> {
+    if matches!(reply, RecordReply::Nothing(_)) {
         return None;
     }
-    let all = cbor::encode(given);
+    let all = cbor::encode(reply);
     let content = all.chunks(CHUNK_BYTES).nth(index as usize)?;
-    Some(GivenChunk { bytes: all.len() as u64, content: content.into() })
+    Some(ChunkReply { bytes: all.len() as u64, content: content.into() })
 }
 
 #[cfg(test)]
@@ -368,7 +382,7 @@ mod tests {
                 aeo_types: Vec::new(),
                 aeo_roles: Vec::new(),
             };
-            files.map(|file| shows(&share, &entry, &file))
+            files.map(|file| reveals_file(&share, &entry, &file))
         };
         for all in ["/images", "/images/*", "/images/*/sha256"] {
             assert_eq!(shown(all), [false; 2], "{all}");

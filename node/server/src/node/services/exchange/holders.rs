@@ -1,7 +1,7 @@
 //! The nodes that received an own record, and whether they have erased it.
 
 use precinto_api::{Holder, NodeError, ReadBy, ReplacedErasure};
-use precinto_exchange::{Answer, Release, Wanted};
+use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
 use precinto_protocol::{
     agreements::{Destruction, EraseReplaced, RecordRef},
     hash::Hash,
@@ -9,13 +9,17 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-use super::{Agreed, Exchange, vault_error};
-use crate::node::services::ledger_state::Notarized;
+use super::{AgreementView, Exchange, vault_error};
+use crate::node::services::ledger_state::LedgerState;
 
 /// Returns the time at which a node declared the erasure of a delivered copy. A declaration made
 /// before the delivery concerns an earlier copy. A delivery is dated by this node's clock, which
 /// may be ahead, so any declaration after `final_ms` counts too.
-fn declared_ms(destructions: &[Destruction], release: &Release, final_ms: u64) -> Option<u64> {
+fn declared_ms(
+    destructions: &[Destruction],
+    release: &DeliveryEntry,
+    final_ms: u64,
+) -> Option<u64> {
     let is_of_release = |it: &&Destruction| {
         (&it.holder, it.node) == (&release.member, release.node)
             && it.declared_ms >= release.given_ms.min(final_ms)
@@ -24,7 +28,7 @@ fn declared_ms(destructions: &[Destruction], release: &Release, final_ms: u64) -
 }
 
 /// Like `declared_ms`, for a record that can be delivered again.
-pub(super) fn erased_ms(destructions: &[Destruction], release: &Release) -> Option<u64> {
+pub(super) fn erased_ms(destructions: &[Destruction], release: &DeliveryEntry) -> Option<u64> {
     declared_ms(destructions, release, u64::MAX)
 }
 
@@ -38,7 +42,7 @@ pub(super) struct Erasures {
 }
 
 impl Erasures {
-    pub(super) fn of(ledger: &Notarized, record: &RecordRef) -> Result<Erasures, NodeError> {
+    pub(super) fn of(ledger: &LedgerState, record: &RecordRef) -> Result<Erasures, NodeError> {
         let with_declared = |it| ledger.replaced_destructions(&it).map(|declared| (it, declared));
         let replaced = ledger.replaced_order(record)?.map(with_declared).transpose()?;
         let erased =
@@ -48,14 +52,14 @@ impl Erasures {
     }
 
     /// Returns the time at which a node declared that it no longer holds any version.
-    pub(super) fn whole_ms(
+    pub(super) fn fully_erased_ms(
         &self,
-        ledger: &Notarized,
-        release: &Release,
+        ledger: &LedgerState,
+        release: &DeliveryEntry,
     ) -> Result<Option<u64>, NodeError> {
-        let whole_ms = declared_ms(&self.whole, release, self.final_ms);
-        let Some((order, _)) = self.replaced.as_ref().filter(|_| whole_ms.is_none()) else {
-            return Ok(whole_ms);
+        let fully_erased_ms = declared_ms(&self.whole, release, self.final_ms);
+        let Some((order, _)) = self.replaced.as_ref().filter(|_| fully_erased_ms.is_none()) else {
+            return Ok(fully_erased_ms);
         };
         // A node that never received the correction has nothing left.
         let Some(newest) = ledger.version(&order.record)? else { return Ok(None) };
@@ -66,7 +70,7 @@ impl Erasures {
     }
 
     /// Returns the order to erase the replaced versions, with a node's declaration.
-    pub(super) fn replaced(&self, release: &Release) -> Option<ReplacedErasure> {
+    pub(super) fn replaced(&self, release: &DeliveryEntry) -> Option<ReplacedErasure> {
         let (order, declared) = self.replaced.as_ref()?;
         let own =
             declared.iter().find(|it| (&it.holder, it.node) == (&release.member, release.node));
@@ -85,17 +89,17 @@ impl Exchange {
         id: RecordId,
     ) -> Result<Vec<Holder>, NodeError> {
         let record = RecordRef { owner: self.member.clone(), record_type, id };
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let erasures = Erasures::of(&agreed.ledger, &record)?;
         let read_by = |it: precinto_exchange::ReadBy| {
             let precinto_exchange::ReadBy { reads, until_ms, transaction } = it;
             ReadBy { reads, until_ms, transaction }
         };
-        let holder = |it: Release| {
+        let holder = |it: DeliveryEntry| {
             let readers = self.vault.readers(record_type, &id, (&it.member, it.node));
             Ok(Holder {
                 readers: readers.map_err(vault_error)?.into_iter().map(read_by).collect(),
-                destroyed_ms: erasures.whole_ms(&agreed.ledger, &it)?,
+                destroyed_ms: erasures.fully_erased_ms(&agreed.ledger, &it)?,
                 replaced: erasures.replaced(&it),
                 verified: it.is_verified(),
                 member: it.member,
@@ -110,13 +114,13 @@ impl Exchange {
             if let Some(agreement) = agreed.signed_with(&it.holder, record_type)
                 && releases.iter().all(|filed| filed.node != it.node)
             {
-                releases.push(Release {
-                    record: Wanted { record_type, id, commitment: Hash::ZERO },
+                releases.push(DeliveryEntry {
+                    record: VersionRef { record_type, id, commitment: Hash::ZERO },
                     member: it.holder.clone(),
                     node: it.node,
                     agreement: agreement.id.clone(),
                     given_ms: it.declared_ms,
-                    answer: Some(Answer { fault: None, heard_ms: it.declared_ms }),
+                    answer: Some(ReceivedAck { fault: None, received_ms: it.declared_ms }),
                 });
             }
         }

@@ -28,10 +28,10 @@ use crate::{
 };
 
 /// Interval at which a node looks for other nodes of its member.
-const POLL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Pause before the keys are exchanged with the same node again.
-const AGAIN: Duration = Duration::from_secs(300);
+const REPEAT_AFTER: Duration = Duration::from_secs(300);
 
 /// Maximum wait for a peer's reply. A client's request also waits this long for the first key.
 const WAIT: Duration = Duration::from_secs(10);
@@ -163,7 +163,7 @@ impl Exchange {
                 let known = self.ids.known();
                 if offered
                     .get(&node)
-                    .is_some_and(|(keys, at)| *keys == known && at.elapsed() < AGAIN)
+                    .is_some_and(|(keys, at)| *keys == known && at.elapsed() < REPEAT_AFTER)
                 {
                     continue;
                 }
@@ -186,7 +186,7 @@ impl Exchange {
                     sleep(WAIT).await;
                 }
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

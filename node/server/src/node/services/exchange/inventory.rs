@@ -10,14 +10,14 @@ use precinto_storage::LedgerView;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Exchange, vault_error};
-use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized};
+use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::LedgerState};
 
 /// Shortest pause between two comparisons.
 const COMPARE_EVERY: Duration = Duration::from_secs(10);
 
 /// Pause after a comparison, as a multiple of its duration. A comparison reads all own records, and
 /// this pause limits it to 1 % of a core.
-const REST: u32 = 99;
+const PAUSE_FACTOR: u32 = 99;
 
 /// Time that a record may take to arrive from another node of the same member, in milliseconds.
 pub const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
@@ -32,17 +32,17 @@ pub struct Expected {
     pub recorded_ms: u64,
 }
 
-/// Passes every record that a member's vault must have to `see`.
+/// Passes every record that a member's vault must have to `visit`.
 pub fn each_expected(
     view: LedgerView,
     member: &str,
-    mut see: impl FnMut(Expected) -> Result<(), NodeError>,
+    mut visit: impl FnMut(Expected) -> Result<(), NodeError>,
 ) -> Result<(), NodeError> {
-    let ledger = Notarized::of(view)?;
+    let ledger = LedgerState::of(view)?;
     NOTARIZED.into_iter().try_for_each(|record_type| {
         ledger.each(record_type, member, |it| match it.withdrawn {
             Some(_) => Ok(()),
-            None => see(Expected {
+            None => visit(Expected {
                 record: RecordRef { owner: it.member, record_type, id: it.id },
                 commitment: it.commitment,
                 recorded_ms: it.recorded_ms,
@@ -89,7 +89,7 @@ impl Exchange {
                     tracing::error!(%error, "failed to compare the vault with the ledger");
                 }
             }
-            sleep(COMPARE_EVERY.max(start.elapsed() * REST)).await;
+            sleep(COMPARE_EVERY.max(start.elapsed() * PAUSE_FACTOR)).await;
         }
     }
 
@@ -99,9 +99,9 @@ impl Exchange {
         let mut missing = 0;
         each_expected(self.ledger.view(), &self.member, |it| {
             let is_due = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
-            if is_due && self.vault.lacks(&it.commitment).map_err(vault_error)?.is_none() {
+            if is_due && self.vault.missing_fields(&it.commitment).map_err(vault_error)?.is_none() {
                 // The record may have been withdrawn and erased since the comparison began.
-                let newest = Notarized::newest(&self.ledger)?.version(&it.record)?;
+                let newest = LedgerState::newest(&self.ledger)?.version(&it.record)?;
                 missing += i64::from(newest.is_some_and(|it| it.withdrawn.is_none()));
             }
             Ok(())

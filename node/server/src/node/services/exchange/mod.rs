@@ -5,21 +5,22 @@
 //! supplies threads, timeouts and the network. Delivery is pull-based, so a node that was offline
 //! misses nothing:
 //!
-//! 1. The receiver ([`taker`]) follows the ledger, which lists all versions and agreements. It
+//! 1. The [`receiver`] follows the ledger, which lists all versions and agreements. It
 //!    requests the records that it may have and lacks from a node of their owner.
-//! 2. The sender ([`giver`]) checks the agreements again, records the delivery, and replies with
+//! 2. The [`sender`] checks the agreements again, records the delivery, and replies with
 //!    the allowed fields.
 //! 3. The receiver checks the reply against the ledger's commitment, validates the record
-//!    ([`opened`]), stores it in its vault, and acknowledges it with the next request.
+//!    ([`validation`]), stores it in its vault, and acknowledges it with the next request.
 //! 4. The arrival reaches the receiver's feed through `follower` and `records::changes`.
 //!
 //! Files, such as images, are fetched on demand, and replicated between a member's nodes
 //! ([`copying`]). Those nodes share all records and their [`id_keys`]. The files of common
-//! [`tables`] need no agreement. Owners get access reports ([`reading`]), can have all copies
-//! erased ([`erasure`]), and get lost records back from partners ([`recovery`]).
+//! [`tables`] need no agreement. Owners get [`access_reports`], can have all
+//! copies erased ([`erasure`]), and get lost records back from partners ([`recovery`]).
 
 mod access;
-mod agreed;
+mod access_reports;
+mod agreement_view;
 mod alerts;
 mod arrivals;
 mod copying;
@@ -28,45 +29,44 @@ mod details;
 mod erasure;
 mod events;
 mod files;
-mod giver;
 mod holders;
 mod id_keys;
 mod indexing;
 mod inventory;
-mod opened;
 mod quota;
 mod rating;
-mod reading;
+mod receiver;
 mod recovery;
 mod references;
 mod removed;
 mod replaced;
 mod returning;
+mod sender;
 mod state;
 mod status;
 mod tables;
-mod taker;
 mod uploads;
 mod usage;
+mod validation;
 
 pub(in crate::node) use access::Access;
-pub(in crate::node) use agreed::Agreed;
+pub(in crate::node) use agreement_view::AgreementView;
 pub(in crate::node) use details::DetailsIndex;
 pub(in crate::node) use events::EventReader;
 pub(in crate::node) use id_keys::IdStore;
 pub(in crate::node) use indexing::terms_of;
 pub use inventory::{COPIED_WITHIN_MS, Expected, each_expected};
-pub(in crate::node) use opened::entry;
 pub use quota::Quota;
 pub(in crate::node) use quota::Quotas;
+pub(in crate::node) use receiver::fetch_missing;
 pub use references::Duplicates;
-pub(in crate::node) use references::Located;
+pub(in crate::node) use references::ReferenceMatch;
 pub(in crate::node) use removed::MainChannel;
-pub(in crate::node) use replaced::UNDER_WAY_MS;
+pub(in crate::node) use replaced::IN_FLIGHT_MS;
 pub(in crate::node) use state::Subject;
 pub(in crate::node) use status::Status;
-pub(in crate::node) use taker::take;
 pub(in crate::node) use usage::{Basis, usable_entry};
+pub(in crate::node) use validation::entry;
 
 use std::{
     collections::BTreeSet,
@@ -79,7 +79,7 @@ use std::{
 
 use precinto_api::{NodeError, Recovery, codes};
 use precinto_core::{LedgerCell, provable::Provable};
-use precinto_exchange::{Clerk, Confirmed, Vault, VaultError, Wanted};
+use precinto_exchange::{ExchangeRules, LastConfirmation, Vault, VaultError, VersionRef};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
     agreements::RecordRef,
@@ -96,13 +96,13 @@ use tokio::{
 use super::loading::Loading;
 use crate::node::{
     health::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::Link, metrics::Metrics},
-    ledger::{own_calls::OwnCalls, raft::RaftHandle, roster::Registered},
+    ledger::{allow_list::RegisteredNodes, own_calls::OwnCalls, raft::RaftHandle},
     port::{disk_full, internal},
 };
 
 /// Maximum wait for the leader to confirm that this node is up to date. It allows for an election,
 /// and is half of a partner's request timeout.
-const CONFIRMED_WITHIN: Duration = Duration::from_secs(5);
+const CONFIRM_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pause before a starting node checks again whether it has caught up.
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(250);
@@ -128,7 +128,7 @@ pub(in crate::node) struct Exchange {
     /// The height of the last block that this node has executed.
     pub heights: watch::Receiver<u64>,
     /// All registered nodes.
-    pub nodes: Registered,
+    pub nodes: RegisteredNodes,
     /// Sends requests to other nodes.
     pub network: NetworkHandle,
     /// Confirms whether this node is up to date.
@@ -147,9 +147,9 @@ pub(in crate::node) struct Exchange {
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
     /// Files of own records that no other node could return.
-    pub lost_files: parking_lot::Mutex<BTreeSet<(Wanted, Hash)>>,
+    pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.
-    pub replaced: replaced::Replaced,
+    pub replaced: replaced::ReplacedVersions,
     /// Number of fetched chunks that could not be stored, such as those of a wrong file. It rotates
     /// the node that is asked first.
     pub wrong_files: AtomicUsize,
@@ -170,7 +170,7 @@ pub(in crate::node) struct Exchange {
     /// The node's Prometheus metrics.
     pub metrics: Arc<Metrics>,
     /// The time at which the ledger was last known to be up to date.
-    pub confirmed: Mutex<Confirmed>,
+    pub confirmed: Mutex<LastConfirmation>,
     /// Whether the node has caught up with the ledger at least once since it started.
     pub has_caught_up: AtomicBool,
     /// Announces the records that were delivered, acknowledged or erased here, after the vault has
@@ -185,8 +185,13 @@ fn not_caught_up() -> NodeError {
 
 impl Exchange {
     /// Returns the exchange rules for one ledger state and the current time.
-    fn clerk<'a>(&'a self, agreed: &'a Agreed) -> Clerk<'a, Agreed, Vault> {
-        Clerk { member: &self.member, ledger: agreed, store: &self.vault, now_ms: wall_clock_ms() }
+    fn rules<'a>(&'a self, agreed: &'a AgreementView) -> ExchangeRules<'a, AgreementView, Vault> {
+        ExchangeRules {
+            member: &self.member,
+            ledger: agreed,
+            store: &self.vault,
+            now_ms: wall_clock_ms(),
+        }
     }
 
     /// Returns the number of keys with a prefix in the newest state.
@@ -201,24 +206,24 @@ impl Exchange {
         let _ = self.touched.send(records);
     }
 
-    fn own(&self, record: &Wanted) -> RecordRef {
+    fn own(&self, record: &VersionRef) -> RecordRef {
         RecordRef { owner: self.member.clone(), record_type: record.record_type, id: record.id }
     }
 
     /// Fails if the disk is full.
-    pub(in crate::node) fn check_room(&self) -> Result<(), NodeError> {
+    pub(in crate::node) fn check_space(&self) -> Result<(), NodeError> {
         if self.halt.disk_full() { Err(disk_full()) } else { Ok(()) }
     }
 
     /// Fails if there is no disk space for an owner's records and files. Other members' data is
     /// refused earlier, so that space remains for writes by this member's users.
-    fn check_room_for(&self, owner: &MemberId) -> Result<(), NodeError> {
-        if *owner == self.member { self.check_room() } else { self.check_spare_room() }
+    fn check_space_for(&self, owner: &MemberId) -> Result<(), NodeError> {
+        if *owner == self.member { self.check_space() } else { self.check_spare_space() }
     }
 
     /// Fails if disk space is low. Guards writes that no user of this node has requested.
-    fn check_spare_room(&self) -> Result<(), NodeError> {
-        if self.disk.has_spare_room() { Ok(()) } else { Err(disk_full()) }
+    fn check_spare_space(&self) -> Result<(), NodeError> {
+        if self.disk.has_spare_space() { Ok(()) } else { Err(disk_full()) }
     }
 
     /// Fails until this node has caught up with the ledger once. Private records must not be shown
@@ -228,7 +233,7 @@ impl Exchange {
         if self.has_caught_up.load(Ordering::Relaxed) {
             return Ok(());
         }
-        if self.link.lost().is_some() || !self.hears_leader().await {
+        if self.link.lost().is_some() || !self.leader_confirms().await {
             return Err(not_caught_up());
         }
         self.has_caught_up.store(true, Ordering::Relaxed);
@@ -267,8 +272,8 @@ impl Exchange {
 
     /// Whether this node has executed everything that was committed at the time of the call.
     /// Returns false if no leader confirms that.
-    async fn hears_leader(&self) -> bool {
-        self.raft.read_barrier(CONFIRMED_WITHIN).await
+    async fn leader_confirms(&self) -> bool {
+        self.raft.read_barrier(CONFIRM_TIMEOUT).await
     }
 
     /// Re-wraps the record keys after the vault key has changed. The records stay usable meanwhile.
@@ -286,8 +291,8 @@ impl Exchange {
     fn member_of(&self, node: NodeId) -> Option<MemberId> {
         let member =
             self.nodes.borrow().iter().find(|it| it.id == node && it.is_active())?.member.clone();
-        let is_member =
-            member == self.member || self.main.as_ref().is_none_or(|it| it.vouches_for(&member));
+        let is_member = member == self.member
+            || self.main.as_ref().is_none_or(|it| it.confirms_member(&member));
         is_member.then_some(member)
     }
 

@@ -28,7 +28,7 @@ pub struct Quota {
 
 /// One member's usage of its quota.
 #[derive(Default)]
-struct Fetched {
+struct QuotaUsage {
     /// Start of the member's current hour.
     since: Option<Instant>,
     records: u64,
@@ -39,49 +39,49 @@ struct Fetched {
 /// The quota usage of all members. The registry bounds the number of entries.
 pub(in crate::node) struct Quotas {
     quota: Quota,
-    fetched: Mutex<BTreeMap<MemberId, Fetched>>,
+    usage: Mutex<BTreeMap<MemberId, QuotaUsage>>,
 }
 
 impl Quotas {
     pub(in crate::node) fn new(quota: Quota) -> Quotas {
-        Quotas { quota, fetched: Mutex::default() }
+        Quotas { quota, usage: Mutex::default() }
     }
 
     /// Waits until no other request of this member is being served.
     pub(super) async fn turn(&self, member: &MemberId) -> OwnedMutexGuard<()> {
-        let turn = self.with(member, |fetched| fetched.turn.clone());
+        let turn = self.with(member, |usage| usage.turn.clone());
         turn.lock_owned().await
     }
 
     /// Whether a member is still within its quota. The last allowed reply may exceed the quota.
     pub(super) fn allows(&self, member: &MemberId, now: Instant) -> bool {
-        self.with(member, |fetched| {
-            if fetched.since.is_none_or(|since| now.duration_since(since) >= HOUR) {
-                fetched.since = Some(now);
-                fetched.records = 0;
-                fetched.bytes = 0;
+        self.with(member, |usage| {
+            if usage.since.is_none_or(|since| now.duration_since(since) >= HOUR) {
+                usage.since = Some(now);
+                usage.records = 0;
+                usage.bytes = 0;
             }
-            !self.is_over(fetched)
+            !self.is_over(usage)
         })
     }
 
     /// Adds a delivery to a member's usage. Returns whether this delivery exhausted the quota.
     pub(super) fn charge(&self, member: &MemberId, records: u64, bytes: u64) -> bool {
-        self.with(member, |fetched| {
-            let before = self.is_over(fetched);
-            fetched.records += records;
-            fetched.bytes += bytes;
-            !before && self.is_over(fetched)
+        self.with(member, |usage| {
+            let before = self.is_over(usage);
+            usage.records += records;
+            usage.bytes += bytes;
+            !before && self.is_over(usage)
         })
     }
 
-    fn is_over(&self, fetched: &Fetched) -> bool {
-        fetched.records >= self.quota.records || fetched.bytes >= self.quota.bytes
+    fn is_over(&self, usage: &QuotaUsage) -> bool {
+        usage.records >= self.quota.records || usage.bytes >= self.quota.bytes
     }
 
-    fn with<T>(&self, member: &MemberId, act: impl FnOnce(&mut Fetched) -> T) -> T {
-        let mut fetched = self.fetched.lock();
-        act(fetched.entry(member.clone()).or_default())
+    fn with<T>(&self, member: &MemberId, act: impl FnOnce(&mut QuotaUsage) -> T) -> T {
+        let mut usage = self.usage.lock();
+        act(usage.entry(member.clone()).or_default())
     }
 }
 

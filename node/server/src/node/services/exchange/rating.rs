@@ -12,11 +12,11 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Agreed, Basis, Exchange};
+use super::{AgreementView, Basis, Exchange};
 use crate::node::health::clock::wall_clock_ms;
 
 /// The fields by which results are grouped into rates.
-const RATED: [&str; 4] =
+const RATED_FIELDS: [&str; 4] =
     ["/selection/reason", "/selection/model", "/lines/0/hs", "/lines/0/origin"];
 
 impl Exchange {
@@ -24,7 +24,7 @@ impl Exchange {
     /// for any. The result counts towards a rate unless the basis is [`Basis::findings_only`].
     pub(in crate::node) fn rate_basis<'a>(
         &self,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
@@ -34,7 +34,7 @@ impl Exchange {
             let Some(basis) = Basis::among(&complete, purpose) else {
                 return Basis::among(grants, purpose);
             };
-            let asked = Asked {
+            let query = Asked {
                 owner: &version.member,
                 receiver: &self.member,
                 record_type: RecordType::ControlResult,
@@ -42,7 +42,7 @@ impl Exchange {
             };
             let share = basis.grant?.share;
             let mut shares = agreed.agreements.iter().flat_map(|it| &it.terms.shares);
-            let is_skewed = |all| hides_from_findings(all, &asked, &complete, share);
+            let is_skewed = |all| hides_from_findings(all, &query, &complete, share);
             let findings_only = shares.any(|it| !it.categories.is_empty())
                 && (is_skewed(&agreed.agreements[..])
                     || is_skewed(agreed.agreements.with_photos()));
@@ -59,17 +59,17 @@ impl Exchange {
 /// agreements, which share all results.
 fn hides_from_findings(
     all: &[Agreement],
-    asked: &Asked<'_>,
+    query: &Asked<'_>,
     complete: &[Grant<'_>],
     share: &Share,
 ) -> bool {
-    let grants = covering(all, asked, wall_clock_ms());
+    let grants = covering(all, query, wall_clock_ms());
     let is_complete =
         |it: &&Grant<'_>| complete.iter().any(|other| other.agreement.id == it.agreement.id);
     let fewest = grants.iter().filter(is_complete).map(|it| it.share.withheld.len()).min();
     grants.iter().map(|it| it.share).any(|other| {
         !other.categories.is_empty()
             && Some(other.withheld.len()) <= fewest
-            && RATED.iter().any(|it| other.withholds(it) && !share.withholds(it))
+            && RATED_FIELDS.iter().any(|it| other.withholds(it) && !share.withholds(it))
     })
 }

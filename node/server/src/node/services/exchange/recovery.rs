@@ -11,7 +11,9 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use precinto_api::{NodeError, Recovery};
-use precinto_exchange::{Answer, MAX_WANTED, Reclaim, Release, Returned, Store, Wanted};
+use precinto_exchange::{
+    DeliveryEntry, MAX_REQUESTED, ReceivedAck, Reclaim, ReclaimReply, Store, VersionRef,
+};
 use precinto_network::RequestLane;
 use precinto_protocol::{
     cbor,
@@ -21,27 +23,27 @@ use precinto_protocol::{
 use precinto_records::{Facts, NOTARIZED, RecordType};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Agreed, Exchange, Subject, holders::erased_ms, opened, vault_error};
+use super::{AgreementView, Exchange, Subject, holders::erased_ms, validation, vault_error};
 use crate::node::{
     health::clock::wall_clock_ms,
     messages::PeerRequest,
     owner,
-    services::{cursor::RecordKey, ledger_state::Notarized},
+    services::{cursor::RecordKey, ledger_state::LedgerState},
 };
 
 /// Longest wait for a reply.
-const REPLY_WITHIN: Duration = Duration::from_secs(20);
+const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Pause after an incomplete pass; doubled each time up to [`LONGEST_PAUSE`].
+/// Pause after an incomplete pass; doubled each time up to [`MAX_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
-const LONGEST_PAUSE: Duration = Duration::from_secs(600);
+const MAX_PAUSE: Duration = Duration::from_secs(600);
 
 /// Pause after a complete pass: a partner may get a lost record back from its own backup.
-const AGAIN: Duration = Duration::from_secs(24 * 60 * 60);
+const REPEAT_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Maximum time for which a pass yields to indexes that are loading. Requests wait for those
 /// indexes, and an intact vault needs no recovery.
-const GIVE_WAY: Duration = Duration::from_secs(180);
+const MAX_YIELD: Duration = Duration::from_secs(180);
 
 /// Maximum number of earlier versions to recover per record. Filing compares the same number.
 const MAX_EARLIER: u32 = 1000;
@@ -57,11 +59,11 @@ struct Source {
 struct OwnVersion {
     version: Version<Facts>,
     /// Whether the vault should have the version's document, but does not.
-    is_lacking: bool,
+    is_absent: bool,
 }
 
 /// An own record in a pass.
-struct Own {
+struct OwnRecord {
     record_type: RecordType,
     /// The versions with different documents, the newest first.
     versions: Vec<OwnVersion>,
@@ -72,21 +74,21 @@ struct Own {
     is_at_sibling: bool,
 }
 
-impl Own {
-    fn wanted(&self, version: usize) -> Wanted {
+impl OwnRecord {
+    fn wanted(&self, version: usize) -> VersionRef {
         let Version { id, commitment, .. } = self.versions[version].version;
-        Wanted { record_type: self.record_type, id, commitment }
+        VersionRef { record_type: self.record_type, id, commitment }
     }
 
     fn is_missing(&self) -> bool {
         let newest = &self.versions[0];
-        newest.is_lacking && newest.version.withdrawn.is_none()
+        newest.is_absent && newest.version.withdrawn.is_none()
     }
 }
 
 /// Consecutive own records of one type, and their sources with the member's own nodes first.
 struct Page {
-    records: Vec<Own>,
+    records: Vec<OwnRecord>,
     sources: Vec<Source>,
 }
 
@@ -107,9 +109,9 @@ impl Page {
             let is_left_to_exchange = own.is_missing() && (is_sibling || own.is_at_sibling);
             // Query the oldest version first, so that the recorded delivery ends up naming the
             // newest copy.
-            for (version, OwnVersion { is_lacking, .. }) in own.versions.iter().enumerate().rev() {
-                if *is_lacking || is_unknown {
-                    let with_content = *is_lacking && !(version == 0 && is_left_to_exchange);
+            for (version, OwnVersion { is_absent, .. }) in own.versions.iter().enumerate().rev() {
+                if *is_absent || is_unknown {
+                    let with_content = *is_absent && !(version == 0 && is_left_to_exchange);
                     queries.push(Query {
                         record_index: index,
                         version_index: version,
@@ -143,8 +145,8 @@ impl Exchange {
                 }
                 Err(error) => tracing::error!(%error, "failed to recover own records"),
             }
-            let rest = if is_complete { AGAIN } else { pause.max(start.elapsed()) };
-            pause = if is_complete { FIRST_PAUSE } else { LONGEST_PAUSE.min(pause * 2) };
+            let rest = if is_complete { REPEAT_AFTER } else { pause.max(start.elapsed()) };
+            pause = if is_complete { FIRST_PAUSE } else { MAX_PAUSE.min(pause * 2) };
             let end = Instant::now() + rest;
             let nodes = self.nodes.borrow().clone();
             while timeout(FIRST_PAUSE, self.own_missing.notified()).await.is_err()
@@ -167,7 +169,7 @@ impl Exchange {
     /// count as missing.
     async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
         let mut status = Recovery::default();
-        let mut give_way_until = Instant::now() + GIVE_WAY;
+        let mut yield_until = Instant::now() + MAX_YIELD;
         for record_type in NOTARIZED {
             let mut after = None;
             loop {
@@ -179,10 +181,10 @@ impl Exchange {
                 after = Some(RecordKey::of(&last.versions[0].version));
                 // Sleep for as long as the page took, so that the pass uses at most half of a core.
                 sleep(start.elapsed()).await;
-                if page.records.iter().any(Own::is_missing) {
-                    give_way_until = start;
+                if page.records.iter().any(OwnRecord::is_missing) {
+                    yield_until = start;
                 }
-                self.loading.give_way(FIRST_PAUSE, give_way_until).await;
+                self.loading.yield_to_indexes(FIRST_PAUSE, yield_until).await;
                 for source in page.sources.clone() {
                     if !status.awaited.contains(&source.node) {
                         let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.node));
@@ -215,14 +217,14 @@ impl Exchange {
     }
 
     fn page(&self, record_type: RecordType, after: Option<&RecordKey>) -> Result<Page, NodeError> {
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let mut records = Vec::new();
         let mut size = 0;
         agreed.ledger.each_after(record_type, Some(&self.member), after, |newest| {
             let own = self.examine(&agreed, record_type, newest)?;
             size += own.versions.len();
             records.push(own);
-            Ok(size < MAX_WANTED)
+            Ok(size < MAX_REQUESTED)
         })?;
         let nodes = self.nodes.borrow().clone();
         let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
@@ -238,10 +240,10 @@ impl Exchange {
 
     fn examine(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         record_type: RecordType,
         newest: Version<Facts>,
-    ) -> Result<Own, NodeError> {
+    ) -> Result<OwnRecord, NodeError> {
         let ledger = &agreed.ledger;
         let record = RecordKey::of(&newest).with(record_type);
         let mut releases = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
@@ -252,22 +254,23 @@ impl Exchange {
             releases.retain(|it| erased_ms(&declared, it).is_none());
         }
         let earlier = newest.number.saturating_sub(MAX_EARLIER).max(1)..newest.number;
-        let mut versions = vec![OwnVersion { version: newest.clone(), is_lacking: false }];
+        let mut versions = vec![OwnVersion { version: newest.clone(), is_absent: false }];
         for number in earlier.rev() {
             versions.extend(
                 ledger
-                    .numbered(&record, number)?
-                    .map(|(version, _)| OwnVersion { version, is_lacking: false }),
+                    .version_by_number(&record, number)?
+                    .map(|(version, _)| OwnVersion { version, is_absent: false }),
             );
         }
         versions.dedup_by_key(|own| own.version.commitment);
-        for OwnVersion { version, is_lacking } in &mut versions {
+        for OwnVersion { version, is_absent } in &mut versions {
             let subject = Subject { record_type, version, newest: &newest };
-            *is_lacking = self.vault.lacks(&version.commitment).map_err(vault_error)?.is_none()
-                && agreed.held(&self.member, subject, None)?.state.is_readable();
+            *is_absent =
+                self.vault.missing_fields(&version.commitment).map_err(vault_error)?.is_none()
+                    && agreed.copy_terms(&self.member, subject, None)?.state.is_readable();
         }
         let known_holders = releases.iter().map(|it| it.node).collect();
-        Ok(Own { record_type, versions, known_holders, is_at_sibling: false })
+        Ok(OwnRecord { record_type, versions, known_holders, is_at_sibling: false })
     }
 
     /// Queries one source about a page, and stores the replies. Also returns whether the source
@@ -280,15 +283,15 @@ impl Exchange {
     ) -> Result<(Page, bool), NodeError> {
         let mut queries = page.queries(source.node, source.member == self.member, is_surveyed);
         while !queries.is_empty() {
-            self.check_room()?;
-            let asked: Vec<Reclaim> =
-                queries.iter().take(MAX_WANTED).map(|query| query.reclaim).collect();
-            let count = asked.len();
-            let asked_ms = wall_clock_ms();
-            let body = cbor::encode(&PeerRequest::Reclaim(asked));
+            self.check_space()?;
+            let requested: Vec<Reclaim> =
+                queries.iter().take(MAX_REQUESTED).map(|query| query.reclaim).collect();
+            let count = requested.len();
+            let requested_ms = wall_clock_ms();
+            let body = cbor::encode(&PeerRequest::Reclaim(requested));
             let reply =
-                self.network.request(source.node, RequestLane::Request, body, REPLY_WITHIN).await;
-            let replies = reply.ok().and_then(|it| cbor::decode::<Vec<Returned>>(&it).ok());
+                self.network.request(source.node, RequestLane::Request, body, REPLY_TIMEOUT).await;
+            let replies = reply.ok().and_then(|it| cbor::decode::<Vec<ReclaimReply>>(&it).ok());
             let Some(replies) = replies.filter(|it| (1..=count).contains(&it.len())) else {
                 return Ok((page, false));
             };
@@ -296,31 +299,32 @@ impl Exchange {
             let this = self.clone();
             let source = source.clone();
             page =
-                owner::blocking(move || this.take_back(&source, page, replies, asked_ms)).await?;
+                owner::blocking(move || this.store_returned(&source, page, replies, requested_ms))
+                    .await?;
         }
         Ok((page, true))
     }
 
     /// Stores the returned documents that match their commitments, and records the source as a
     /// holder.
-    fn take_back(
+    fn store_returned(
         &self,
         Source { member, node }: &Source,
         mut page: Page,
-        replies: Vec<(Query, Returned)>,
-        asked_ms: u64,
+        replies: Vec<(Query, ReclaimReply)>,
+        requested_ms: u64,
     ) -> Result<Page, NodeError> {
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let mut entries = Vec::new();
         let mut releases = Vec::new();
         let mut touched = Vec::new();
         for (query, reply) in replies {
             let Reclaim { record, with_content } = query.reclaim;
-            if reply == Returned::Absent {
+            if reply == ReclaimReply::Absent {
                 continue;
             }
             let own = &mut page.records[query.record_index];
-            let OwnVersion { version, is_lacking } = &mut own.versions[query.version_index];
+            let OwnVersion { version, is_absent } = &mut own.versions[query.version_index];
             if *member == self.member {
                 own.is_at_sibling |= query.version_index == 0;
             } else if !own.known_holders.contains(node) {
@@ -328,15 +332,16 @@ impl Exchange {
                     &agreed,
                     (member, *node),
                     (record, version),
-                    asked_ms,
+                    requested_ms,
                 )?);
             }
             touched.push(self.own(&record));
-            if with_content && reply != Returned::Held {
-                let open = |it| opened::open(&self.checker, (&record, version), it, asked_ms).ok();
-                let entry = reply.proven(&record, &version.schema).and_then(open);
-                *is_lacking = entry.is_none();
-                if *is_lacking {
+            if with_content && reply != ReclaimReply::Held {
+                let open =
+                    |it| validation::open(&self.checker, (&record, version), it, requested_ms).ok();
+                let entry = reply.verified(&record, &version.schema).and_then(open);
+                *is_absent = entry.is_none();
+                if *is_absent {
                     self.metrics.alarm("record");
                     tracing::error!(node, record = %record.id, "a returned record does not match the notarized record");
                 }
@@ -344,17 +349,17 @@ impl Exchange {
             }
         }
         if !releases.is_empty() {
-            self.vault.note_given(&releases).map_err(vault_error)?;
+            self.vault.record_deliveries(&releases).map_err(vault_error)?;
         }
         if !entries.is_empty() {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
             // An erasure that was ordered in the meantime found nothing to erase, so repeat it.
-            let agreed = Agreed::newest(&self.ledger, &self.member)?;
+            let agreed = AgreementView::newest(&self.ledger, &self.member)?;
             for record in &touched {
                 let Some(newest) = agreed.version(record)? else { continue };
                 let newest = (record.record_type, &newest);
-                if agreed.held(&self.member, newest.into(), None)?.state.is_readable() {
+                if agreed.copy_terms(&self.member, newest.into(), None)?.state.is_readable() {
                     self.erase_replaced(&agreed, newest)?;
                 } else {
                     self.erase(&agreed.ledger, std::slice::from_ref(record))?;
@@ -370,25 +375,25 @@ impl Exchange {
     /// of a newer version.
     fn found_copy(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (member, node): (&MemberId, NodeId),
-        (record, version): (Wanted, &Version<Facts>),
-        asked_ms: u64,
-    ) -> Result<Option<Release>, NodeError> {
+        (record, version): (VersionRef, &Version<Facts>),
+        requested_ms: u64,
+    ) -> Result<Option<DeliveryEntry>, NodeError> {
         let own = self.own(&record);
         let record_type = record.record_type;
         let filed = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
         let declared = agreed.ledger.destructions(&own)?;
         let filed =
             filed.into_iter().find(|it| it.node == node && erased_ms(&declared, it).is_none());
-        let answer = Some(Answer { fault: None, heard_ms: asked_ms });
+        let answer = Some(ReceivedAck { fault: None, received_ms: requested_ms });
         let is_newest = agreed.version(&own)?.is_some_and(|it| it.commitment == record.commitment);
         Ok(match filed {
-            Some(filed) if filed.record == record => Some(Release { answer, ..filed }),
+            Some(filed) if filed.record == record => Some(DeliveryEntry { answer, ..filed }),
             Some(_) if !is_newest => None,
             _ => {
                 let grant = agreed.ledger.grant(
-                    agreed.together(member, version)?,
+                    agreed.combined_agreements(member, version)?,
                     member,
                     record_type,
                     version,
@@ -396,12 +401,12 @@ impl Exchange {
                 let agreement =
                     grant.ok().map(|it| it.agreement).or(agreed.signed_with(member, record_type));
                 let agreement = agreement.map(|it| it.id.clone()).unwrap_or_default();
-                Some(Release {
+                Some(DeliveryEntry {
                     record,
                     member: member.clone(),
                     node,
                     agreement,
-                    given_ms: asked_ms,
+                    given_ms: requested_ms,
                     answer,
                 })
             }
@@ -410,12 +415,16 @@ impl Exchange {
 
     /// Marks an owner's versions as lost, unless the ledger has replaced or withdrawn them
     /// meanwhile.
-    pub(super) fn mark_lost(&self, owner: &MemberId, versions: &[Wanted]) -> Result<(), NodeError> {
+    pub(super) fn mark_lost(
+        &self,
+        owner: &MemberId,
+        versions: &[VersionRef],
+    ) -> Result<(), NodeError> {
         let marked = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
         if marked.is_empty() {
             return Ok(());
         }
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         for record in &marked {
             if let Some(newest) = ledger.version(record)? {
                 self.review_loss(record.record_type, &newest);

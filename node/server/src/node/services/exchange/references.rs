@@ -11,10 +11,10 @@ use precinto_records::{Facts, Record, RecordType, Terms};
 use precinto_storage::LedgerView;
 
 use super::{Exchange, usable_entry, vault_error};
-use crate::node::services::ledger_state::Notarized;
+use crate::node::services::ledger_state::LedgerState;
 
 /// The record that a reference names.
-pub(in crate::node) struct Located {
+pub(in crate::node) struct ReferenceMatch {
     /// The existing record, or the one that filing the reference would create.
     pub record: RecordRef,
     /// The record's newest version.
@@ -27,30 +27,30 @@ impl Exchange {
     /// Finds the own record with a reference. `keys` come from [`Exchange::id_keys`].
     pub(in crate::node) fn locate(
         &self,
-        (ledger, keys): (&Notarized, &IdKeys),
+        (ledger, keys): (&LedgerState, &IdKeys),
         record_type: RecordType,
         reference: &str,
-    ) -> Result<Located, NodeError> {
+    ) -> Result<ReferenceMatch, NodeError> {
         let mut ids = keys.ids(record_type, reference);
         let mut id = ids[0];
-        let of = (&self.member, record_type);
-        let mut found = versions(ledger, of, &ids)?;
+        let scope = (&self.member, record_type);
+        let mut found = versions(ledger, scope, &ids)?;
         if found.iter().all(|it| it.withdrawn.is_some()) {
             // The key from which a record's id was derived may be lost, so search the index too.
-            let stored = indexed(&self.vault, of, reference)?;
+            let stored = indexed(&self.vault, scope, reference)?;
             for other in &stored {
                 if self.vault.proposal(record_type, other).map_err(vault_error)?.is_some() {
                     id = *other;
                 }
             }
             ids = stored.into_iter().filter(|it| !ids.contains(it)).collect();
-            found.extend(versions(ledger, of, &ids)?);
+            found.extend(versions(ledger, scope, &ids)?);
         }
         found.sort_by_key(|it| it.withdrawn.is_some());
         let duplicate = found.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
         let version = found.into_iter().next();
         let id = version.as_ref().map_or(id, |it| it.id);
-        Ok(Located {
+        Ok(ReferenceMatch {
             record: RecordRef { owner: self.member.clone(), record_type, id },
             version,
             duplicate,
@@ -60,7 +60,7 @@ impl Exchange {
 
 /// Finds references that exist twice, in the vault and the ledger of a stopped node.
 pub struct Duplicates<'a> {
-    ledger: Notarized,
+    ledger: LedgerState,
     vault: &'a Vault,
     keys: IdKeys,
 }
@@ -69,18 +69,18 @@ impl<'a> Duplicates<'a> {
     /// Prepares the search.
     pub fn new(view: LedgerView, vault: &'a Vault) -> Result<Duplicates<'a>, NodeError> {
         let keys = vault.id_keys().map_err(vault_error)?.unwrap_or_else(|| vault.own_id_key(0, 0));
-        Ok(Duplicates { ledger: Notarized::of(view)?, vault, keys })
+        Ok(Duplicates { ledger: LedgerState::of(view)?, vault, keys })
     }
 
     /// Describes another record that has the same reference as an own record. Ignores a record that
     /// was withdrawn without an erasure.
     pub fn of(&self, record_type: RecordType, entry: &Entry) -> Result<Option<String>, NodeError> {
         let Some(reference) = reference_of(entry) else { return Ok(None) };
-        let of = (&entry.member, record_type);
+        let scope = (&entry.member, record_type);
         let mut ids = self.keys.ids(record_type, &reference);
-        ids.extend(indexed(self.vault, of, &reference)?);
+        ids.extend(indexed(self.vault, scope, &reference)?);
         ids.retain(|it| *it != entry.id);
-        Ok(versions(&self.ledger, of, &ids)?.into_iter().find_map(|other| {
+        Ok(versions(&self.ledger, scope, &ids)?.into_iter().find_map(|other| {
             let state = match other.withdrawn {
                 None => "",
                 Some(WithdrawalReason::Rights) => ", which was erased",
@@ -92,7 +92,7 @@ impl<'a> Duplicates<'a> {
 }
 
 fn versions(
-    ledger: &Notarized,
+    ledger: &LedgerState,
     (owner, record_type): (&MemberId, RecordType),
     ids: &[RecordId],
 ) -> Result<Vec<Version<Facts>>, NodeError> {

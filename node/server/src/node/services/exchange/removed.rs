@@ -16,7 +16,7 @@ pub(in crate::node) struct MainChannel {
 impl MainChannel {
     /// Whether a member is known to still belong to the network. Returns false while this node is
     /// cut off from `main`.
-    pub(super) fn vouches_for(&self, member: &str) -> bool {
+    pub(super) fn confirms_member(&self, member: &str) -> bool {
         let former = Registry::new(&StatePort(self.ledger.view())).former_members();
         self.link.cut_off().is_none()
             && former.is_ok_and(|all| all.iter().all(|it| it.member.id != member))

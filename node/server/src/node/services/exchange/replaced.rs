@@ -18,15 +18,15 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Agreed, Exchange, Subject, vault_error};
+use super::{AgreementView, Exchange, Subject, vault_error};
 use crate::node::{
     health::clock::wall_clock_ms,
-    services::{cursor::RecordKey, ledger_state::Notarized},
+    services::{cursor::RecordKey, ledger_state::LedgerState},
 };
 
 /// Time within which a signed call may still reach the ledger, in milliseconds. A call expires
 /// after five minutes of ledger time, and this node's clock may differ from ledger time.
-pub(in crate::node) const UNDER_WAY_MS: u64 = 6 * 60 * 1000;
+pub(in crate::node) const IN_FLIGHT_MS: u64 = 6 * 60 * 1000;
 
 /// A stored correction that may not be on the ledger yet.
 struct Correction {
@@ -38,19 +38,19 @@ struct Correction {
 
 /// The in-memory state for the erasure of replaced versions.
 #[derive(Default)]
-pub(in crate::node) struct Replaced {
-    /// The corrections of the last [`UNDER_WAY_MS`], the oldest first. An erasure spares them.
+pub(in crate::node) struct ReplacedVersions {
+    /// The corrections of the last [`IN_FLIGHT_MS`], the oldest first. An erasure spares them.
     corrections: Mutex<VecDeque<Correction>>,
     /// Records whose order this node has carried out, but not yet declared.
     undeclared: Mutex<BTreeSet<RecordRef>>,
 }
 
-impl Replaced {
+impl ReplacedVersions {
     /// Protects a correction from erasure. Call this before the vault stores its document.
     pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
         let mut all = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
-        while all.pop_front_if(|it| it.drafted_ms + UNDER_WAY_MS < drafted_ms).is_some() {}
+        while all.pop_front_if(|it| it.drafted_ms + IN_FLIGHT_MS < drafted_ms).is_some() {}
         all.push_back(Correction { commitment, follows, drafted_ms });
     }
 
@@ -66,7 +66,7 @@ impl Exchange {
     /// whole record.
     pub(super) fn erase_replaced(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
     ) -> Result<bool, NodeError> {
         if newest.number == 1 {
@@ -85,7 +85,7 @@ impl Exchange {
             let is_due = match agreed.ledger.version_with((record_type, newest), commitment)? {
                 Some(version) => {
                     let subject = Subject { record_type, version: &version, newest };
-                    !agreed.held(&self.member, subject, None)?.state.is_readable()
+                    !agreed.copy_terms(&self.member, subject, None)?.state.is_readable()
                 }
                 None => is_own && self.is_left_over(&record, commitment)?,
             };
@@ -127,19 +127,19 @@ impl Exchange {
             .lock()
             .iter()
             .find(|it| {
-                it.commitment == *commitment && wall_clock_ms() <= it.drafted_ms + UNDER_WAY_MS
+                it.commitment == *commitment && wall_clock_ms() <= it.drafted_ms + IN_FLIGHT_MS
             })
             .map(|it| it.follows);
         // Read the ledger last: a document that is no longer proposed or in flight may just have
         // been notarized.
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         let Some(newest) = ledger.version(record)? else { return Ok(false) };
         Ok(proposal.is_none_or(|it| it.record.commitment != *commitment)
             && follows.is_none_or(|it| it < newest.number)
             && ledger.version_with((record.record_type, &newest), commitment)?.is_none())
     }
 
-    fn has_declared(&self, ledger: &Notarized, order: &EraseReplaced) -> Result<bool, NodeError> {
+    fn has_declared(&self, ledger: &LedgerState, order: &EraseReplaced) -> Result<bool, NodeError> {
         let declared = ledger.replaced_destructions(order)?;
         Ok(declared.iter().any(|it| it.holder == self.member && it.node == self.node))
     }
@@ -148,7 +148,7 @@ impl Exchange {
     /// whose declaration is outstanding.
     pub(super) fn follow_orders(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         records: Vec<RecordRef>,
     ) -> Result<Vec<EraseReplaced>, NodeError> {
         let mut orders = Vec::new();

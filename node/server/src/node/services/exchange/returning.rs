@@ -4,46 +4,46 @@
 use std::sync::Arc;
 
 use precinto_api::NodeError;
-use precinto_exchange::{GivenChunk, Reclaim, Returned, VaultError, Wanted, WantedChunk};
+use precinto_exchange::{ChunkReply, ChunkRequest, Reclaim, ReclaimReply, VaultError, VersionRef};
 use precinto_protocol::{
     agreements::RecordRef,
     identity::{MemberId, NodeId},
 };
 
-use super::{Agreed, Exchange, agreed::undecided, vault_error};
+use super::{AgreementView, Exchange, agreement_view::rules_error, vault_error};
 use crate::node::owner;
 
 impl Exchange {
     /// Replies to a node's queries about its member's records; `None` if there is no reliable
     /// reply.
-    pub(in crate::node) async fn give_back(
+    pub(in crate::node) async fn return_copies(
         self: &Arc<Self>,
         from: NodeId,
-        asked: Vec<Reclaim>,
-    ) -> Option<Vec<Returned>> {
-        let reply = move |this: &Exchange, agreed: &Agreed, owner: &MemberId| {
-            this.clerk(agreed).give_back(owner, &asked).map_err(undecided)
+        requested: Vec<Reclaim>,
+    ) -> Option<Vec<ReclaimReply>> {
+        let reply = move |this: &Exchange, agreed: &AgreementView, owner: &MemberId| {
+            this.rules(agreed).return_copies(owner, &requested).map_err(rules_error)
         };
         self.for_owner(from, reply).await
     }
 
     /// Returns a chunk of a file that the node's member delivered, or `Some(None)` if this node has
     /// no such file.
-    pub(in crate::node) async fn give_chunk_back(
+    pub(in crate::node) async fn return_chunk(
         self: &Arc<Self>,
         from: NodeId,
-        WantedChunk { record, file, index }: WantedChunk,
-    ) -> Option<Option<GivenChunk>> {
+        ChunkRequest { record, file, index }: ChunkRequest,
+    ) -> Option<Option<ChunkReply>> {
         let file = file?;
-        let reply = move |this: &Exchange, agreed: &Agreed, owner: &MemberId| {
+        let reply = move |this: &Exchange, agreed: &AgreementView, owner: &MemberId| {
             let mut is_listed = false;
             // This node may have the file with an earlier version.
-            let Wanted { record_type, id, .. } = record;
+            let VersionRef { record_type, id, .. } = record;
             for commitment in this.versions(&RecordRef { owner: owner.clone(), record_type, id })? {
                 let copy = this
-                    .clerk(agreed)
-                    .copy_of(owner, &Wanted { commitment, ..record })
-                    .map_err(undecided)?;
+                    .rules(agreed)
+                    .copy_of(owner, &VersionRef { commitment, ..record })
+                    .map_err(rules_error)?;
                 is_listed |=
                     copy.is_some_and(|(it, may_return)| may_return && it.files.contains(&file));
             }
@@ -55,7 +55,7 @@ impl Exchange {
             };
             match this.vault.chunk(&file, index) {
                 Err(VaultError::MissingFile(_)) => Ok(None),
-                read => Ok(read.map_err(vault_error)?.map(|content| GivenChunk { bytes, content })),
+                read => Ok(read.map_err(vault_error)?.map(|content| ChunkReply { bytes, content })),
             }
         };
         self.for_owner(from, reply).await
@@ -66,16 +66,19 @@ impl Exchange {
     async fn for_owner<T: Send + 'static>(
         self: &Arc<Self>,
         from: NodeId,
-        reply: impl FnOnce(&Exchange, &Agreed, &MemberId) -> Result<T, NodeError> + Send + 'static,
+        reply: impl FnOnce(&Exchange, &AgreementView, &MemberId) -> Result<T, NodeError>
+        + Send
+        + 'static,
     ) -> Option<T> {
-        let _turn = self.quotas.turn(&self.member_of(from)?).await;
+        let _guard = self.quotas.turn(&self.member_of(from)?).await;
         if !self.is_up_to_date().await {
             return None;
         }
         // The node may have been retired while it waited.
         let this = self.clone();
         let member = self.member_of(from)?;
-        let work = move || reply(&this, &Agreed::newest(&this.ledger, &this.member)?, &member);
+        let work =
+            move || reply(&this, &AgreementView::newest(&this.ledger, &this.member)?, &member);
         owner::blocking(work).await.ok()
     }
 }

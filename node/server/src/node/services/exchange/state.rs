@@ -9,7 +9,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::Agreed;
+use super::AgreementView;
 use crate::node::{health::clock::wall_clock_ms, services::cursor::RecordKey};
 
 /// One version of a record, with the record's newest version.
@@ -28,7 +28,7 @@ impl<'a> From<(RecordType, &'a Version<Facts>)> for Subject<'a> {
 }
 
 /// The state of a copy, with its terms.
-pub(in crate::node) struct Held<'a> {
+pub(in crate::node) struct CopyTerms<'a> {
     pub state: CopyState,
     /// The agreements in force that cover the version; none for an own record.
     pub grants: Vec<Grant<'a>>,
@@ -36,15 +36,15 @@ pub(in crate::node) struct Held<'a> {
     pub ends_ms: Option<u64>,
 }
 
-impl Agreed {
+impl AgreementView {
     /// Returns the state of a member's `copy` of a version; without a copy, the state that a new
     /// one would have.
-    pub(in crate::node) fn held(
+    pub(in crate::node) fn copy_terms(
         &self,
         holder: &str,
         Subject { record_type, version, newest }: Subject<'_>,
         copy: Option<&Entry>,
-    ) -> Result<Held<'_>, NodeError> {
+    ) -> Result<CopyTerms<'_>, NodeError> {
         let ledger = &self.ledger;
         let mut facts = CopyFacts::default();
         facts.withdrawn = newest.withdrawn;
@@ -55,25 +55,25 @@ impl Agreed {
         }
         if newest.member == holder {
             facts.is_covered = true;
-            return Ok(Held { state: facts.state(), grants: Vec::new(), ends_ms: None });
+            return Ok(CopyTerms { state: facts.state(), grants: Vec::new(), ends_ms: None });
         }
         let grants = ledger.grants(self.agreements.of(version), holder, record_type, version)?;
         facts.is_covered = !grants.is_empty();
-        facts.is_barred |= self.has_given_up(holder, record_type, version)?
+        facts.is_barred |= self.has_ordered_erasure(holder, record_type, version)?
             || match copy {
-                Some(copy) => self.bars_copy(holder, version, &copy.withheld)?,
+                Some(copy) => self.forbids_copy(holder, version, &copy.withheld)?,
                 None if facts.is_covered => false,
-                None => self.bars_copy(holder, version, &[])?,
+                None => self.forbids_copy(holder, version, &[])?,
             };
         let agreed_ms = ledger.retention_end(&self.agreements, holder, record_type, version)?;
         let ends_ms = agreed_ms.into_iter().chain(copy.and_then(|it| it.keep_until_ms)).min();
         facts.is_expired = ends_ms.is_some_and(|it| it <= wall_clock_ms());
-        Ok(Held { state: facts.state(), grants, ends_ms })
+        Ok(CopyTerms { state: facts.state(), grants, ends_ms })
     }
 
     /// Returns the version and the state of a stored document; `None` if the record has no version
     /// with that document.
-    pub(in crate::node) fn held_copy(
+    pub(in crate::node) fn stored_copy_state(
         &self,
         holder: &str,
         (record_type, newest): (RecordType, &Version<Facts>),
@@ -82,12 +82,12 @@ impl Agreed {
         let version = self.ledger.version_with((record_type, newest), &copy.commitment)?;
         let Some(version) = version else { return Ok(None) };
         let subject = Subject { record_type, version: &version, newest };
-        let state = self.held(holder, subject, Some(copy))?.state;
+        let state = self.copy_terms(holder, subject, Some(copy))?.state;
         Ok(Some((version, state)))
     }
 
     /// Whether a member has ordered the erasure of its copies of a partner's record.
-    fn has_given_up(
+    fn has_ordered_erasure(
         &self,
         holder: &str,
         record_type: RecordType,

@@ -8,19 +8,19 @@ use tokio::time::{sleep, timeout};
 
 use super::{
     Exchange,
-    deliveries::{Counters, LISTED},
+    deliveries::{Counters, MAX_LISTED},
     vault_error,
 };
 use crate::node::{
     owner,
     services::{
         follower::{Live, Tracker},
-        ledger_state::Notarized,
+        ledger_state::LedgerState,
     },
 };
 
 /// Interval at which the counters and the metrics follow the ledger between requests.
-const FOLLOW_EVERY: Duration = Duration::from_secs(2);
+const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Pause after a failed update, so that a damaged vault does not flood the log.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -64,7 +64,7 @@ impl Status {
                     sleep(RETRY_AFTER).await;
                 }
             }
-            sleep(FOLLOW_EVERY).await;
+            sleep(UPDATE_INTERVAL).await;
         }
     }
 
@@ -86,12 +86,12 @@ impl Status {
         let counters = self.counters.current().await?;
         let exchange = self.exchange.clone();
         owner::blocking(move || {
-            let ledger = Notarized::newest(&exchange.ledger)?;
+            let ledger = LedgerState::newest(&exchange.ledger)?;
             let nodes = exchange.nodes.borrow().clone();
             let others = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
             let others: BTreeSet<&MemberId> = others.map(|it| &it.member).collect();
             let mut partners: Vec<_> = others.into_iter().map(|it| counters.partner(it)).collect();
-            partners.iter_mut().try_for_each(|it| exchange.count_told(&ledger, it))?;
+            partners.iter_mut().try_for_each(|it| exchange.count_reports(&ledger, it))?;
             let recovery = exchange.recovery.borrow().clone();
             let recovery = recovery
                 .map_or(Some(Recovery::default()), |it| (it != Recovery::default()).then_some(it));
@@ -110,7 +110,7 @@ impl Status {
 impl Exchange {
     /// Returns the current own records that lack a lost file, if there are any.
     fn with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         let all = self.lost_files.lock().clone();
         let mut found = BTreeSet::new();
         for (record, _) in all.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none()) {
@@ -120,7 +120,7 @@ impl Exchange {
                 found.insert(record);
             }
         }
-        let listed = found.iter().take(LISTED);
+        let listed = found.iter().take(MAX_LISTED);
         let records = listed
             .map(|it| LostRecord { record_type: it.record_type.name(), id: it.id.to_string() })
             .collect();
@@ -140,7 +140,7 @@ impl Exchange {
             match owners.last_mut().filter(|last| last.member == it.owner) {
                 Some(owner) => {
                     owner.count += 1;
-                    owner.records.extend((owner.records.len() < LISTED).then(record));
+                    owner.records.extend((owner.records.len() < MAX_LISTED).then(record));
                 }
                 None => owners.push(LostRecords {
                     member: it.owner.clone(),
@@ -154,13 +154,14 @@ impl Exchange {
 
     /// Adds to `partner` the number of access reports that its nodes have not delivered, and the
     /// time up to which all of them have reported.
-    fn count_told(&self, ledger: &Notarized, partner: &mut Partner) -> Result<(), NodeError> {
+    fn count_reports(&self, ledger: &LedgerState, partner: &mut Partner) -> Result<(), NodeError> {
         let mut told_ms = Vec::new();
         for node in self.nodes_of(&partner.member) {
-            let notarized = ledger.readings((&partner.member, node))?.unwrap_or(0);
-            let teller = self.vault.teller(node).map_err(vault_error)?.unwrap_or_default();
-            partner.untold += teller.untold + notarized.saturating_sub(teller.asked);
-            told_ms.push(teller.told_ms);
+            let notarized = ledger.report_count((&partner.member, node))?.unwrap_or(0);
+            let progress =
+                self.vault.report_progress(node).map_err(vault_error)?.unwrap_or_default();
+            partner.untold += progress.unreported + notarized.saturating_sub(progress.requested);
+            told_ms.push(progress.reported_ms);
         }
         partner.told_ms = told_ms.into_iter().min().filter(|it| *it > 0);
         Ok(())

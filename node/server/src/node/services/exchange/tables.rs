@@ -8,7 +8,7 @@
 use std::{sync::Arc, time::Duration};
 
 use precinto_api::NodeError;
-use precinto_exchange::{CHUNK_BYTES, GivenChunk, VaultError};
+use precinto_exchange::{CHUNK_BYTES, ChunkReply, VaultError};
 use precinto_protocol::{
     agreements::RecordRef,
     hash::{Hash, sha256},
@@ -19,41 +19,41 @@ use precinto_records::RecordType;
 use tokio::time::{Instant, sleep};
 
 use super::{Exchange, vault_error};
-use crate::node::{messages::PeerRequest, owner, services::ledger_state::Notarized};
+use crate::node::{messages::PeerRequest, owner, services::ledger_state::LedgerState};
 
 /// Size of the largest file that is fetched: the limit of `precinto table publish`.
 const MAX_TABLE_BYTES: u64 = 256 << 20;
 
 /// Interval at which the ledger is checked for publications, and the first pause before a missing
 /// file is requested again.
-const POLL_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Longest pause between two searches for missing files.
-const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+const MAX_PAUSE: Duration = Duration::from_secs(60);
 
 impl Exchange {
     /// Fetches the missing files of common and own tables, for the life of the node.
     pub(super) async fn follow_tables(self: Arc<Self>) {
         let mut known = None;
-        let mut pause = POLL_EVERY;
+        let mut pause = POLL_INTERVAL;
         let mut last = Instant::now();
         loop {
             let this = self.clone();
-            let list = move || this.followed_tables(&Notarized::newest(&this.ledger)?);
+            let list = move || this.followed_tables(&LedgerState::newest(&this.ledger)?);
             let tables = owner::blocking(list).await.ok();
             if tables != known || last.elapsed() >= pause {
-                pause = if tables == known { LONGEST_PAUSE.min(pause * 2) } else { POLL_EVERY };
+                pause = if tables == known { MAX_PAUSE.min(pause * 2) } else { POLL_INTERVAL };
                 if let Err(error) = self.fetch_tables(None).await {
                     tracing::warn!(%error, "failed to fetch the files of reference tables");
                 }
                 known = tables;
                 last = Instant::now();
             }
-            sleep(POLL_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    fn followed_tables(&self, ledger: &Notarized) -> Result<Vec<Table>, NodeError> {
+    fn followed_tables(&self, ledger: &LedgerState) -> Result<Vec<Table>, NodeError> {
         Ok([ledger.tables(COMMON)?, ledger.tables(&self.member)?].concat())
     }
 
@@ -63,7 +63,7 @@ impl Exchange {
         &self,
         is_wanted: impl Fn(&Hash) -> bool,
     ) -> Result<Vec<(TableVersion, MemberId)>, NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         let mut versions = Vec::new();
         for table in self.followed_tables(&ledger)? {
             ledger.each_edition(&table.owner, &table.name, |version| {
@@ -101,7 +101,7 @@ impl Exchange {
                 nodes.extend(others.filter(|it| it.is_active()).map(|it| it.id));
             }
             for node in nodes {
-                self.check_spare_room()?;
+                self.check_spare_space()?;
                 let request = |index| PeerRequest::Table { file, common, index };
                 let Some(content) = self.download(node, MAX_TABLE_BYTES, request).await else {
                     continue;
@@ -134,14 +134,14 @@ impl Exchange {
 
     /// Returns a chunk of a table's file for another node; `None` if the file is missing, or that
     /// node may not have it.
-    pub(in crate::node) async fn give_table(
+    pub(in crate::node) async fn serve_table(
         self: &Arc<Self>,
         from: NodeId,
         (file, common): (Hash, bool),
         index: u32,
-    ) -> Option<GivenChunk> {
+    ) -> Option<ChunkReply> {
         let member = self.member_of(from).filter(|it| common || *it == self.member)?;
-        let _turn = self.quotas.turn(&member).await;
+        let _guard = self.quotas.turn(&member).await;
         if !self.is_up_to_date().await {
             return None;
         }
@@ -153,7 +153,7 @@ impl Exchange {
             if !this.serves_table(&file, common).ok()? {
                 return None;
             }
-            Some(GivenChunk { bytes, content: this.vault.chunk(&file, index).ok()?? })
+            Some(ChunkReply { bytes, content: this.vault.chunk(&file, index).ok()?? })
         })
         .await
     }
@@ -217,9 +217,12 @@ impl Exchange {
         }
         let published = self.publications(|it| it == file)?;
         let first_ms = published.iter().map(|(it, _)| it.published_ms).min().unwrap_or(u64::MAX);
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         for record in descriptions {
-            if ledger.numbered(&record, 1)?.is_some_and(|(it, _)| it.recorded_ms < first_ms) {
+            if ledger
+                .version_by_number(&record, 1)?
+                .is_some_and(|(it, _)| it.recorded_ms < first_ms)
+            {
                 return Ok(true);
             }
         }

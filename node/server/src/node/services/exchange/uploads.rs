@@ -8,7 +8,7 @@ use precinto_protocol::{aeo::DAY_MS, hash::Hash};
 use tokio::time::sleep;
 
 use super::{Exchange, vault_error};
-use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized};
+use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::LedgerState};
 
 /// Time for which an upload waits for its record.
 const RETAINED_MS: u64 = 7 * DAY_MS;
@@ -17,7 +17,7 @@ const RETAINED_MS: u64 = 7 * DAY_MS;
 const SWEEP_MS: u64 = 60 * 60 * 1000;
 
 /// Interval at which the clock and the recovery are checked.
-const POLL: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Maximum number of uploads that a sweep holds in memory.
 const PAGE: usize = 1000;
@@ -29,10 +29,10 @@ impl Exchange {
         after: Option<Hash>,
         limit: usize,
     ) -> Result<Vec<Upload>, NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         let mut uploads = Vec::new();
         let since_ms = self.vault.uploads_expire_since(wall_clock_ms()).map_err(vault_error)?;
-        for file in self.vault.unnamed_files(after) {
+        for file in self.vault.unreferenced_files(after) {
             let sha256 = file.map_err(vault_error)?;
             if !ledger.is_published(&sha256)?
                 && let Some(state) = self.vault.file(&sha256).map_err(vault_error)?
@@ -56,8 +56,8 @@ impl Exchange {
 
     /// Erases an unfiled upload.
     pub(in crate::node) fn remove_upload(&self, file: &Hash) -> Result<(), NodeError> {
-        if Notarized::newest(&self.ledger)?.is_published(file)?
-            || !self.vault.remove_unnamed(file).map_err(vault_error)?
+        if LedgerState::newest(&self.ledger)?.is_published(file)?
+            || !self.vault.remove_unreferenced(file).map_err(vault_error)?
         {
             let hint = "`precinto record uploads` lists the unfiled uploads. The file of a record is erased with that record.";
             let error = NodeError::new(
@@ -74,11 +74,13 @@ impl Exchange {
     pub(in crate::node) async fn expire_uploads(self: Arc<Self>) {
         let mut swept_ms = 0;
         loop {
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
             // The file may belong to a record that is still being recovered, or to a table that
             // this node's ledger does not have yet.
             let has_all = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
-            if has_all && wall_clock_ms().abs_diff(swept_ms) > SWEEP_MS && self.hears_leader().await
+            if has_all
+                && wall_clock_ms().abs_diff(swept_ms) > SWEEP_MS
+                && self.leader_confirms().await
             {
                 swept_ms = wall_clock_ms();
                 let this = self.clone();

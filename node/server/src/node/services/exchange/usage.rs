@@ -12,15 +12,15 @@ use precinto_protocol::{
 use precinto_records::{Facts, NOTARIZED, Record, RecordType};
 use serde_json::Value;
 
-use super::{Agreed, Exchange, terms_of, vault_error};
+use super::{AgreementView, Exchange, terms_of, vault_error};
 use crate::node::{
     health::clock::wall_clock_ms,
     port::internal,
-    services::{cursor::RecordKey, ledger_state::Notarized},
+    services::{cursor::RecordKey, ledger_state::LedgerState},
 };
 
 /// Number of commitments of one source that are looked up together (1 MiB).
-const COUNTED_AT_ONCE: usize = 32_768;
+const COUNT_BATCH: usize = 32_768;
 
 /// The basis on which a record may be used. The default is ownership.
 #[derive(Clone, Copy, Default)]
@@ -157,7 +157,7 @@ struct Presence {
 impl Presence {
     fn add(&mut self, commitment: Hash, vault: &Vault) -> Result<(), NodeError> {
         self.uncounted.push(commitment);
-        if self.uncounted.len() == COUNTED_AT_ONCE { self.count(vault) } else { Ok(()) }
+        if self.uncounted.len() == COUNT_BATCH { self.count(vault) } else { Ok(()) }
     }
 
     fn count(&mut self, vault: &Vault) -> Result<(), NodeError> {
@@ -174,7 +174,7 @@ impl Exchange {
     /// `None` if there is none.
     pub(in crate::node) fn basis<'a>(
         &self,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
@@ -185,11 +185,11 @@ impl Exchange {
     /// partner's agreements.
     pub(super) fn basis_by<'a>(
         &self,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         (record_type, version): (RecordType, &Version<Facts>),
         choose: impl FnOnce(&[Grant<'a>]) -> Option<Basis<'a>>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        let held = agreed.held(&self.member, (record_type, version).into(), None)?;
+        let held = agreed.copy_terms(&self.member, (record_type, version).into(), None)?;
         Ok(match held.state.is_usable() {
             false => None,
             true if version.member == self.member => Some(Basis::default()),
@@ -215,7 +215,7 @@ impl Exchange {
 
     /// Counts the records of one owner of which the vault has a version.
     pub(in crate::node) fn count_copies(&self, owner: &str) -> Result<u64, NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+        let ledger = LedgerState::newest(&self.ledger)?;
         let mut presence = Presence::default();
         for record_type in NOTARIZED {
             ledger.each(record_type, owner, |version| {
@@ -237,14 +237,14 @@ impl Exchange {
         record_type: RecordType,
         purpose: Option<Purpose>,
     ) -> Result<Coverage, NodeError> {
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         // Grouped by owner and agreement. The key `None` holds the records that no agreement
         // covers.
         let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
         let mut coverage = Coverage::default();
         agreed.ledger.each_after(record_type, None, None, |version| {
             let basis = self.basis(&agreed, (record_type, &version), purpose)?;
-            let state = || agreed.held(&self.member, (record_type, &version).into(), None);
+            let state = || agreed.copy_terms(&self.member, (record_type, &version).into(), None);
             if basis.is_none() && !state()?.state.stands() {
                 return Ok(true);
             }

@@ -13,9 +13,9 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Notarized, RecordKey, key, read};
+use super::{LedgerState, RecordKey, key, read};
 
-impl Notarized {
+impl LedgerState {
     /// Fails if the channel's `agreements` contract does not have `method`.
     pub(in crate::node) fn check_erasure(&self, method: &str) -> Result<(), NodeError> {
         self.contract(agreements::CONTRACT)?;
@@ -91,7 +91,7 @@ impl Notarized {
         let record = RecordKey::of(version).with(record_type);
         let mut first = version.clone();
         while first.number > 1
-            && let Some((before, _)) = self.numbered(&record, first.number - 1)?
+            && let Some((before, _)) = self.version_by_number(&record, first.number - 1)?
             && before.commitment == version.commitment
         {
             first = before;
@@ -111,7 +111,7 @@ impl Notarized {
         }
         let record = RecordKey::of(newest).with(record_type);
         for number in (1..newest.number).rev() {
-            let version = self.numbered(&record, number)?.map(|it| it.0);
+            let version = self.version_by_number(&record, number)?.map(|it| it.0);
             if version.as_ref().is_some_and(|it| it.commitment == *commitment) {
                 return Ok(version);
             }

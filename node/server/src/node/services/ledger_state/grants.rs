@@ -19,19 +19,19 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Notarized, key, read};
+use super::{LedgerState, key, read};
 use crate::node::health::clock::wall_clock_ms;
 
 /// The authorization to which an operator's details belong.
 #[derive(Default)]
-struct Current {
+struct CurrentAuthorization {
     /// The authorization with the terms that are in effect now.
     authorization: Option<Authorization>,
     /// Time of the next scheduled change, Unix time in milliseconds.
     next_ms: Option<u64>,
 }
 
-impl Notarized {
+impl LedgerState {
     /// Returns the agreement under which another member receives a version of a record now, or the
     /// obstacle.
     pub(in crate::node) fn grant<'a>(
@@ -124,14 +124,14 @@ impl Notarized {
         let departures = self.arrangements()?.iter().flat_map(|it| &it.departures);
         // Arrangements also begin and end at midnight.
         let midnight = Date::of_ms(now_ms).end_ms();
-        let has_turn = |it: &Mra| {
+        let changes_at_midnight = |it: &Mra| {
             let starts = it.terms.activations.iter().map(|it| it.from).chain([it.terms.valid_from]);
-            let mut turns =
+            let mut boundaries =
                 starts.map(Date::start_ms).chain(it.terms.valid_until.map(Date::end_ms));
-            turns.any(|it| it == midnight)
+            boundaries.any(|it| it == midnight)
         };
-        let turn = self.arrangements()?.iter().any(has_turn).then_some(midnight);
-        let ends = departures.map(|it| it.effective_ms).filter(|it| *it > now_ms).chain(turn);
+        let boundary = self.arrangements()?.iter().any(changes_at_midnight).then_some(midnight);
+        let ends = departures.map(|it| it.effective_ms).filter(|it| *it > now_ms).chain(boundary);
         Ok(ends.chain(self.current(version)?.next_ms).min())
     }
 
@@ -156,16 +156,18 @@ impl Notarized {
         Ok(rule(&asked))
     }
 
-    fn current(&self, version: &Version<Facts>) -> Result<Current, NodeError> {
-        let Facts::Details(details) = &version.facts else { return Ok(Current::default()) };
+    fn current(&self, version: &Version<Facts>) -> Result<CurrentAuthorization, NodeError> {
+        let Facts::Details(details) = &version.facts else {
+            return Ok(CurrentAuthorization::default());
+        };
         let Some(last) = self.authorization(&version.member, &details.number)? else {
-            return Ok(Current::default());
+            return Ok(CurrentAuthorization::default());
         };
         // An immediate amendment is dated by the leader's clock, which may be ahead of this node's.
         // It is never dated before the first day of the first period.
         let now_ms = wall_clock_ms().max(last.recorded_ms);
         if last.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
-            return Ok(Current { authorization: Some(last), next_ms: None });
+            return Ok(CurrentAuthorization { authorization: Some(last), next_ms: None });
         }
         let member = last.member.as_bytes();
         let number = last.number.as_bytes();
@@ -180,7 +182,7 @@ impl Notarized {
         let times = history.iter().map(|it| it.transition.effective_ms);
         let effective_ms = now_ms.max(times.clone().min().unwrap_or(0));
         let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
-        Ok(Current {
+        Ok(CurrentAuthorization {
             authorization: standing(&history, as_of).map(|it| it.authorization),
             next_ms: times.filter(|it| *it > effective_ms).min(),
         })

@@ -20,7 +20,7 @@ use precinto_records::{Facts, RecordType, Schema};
 /// The agreements that a member has signed. The type dereferences to the agreements as they apply
 /// to records that cannot have photos.
 #[derive(Default)]
-pub(in crate::node) struct Signed {
+pub(in crate::node) struct SignedAgreements {
     all: Vec<Agreement>,
     /// Whether each agreement shares photos.
     shares_photos: Vec<bool>,
@@ -33,8 +33,8 @@ pub(in crate::node) fn can_have_photos(version: &Version<Facts>) -> bool {
     matches!(version.facts, Facts::Control(_)) && Schema::has_photos(version.schema)
 }
 
-/// Whether a grant includes photos. The grant must come from the agreements that [`Signed::of`]
-/// returned.
+/// Whether a grant includes photos. The grant must come from the agreements that
+/// [`SignedAgreements::of`] returned.
 pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
     !grant.share.withholds(Share::PHOTOS)
 }
@@ -43,10 +43,14 @@ fn of_results(agreement: &mut Agreement) -> Option<&mut Share> {
     agreement.terms.shares.iter_mut().find(|it| it.record_type == RecordType::ControlResult)
 }
 
-impl Signed {
-    pub(super) fn new(mut all: Vec<Agreement>) -> Signed {
+impl SignedAgreements {
+    pub(super) fn new(mut all: Vec<Agreement>) -> SignedAgreements {
         let shares_photos = all.iter_mut().map(|it| of_results(it).is_some_and(Share::take_photos));
-        Signed { shares_photos: shares_photos.collect(), all, ..Signed::default() }
+        SignedAgreements {
+            shares_photos: shares_photos.collect(),
+            all,
+            ..SignedAgreements::default()
+        }
     }
 
     /// Returns the agreements, each with the fields that it withholds from `version`.
@@ -81,7 +85,7 @@ impl Signed {
     }
 }
 
-impl Deref for Signed {
+impl Deref for SignedAgreements {
     type Target = [Agreement];
 
     fn deref(&self) -> &[Agreement] {

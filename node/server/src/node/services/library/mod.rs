@@ -21,14 +21,14 @@ use tokio::{sync::Semaphore, time::sleep};
 
 use self::previews::{MAX_RENDERS, Thumbnails};
 use super::{
-    exchange::{Agreed, Basis, Exchange},
-    ledger_state::Notarized,
+    exchange::{AgreementView, Basis, Exchange},
+    ledger_state::LedgerState,
     projection::{Live, Projection},
 };
 use crate::node::owner;
 
 /// Interval at which the catalogue is updated from the ledger between requests.
-const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Pause after a failed update, so that a damaged vault does not flood the log.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -50,7 +50,7 @@ impl Projection for Scans {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         let basis = exchange.basis(agreed, (Self::TYPE, version), None)?;
@@ -103,7 +103,7 @@ impl Library {
 
     async fn follow(self: Arc<Self>) {
         loop {
-            sleep(FOLLOW_EVERY).await;
+            sleep(UPDATE_INTERVAL).await;
             if self.scans.is_in_use().await
                 && let Err(error) = self.scans.current().await
             {
@@ -156,7 +156,7 @@ impl LibraryPort for Library {
 /// Counts the partners' images that are on the ledger and not in the catalogue.
 fn unshared(exchange: &Exchange, catalogue: &Catalogue) -> Result<Vec<UnsharedImages>, NodeError> {
     let mut counts: BTreeMap<(String, &'static str), u64> = BTreeMap::new();
-    Notarized::newest(&exchange.ledger)?.each_after(Scans::TYPE, None, None, |version| {
+    LedgerState::newest(&exchange.ledger)?.each_after(Scans::TYPE, None, None, |version| {
         if let Facts::Reference(facts) = &version.facts
             && facts.modality == Modality::XRay
             && version.withdrawn.is_none()

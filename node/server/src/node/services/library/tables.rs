@@ -9,16 +9,16 @@ use precinto_import::tables::List;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use tokio::time::sleep;
 
-use super::{FOLLOW_EVERY, RETRY_AFTER};
+use super::{RETRY_AFTER, UPDATE_INTERVAL};
 use crate::node::{
     owner,
-    services::{exchange::Exchange, ledger_state::Notarized, records::tables::taxonomies},
+    services::{exchange::Exchange, ledger_state::LedgerState, records::tables::taxonomies},
 };
 
 /// Fetches the missing files for the life of the node.
 pub(super) async fn follow(exchange: Arc<Exchange>) {
     loop {
-        sleep(FOLLOW_EVERY).await;
+        sleep(UPDATE_INTERVAL).await;
         let wanted = owner::blocking({
             let exchange = exchange.clone();
             move || wanted(&exchange)
@@ -39,7 +39,7 @@ pub(super) async fn follow(exchange: Arc<Exchange>) {
 /// Returns the missing files that the member may read, each with the partner's record that shares
 /// it.
 fn wanted(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
-    let versions = taxonomies(&Notarized::newest(&exchange.ledger)?, &exchange.member)?;
+    let versions = taxonomies(&LedgerState::newest(&exchange.ledger)?, &exchange.member)?;
     let is_missing = |file: &Hash| {
         let state = exchange.vault.file(file).ok().flatten();
         state.is_none_or(|it| !it.complete && it.bytes <= List::Labels.max_bytes())

@@ -16,7 +16,7 @@ use crate::node::{
     port::internal,
     services::{
         exchange::Exchange,
-        follower::{Again, Schedule},
+        follower::{Recheck, Schedule},
     },
 };
 
@@ -49,11 +49,11 @@ pub(in crate::node) fn each_document<T: Send>(
     };
     let mut schedule = Schedule::new();
     in_order(&needed, *READERS, open, |at, opened| {
-        let again = match opened? {
-            Some(value) => add(at, value).map(Again::At),
-            None => (versions[at].member == exchange.member).then_some(Again::OnDelivery),
+        let recheck = match opened? {
+            Some(value) => add(at, value).map(Recheck::At),
+            None => (versions[at].member == exchange.member).then_some(Recheck::OnDelivery),
         };
-        schedule.extend(again.map(|it| (at, it)));
+        schedule.extend(recheck.map(|it| (at, it)));
         Ok(())
     })?;
     Ok(schedule)

@@ -7,7 +7,7 @@
 use precinto_api::{
     Consistency, NodeError, OfficerCall, Pending, PendingPage, Proposed, QueryCall, Unfiled, codes,
 };
-use precinto_exchange::{Proposal, Wanted};
+use precinto_exchange::{Proposal, VersionRef};
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,
@@ -18,18 +18,18 @@ use precinto_records::{Facts, RecordType, Schema};
 use tokio::runtime::Handle;
 
 use super::{
-    Parts,
+    Inner,
     comparing::check_follows,
     contract_of, erasing,
-    filing::{Draft, Step, check_standing, proposal},
+    filing::{Draft, Step, check_not_withdrawn, proposal},
     internal,
 };
 use crate::node::{
     health::clock::wall_clock_ms,
-    services::{exchange::UNDER_WAY_MS, ledger_state::Notarized},
+    services::{exchange::IN_FLIGHT_MS, ledger_state::LedgerState},
 };
 
-impl Parts {
+impl Inner {
     /// Drafts a withdrawal, or stores it as a proposal if the record type needs approval.
     pub(super) fn withdraw(
         &self,
@@ -40,31 +40,31 @@ impl Parts {
     ) -> Result<Draft, NodeError> {
         let &RecordRef { record_type, id, .. } = record;
         let ledger = self.ledger()?;
-        let present = ledger.record(record)?.ok_or_else(|| unknown_record(id))?.0;
+        let current = ledger.record(record)?.ok_or_else(|| unknown_record(id))?.0;
         // A record that was withdrawn for another reason can still be withdrawn for `Rights`, which
         // erases it.
         let rights = Some(WithdrawalReason::Rights);
-        if Some(reason) != rights || present.withdrawn == rights {
-            check_standing(&present)?;
+        if Some(reason) != rights || current.withdrawn == rights {
+            check_not_withdrawn(&current)?;
         }
-        check_follows(follows, present.number)?;
+        check_follows(follows, current.number)?;
         let step = if self.approval.contains(&record_type) {
-            let _deciding = self.deciding.lock();
+            let _guard = self.proposal_lock.lock();
             self.check_undecided(&ledger, record_type, &id)?;
             let replacing = Some(officer).filter(|_| follows.is_some());
             // Erasing the whole record makes every other proposal unnecessary.
             if Some(reason) != rights || replacing.is_some() {
                 self.check_replaceable(&ledger, record_type, &id, replacing)?;
             }
-            let withdrawn = Wanted { record_type, id, commitment: present.commitment };
+            let withdrawn = VersionRef { record_type, id, commitment: current.commitment };
             let proposal = proposal(withdrawn, Some(reason), officer, follows);
             self.propose(&[proposal])?;
-            Step::Approval(present.commitment)
+            Step::Approval(current.commitment)
         } else {
             let withdrawal = Withdraw { id, reason, approved_by: None };
             Step::Call(self.withdrawal_call(record_type, withdrawal, follows)?)
         };
-        Ok(Draft { id, version: present.number + 1, step })
+        Ok(Draft { id, version: current.number + 1, step })
     }
 
     /// Builds the call of a withdrawal. If the contract's module cannot check `follows`, only this
@@ -94,17 +94,18 @@ impl Parts {
     fn check_unchanged(
         &self,
         proposal: &Proposal,
-        present: Option<&Version<Facts>>,
+        current: Option<&Version<Facts>>,
     ) -> Result<(), NodeError> {
-        let Some((follows, present)) = proposal.follows.zip(present) else { return Ok(()) };
-        let own = self.own(proposal.record.record_type, present.id);
-        let base = self.ledger()?.numbered(&own, follows)?.map(|(version, _)| version.commitment);
+        let Some((follows, current)) = proposal.follows.zip(current) else { return Ok(()) };
+        let own = self.own(proposal.record.record_type, current.id);
+        let base =
+            self.ledger()?.version_by_number(&own, follows)?.map(|(version, _)| version.commitment);
         // The contract recognizes a repeated approval by the proposal's own commitment.
-        if [base, Some(proposal.record.commitment)].contains(&Some(present.commitment)) {
+        if [base, Some(proposal.record.commitment)].contains(&Some(current.commitment)) {
             return Ok(());
         }
         let hint = "Decline the proposal. Its author can repeat the change on the newest version.";
-        check_follows(Some(follows), present.number)
+        check_follows(Some(follows), current.number)
             .map_err(|error| NodeError { hint: Some(hint.into()), ..error })
     }
 
@@ -112,15 +113,15 @@ impl Parts {
     /// document would be lost.
     pub(super) fn check_undecided(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         record_type: RecordType,
         id: &RecordId,
     ) -> Result<(), NodeError> {
         let waiting = self.proposal(record_type, id)?;
-        let lately = |it: &Proposal| {
-            it.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + UNDER_WAY_MS)
+        let is_in_flight = |it: &Proposal| {
+            it.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + IN_FLIGHT_MS)
         };
-        let Some(waiting) = waiting.filter(lately) else { return Ok(()) };
+        let Some(waiting) = waiting.filter(is_in_flight) else { return Ok(()) };
         if self.is_done(ledger, &waiting)? {
             return Ok(());
         }
@@ -132,7 +133,7 @@ impl Parts {
     /// change that another person has proposed.
     pub(super) fn check_replaceable(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         record_type: RecordType,
         id: &RecordId,
         officer: Option<OnBehalf>,
@@ -160,7 +161,7 @@ impl Parts {
     }
 
     /// Stores proposals, and erases the documents of the proposals that they replace. The caller
-    /// holds [`Parts::deciding`].
+    /// holds [`Inner::proposal_lock`].
     pub(super) fn propose(&self, proposals: &[Proposal]) -> Result<(), NodeError> {
         let mut dropped = Vec::new();
         for Proposal { record, .. } in proposals {
@@ -207,7 +208,10 @@ impl Parts {
         for proposal in proposals {
             let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
             let own = self.own(record_type, record.id);
-            let last = erases_before.map(|it| ledger.numbered(&own, it - 1)).transpose()?.flatten();
+            let last = erases_before
+                .map(|it| ledger.version_by_number(&own, it - 1))
+                .transpose()?
+                .flatten();
             let shown = last.map_or(record.commitment, |it| it.0.commitment);
             let document = self.exchange.readable(&shown)?.map(|entry| entry.text);
             let lost = proposal.files() && document.is_none();
@@ -233,10 +237,10 @@ impl Parts {
     /// Whether the ledger already has the proposed change, or the proposal is obsolete.
     fn is_done(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         &Proposal { record, withdrawal, erases_before, .. }: &Proposal,
     ) -> Result<bool, NodeError> {
-        let Wanted { record_type, id, commitment } = record;
+        let VersionRef { record_type, id, commitment } = record;
         let record = self.own(record_type, id);
         let Some((newest, _)) = ledger.record(&record)? else { return Ok(false) };
         // A record that was withdrawn for `Rights` can never change again.
@@ -259,7 +263,7 @@ impl Parts {
         record_type: RecordType,
         proposed: &Proposed,
     ) -> Result<(OnBehalf, Draft), Unfiled> {
-        let _deciding = self.deciding.lock();
+        let _guard = self.proposal_lock.lock();
         let proposal = self.proposed(record_type, proposed)?;
         let Proposal { record, withdrawal, by, .. } = proposal.clone();
         if by.pseudonym == approver.pseudonym {
@@ -268,16 +272,16 @@ impl Parts {
         }
         let approved_by = Some(approver.pseudonym);
         let own = self.own(record_type, record.id);
-        let present = self.ledger()?.record(&own)?.map(|(version, _)| version);
-        let number = present.as_ref().map(|present| present.number);
-        self.check_unchanged(&proposal, present.as_ref())?;
+        let current = self.ledger()?.record(&own)?.map(|(version, _)| version);
+        let number = current.as_ref().map(|current| current.number);
+        self.check_unchanged(&proposal, current.as_ref())?;
         let call = if let Some(before) = proposal.erases_before {
             erasing::order(own, before, approved_by)
         } else if let Some(reason) = withdrawal {
             let withdrawal = Withdraw { id: record.id, reason, approved_by };
             self.withdrawal_call(record_type, withdrawal, proposal.follows.and(number))?
         } else {
-            present.as_ref().map_or(Ok(()), check_standing)?;
+            current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
             let entry = self
                 .exchange
                 .readable(&record.commitment)?
@@ -299,7 +303,7 @@ impl Parts {
         record_type: RecordType,
         proposed: &Proposed,
     ) -> Result<(), NodeError> {
-        let _deciding = self.deciding.lock();
+        let _guard = self.proposal_lock.lock();
         let id = self.proposed(record_type, proposed)?.record.id;
         self.check_undecided(&self.ledger()?, record_type, &id)?;
         self.destroy_drafts(&self.own(record_type, id))?;

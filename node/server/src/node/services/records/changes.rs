@@ -11,14 +11,14 @@ use precinto_protocol::{
 use precinto_records::{Facts, NOTARIZED, RecordType};
 use precinto_register::{Fingerprint, Journal, fingerprint};
 
-use super::{Keeper, Parts};
+use super::{Inner, RecordService};
 use crate::node::{
     health::clock::wall_clock_ms,
     services::{
         cursor::RecordKey,
-        exchange::{Access, Agreed, Exchange},
-        follower::{Again, Schedule, Tracker},
-        ledger_state::Standing,
+        exchange::{Access, AgreementView, Exchange},
+        follower::{Recheck, Schedule, Tracker},
+        ledger_state::RecordedVersion,
     },
 };
 
@@ -27,7 +27,7 @@ use crate::node::{
 pub(super) struct Changes(Mutex<Journal<RecordRef>>);
 
 /// The visible state of a record's newest version.
-struct Visible {
+struct VisibleState {
     access: Access,
     /// A fingerprint that changes whenever the feed item changes, for any purpose.
     content: Fingerprint,
@@ -46,7 +46,7 @@ impl Exchange {
     /// Returns the readable part of a record's newest version.
     fn read_newest(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         newest: (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
@@ -56,11 +56,11 @@ impl Exchange {
 
     fn visible(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         newest @ (record_type, version): (RecordType, &Version<Facts>),
-    ) -> Result<Option<Visible>, NodeError> {
+    ) -> Result<Option<VisibleState>, NodeError> {
         let Some(access) = self.read_newest(agreed, newest, None)? else { return Ok(None) };
-        let held = agreed.held(&self.member, newest.into(), Some(&access.entry))?;
+        let held = agreed.copy_terms(&self.member, newest.into(), Some(&access.entry))?;
         let agreements = Vec::from_iter(held.grants.iter().map(|it| &it.agreement.id));
         let mut ends = Vec::from_iter(held.ends_ms);
         for kept_ms in held.grants.iter().filter_map(|it| it.agreement.terms.kept_ms()) {
@@ -72,7 +72,7 @@ impl Exchange {
             fingerprint(&(version.number, fields, access.state, &access.sharing, agreements));
         let now_ms = wall_clock_ms();
         let ends_ms = ends.into_iter().filter(|it| *it > now_ms).min();
-        Ok(Some(Visible { access, content, ends_ms }))
+        Ok(Some(VisibleState { access, content, ends_ms }))
     }
 }
 
@@ -84,18 +84,18 @@ impl Tracker for Changes {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (record_type, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
         for (at, version) in versions.iter().enumerate() {
             let visible = exchange.visible(agreed, (record_type, version))?;
-            let again = match &visible {
-                Some(visible) => visible.ends_ms.map(Again::At),
+            let recheck = match &visible {
+                Some(visible) => visible.ends_ms.map(Recheck::At),
                 None => (version.member == exchange.member && version.withdrawn.is_none())
-                    .then_some(Again::OnDelivery),
+                    .then_some(Recheck::OnDelivery),
             };
-            schedule.extend(again.map(|it| (at, it)));
+            schedule.extend(recheck.map(|it| (at, it)));
             let record = RecordKey::of(version).with(record_type);
             self.0.lock().set(record, visible.map(|it| it.content));
         }
@@ -103,26 +103,26 @@ impl Tracker for Changes {
     }
 }
 
-impl Keeper {
-    pub(super) async fn changed(&self, asked: ChangesQuestion) -> Result<RecordChanges, NodeError> {
+impl RecordService {
+    pub(super) async fn changed(&self, query: ChangesQuestion) -> Result<RecordChanges, NodeError> {
         self.0.exchange.check_caught_up().await?;
-        let (changes, is_current) = self.0.changes.within(asked.within).await?;
-        self.blocking(move |parts| parts.changed(&changes, &asked, is_current)).await
+        let (changes, is_current) = self.0.changes.within(query.within).await?;
+        self.blocking(move |inner| inner.changed(&changes, &query, is_current)).await
     }
 }
 
-impl Parts {
+impl Inner {
     fn changed(
         &self,
         changes: &Changes,
-        asked: &ChangesQuestion,
+        query: &ChangesQuestion,
         is_current: bool,
     ) -> Result<RecordChanges, NodeError> {
-        let mut page = RecordChanges { until: asked.after, is_current, changes: Vec::new() };
+        let mut page = RecordChanges { until: query.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
-        for (number, record) in changes.0.lock().after(asked.after) {
-            if asked.types.contains(&record.record_type) {
-                if records.len() == asked.limit {
+        for (number, record) in changes.0.lock().after(query.after) {
+            if query.types.contains(&record.record_type) {
+                if records.len() == query.limit {
                     page.is_current = false;
                     break;
                 }
@@ -131,20 +131,20 @@ impl Parts {
             page.until = number;
         }
         let exchange = &self.exchange;
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         for record in records {
-            let Some(standing) = agreed.ledger.record(&record)? else { continue };
-            let visible = exchange.visible(&agreed, (record.record_type, &standing.0))?;
+            let Some(recorded) = agreed.ledger.record(&record)? else { continue };
+            let visible = exchange.visible(&agreed, (record.record_type, &recorded.0))?;
             // The tracker may not have seen the state that the consumer gets here. Journal it, so
             // that a return to the earlier state counts as a change.
             changes.0.lock().set(record.clone(), visible.as_ref().map(|it| it.content));
             let shown = match visible {
                 Some(it) => {
-                    Ok(self.shown(&agreed, (record.record_type, standing), it, asked.purpose)?)
+                    Ok(self.shown(&agreed, (record.record_type, recorded), it, query.purpose)?)
                 }
                 None => {
-                    let newest = (record.record_type, &standing.0).into();
-                    Err(match agreed.held(&exchange.member, newest, None)?.state {
+                    let newest = (record.record_type, &recorded.0).into();
+                    Err(match agreed.copy_terms(&exchange.member, newest, None)?.state {
                         state @ (CopyState::Erased | CopyState::Expired) => state.name(),
                         _ => "not-held",
                     })
@@ -157,18 +157,22 @@ impl Parts {
 
     fn shown(
         &self,
-        agreed: &Agreed,
-        (record_type, standing): (RecordType, Standing),
-        Visible { access, .. }: Visible,
+        agreed: &AgreementView,
+        (record_type, recorded): (RecordType, RecordedVersion),
+        VisibleState { access, .. }: VisibleState,
         purpose: Option<Purpose>,
     ) -> Result<ShownRecord, NodeError> {
-        let newest = (record_type, &standing.0.clone());
+        let newest = (record_type, &recorded.0.clone());
         let used = purpose.map(|_| self.exchange.read_newest(agreed, newest, purpose));
         let usable = used.transpose()?.flatten();
         let usable =
             usable.map(|it| (digest(newest.1, &it), it.sharing.and_then(|it| it.keep_until_ms)));
         let digest = digest(newest.1, &access);
-        Ok(ShownRecord { kept: self.kept(agreed, newest, standing, Some(access))?, digest, usable })
+        Ok(ShownRecord {
+            kept: self.record_view(agreed, newest, recorded, Some(access))?,
+            digest,
+            usable,
+        })
     }
 
     /// Returns a record's newest version, if it may be used for a purpose.
@@ -177,10 +181,10 @@ impl Parts {
         record: &RecordRef,
         purpose: Purpose,
     ) -> Result<Option<KeptRecord>, NodeError> {
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let Some(standing) = agreed.ledger.record(record)? else { return Ok(None) };
-        let newest = (record.record_type, &standing.0.clone());
+        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let Some(recorded) = agreed.ledger.record(record)? else { return Ok(None) };
+        let newest = (record.record_type, &recorded.0.clone());
         let access = self.exchange.read_newest(&agreed, newest, Some(purpose))?;
-        access.map(|it| self.kept(&agreed, newest, standing, Some(it))).transpose()
+        access.map(|it| self.record_view(&agreed, newest, recorded, Some(it))).transpose()
     }
 }

@@ -7,10 +7,10 @@ use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;
 
-use super::Parts;
+use super::Inner;
 use crate::node::{
     health::clock::wall_clock_ms,
-    services::{exchange::Located, ledger_state::Notarized},
+    services::{exchange::ReferenceMatch, ledger_state::LedgerState},
 };
 
 /// Maximum number of earlier versions with which a document is compared. A longer history needs
@@ -29,7 +29,7 @@ const MAX_VALUE_BYTES: usize = 2048;
 /// The only field of an `aeo` record that a bulk import of authorizations changes.
 const LEGAL_NAME: &str = "/names/0/name";
 
-impl Parts {
+impl Inner {
     /// Validates documents, and compares the valid ones with their records.
     pub(super) fn check(
         &self,
@@ -41,8 +41,8 @@ impl Parts {
         let schema = (record_type, self.schema(record_type)?);
         let check = |(it, record): (&Submission, Result<Record, Unfiled>)| -> Checked {
             let record = record?;
-            let (own, present) = self.locate((&ledger, keys), &record)?;
-            let comparison = self.compare(&ledger, &own, present.as_ref(), it)?;
+            let (own, current) = self.locate((&ledger, keys), &record)?;
+            let comparison = self.compare(&ledger, &own, current.as_ref(), it)?;
             Ok(Comparison { warnings: record.warnings(), ..comparison })
         };
         Ok(documents.iter().zip(self.validate(schema, documents)).map(check).collect())
@@ -51,14 +51,14 @@ impl Parts {
     /// Returns the record that has a document's reference, with its newest version if it exists.
     pub(super) fn locate(
         &self,
-        known: (&Notarized, &IdKeys),
+        known: (&LedgerState, &IdKeys),
         record: &Record,
     ) -> Result<(RecordRef, Option<Version<Facts>>), NodeError> {
         let reference =
             record.reference().expect("schemas of notarized records demand a reference");
         match self.exchange.locate(known, record.schema().record_type, reference)? {
-            Located { record, version, duplicate: None } => Ok((record, version)),
-            Located { record, duplicate: Some(other), .. } => {
+            ReferenceMatch { record, version, duplicate: None } => Ok((record, version)),
+            ReferenceMatch { record, duplicate: Some(other), .. } => {
                 let message =
                     format!("the records {} and {other} both have this reference", record.id);
                 Err(NodeError::new("duplicate-reference", message))
@@ -66,31 +66,31 @@ impl Parts {
         }
     }
 
-    /// Compares a document with a record whose newest version is `present`. Fails with `not-newest`
+    /// Compares a document with a record whose newest version is `current`. Fails with `not-newest`
     /// if the document would change the record and follows another version.
     pub(super) fn compare(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         record: &RecordRef,
-        present: Option<&Version<Facts>>,
+        current: Option<&Version<Facts>>,
         submitted: &Submission,
     ) -> Result<Comparison, NodeError> {
-        let Some(present) = present else {
+        let Some(current) = current else {
             return check_follows(submitted.follows, 0).map(|()| Comparison::default());
         };
-        let plain = |verdict| Comparison { verdict, newest: present.number, ..Default::default() };
-        if present.withdrawn.is_some() {
+        let plain = |verdict| Comparison { verdict, newest: current.number, ..Default::default() };
+        if current.withdrawn.is_some() {
             return Ok(plain(RecordVerdict::Withdrawn));
         }
-        let changes = self.stored(&present.commitment)?.map(|it| submitted.changes_from(&it));
+        let changes = self.stored(&current.commitment)?.map(|it| submitted.changes_from(&it));
         if changes.as_ref().is_some_and(Vec::is_empty) {
             return Ok(plain(RecordVerdict::Unchanged));
         }
         // The vault lacks the newest version, so the document might be a repetition of it. Make the
         // client retry, unless `follows` explicitly names an existing version.
         if changes.is_none()
-            && submitted.follows.is_none_or(|it| it > present.number)
-            && self.may_arrive(record.record_type, present)
+            && submitted.follows.is_none_or(|it| it > current.number)
+            && self.may_arrive(record.record_type, current)
         {
             let message = "this node is still fetching the record's newest version, and cannot compare the document with it";
             let hint = "`precinto exchange status` shows the progress. To replace that version unseen, name it in `follows`.";
@@ -99,7 +99,7 @@ impl Parts {
                 ..NodeError::new(codes::NOT_CAUGHT_UP, message).retryable()
             });
         }
-        check_follows(submitted.follows, present.number)?;
+        check_follows(submitted.follows, current.number)?;
         let mut changes = changes.unwrap_or_default();
         // An import file states only the name, so the other fields do not show whether the file is
         // outdated.
@@ -108,7 +108,7 @@ impl Parts {
             _ => None,
         };
         let (verdict, repeats) =
-            self.search_history(ledger, record, present, |stored| match name {
+            self.search_history(ledger, record, current, |stored| match name {
                 Some(name) => stored.pointer(LEGAL_NAME) == Some(name),
                 None => submitted.changes_from(stored).is_empty(),
             })?;
@@ -131,17 +131,17 @@ impl Parts {
     /// a possible match.
     fn search_history(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         record: &RecordRef,
-        present: &Version<Facts>,
+        current: &Version<Facts>,
         matches: impl Fn(&Value) -> bool,
     ) -> Result<(RecordVerdict, Option<u32>), NodeError> {
-        let first = present.number.saturating_sub(MAX_COMPARED).max(1);
+        let first = current.number.saturating_sub(MAX_COMPARED).max(1);
         let mut has_gaps = first > 1;
-        for number in (first..present.number).rev() {
-            let stored = match ledger.numbered(record, number)? {
+        for number in (first..current.number).rev() {
+            let stored = match ledger.version_by_number(record, number)? {
                 // A partner's endorsement adds a version without replacing the document.
-                Some((version, _)) if version.commitment == present.commitment => continue,
+                Some((version, _)) if version.commitment == current.commitment => continue,
                 Some((version, _)) => self.stored(&version.commitment)?,
                 None => None,
             };

@@ -2,7 +2,7 @@
 //! member's copies.
 
 use precinto_api::{NodeError, OfficerCall, codes};
-use precinto_exchange::{Proposal, Wanted};
+use precinto_exchange::{Proposal, VersionRef};
 use precinto_protocol::{
     agreements::{self, Agreement, EraseCopies, EraseReplaced, Obstacle, RecordRef},
     cbor,
@@ -11,12 +11,12 @@ use precinto_protocol::{
 };
 
 use super::{
-    Parts,
+    Inner,
     approval::unknown_record,
     comparing::check_follows,
-    filing::{Draft, Step, check_standing, proposal},
+    filing::{Draft, Step, check_not_withdrawn, proposal},
 };
-use crate::node::{health::clock::wall_clock_ms, services::exchange::Agreed};
+use crate::node::{health::clock::wall_clock_ms, services::exchange::AgreementView};
 
 /// Returns the call that orders the erasure of the versions before version `before`.
 pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]>) -> OfficerCall {
@@ -28,7 +28,7 @@ pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]
     }
 }
 
-impl Parts {
+impl Inner {
     /// Drafts the erasure of an own record's replaced versions, or proposes it to a second person.
     pub(super) fn erase_replaced(
         &self,
@@ -37,11 +37,15 @@ impl Parts {
         follows: Option<u32>,
     ) -> Result<Draft, NodeError> {
         let RecordRef { record_type, id, .. } = record;
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let ledger = &agreed.ledger;
         let newest = ledger.version(&record)?.ok_or_else(|| unknown_record(id))?;
-        if !agreed.held(&record.owner, (record_type, &newest).into(), None)?.state.is_readable() {
-            check_standing(&newest)?;
+        if !agreed
+            .copy_terms(&record.owner, (record_type, &newest).into(), None)?
+            .state
+            .is_readable()
+        {
+            check_not_withdrawn(&newest)?;
         }
         check_follows(follows, newest.number)?;
         let before = ledger.filing_of(record_type, &newest)?.number;
@@ -55,7 +59,7 @@ impl Parts {
         let step = if ledger.replaced_order(&record)?.is_some_and(|it| it.before >= before) {
             Step::Nothing
         } else if self.approval.contains(&record_type) {
-            let _deciding = self.deciding.lock();
+            let _guard = self.proposal_lock.lock();
             self.check_undecided(ledger, record_type, &id)?;
             // Derive a separate identifier for this proposal. The plain commitment already
             // identified the earlier proposal to file the document.
@@ -63,7 +67,8 @@ impl Parts {
             if self.proposal(record_type, &id)?.is_none_or(|it| it.record.commitment != commitment)
             {
                 self.check_replaceable(ledger, record_type, &id, Some(officer))?;
-                let erased = proposal(Wanted { record_type, id, commitment }, None, officer, None);
+                let erased =
+                    proposal(VersionRef { record_type, id, commitment }, None, officer, None);
                 self.propose(&[Proposal { erases_before: Some(before), ..erased }])?;
             }
             Step::Approval(commitment)
@@ -77,7 +82,7 @@ impl Parts {
     pub(super) fn copies_erasure(&self, order: &EraseCopies) -> Result<OfficerCall, NodeError> {
         let member = &self.exchange.member;
         let owner = &order.owner;
-        let agreed = Agreed::newest(&self.exchange.ledger, member)?;
+        let agreed = AgreementView::newest(&self.exchange.ledger, member)?;
         if let Some((record_type, id)) = order.record {
             if agreed.version(&RecordRef { owner: owner.clone(), record_type, id })?.is_none() {
                 let message = format!("{owner} has no record {id} of this type");
@@ -99,7 +104,7 @@ impl Parts {
     }
 
     /// Whether an agreement that both members have signed can still come into force between them.
-    fn may_deliver(&self, agreed: &Agreed, agreement: &Agreement, owner: &str) -> bool {
+    fn may_deliver(&self, agreed: &AgreementView, agreement: &Agreement, owner: &str) -> bool {
         let state = |it: &Agreement| it.is_in_force(&self.exchange.member, owner, wall_clock_ms());
         let has_begun =
             |it| matches!(state(it), Ok(()) | Err(Obstacle::Suspended | Obstacle::Ended));

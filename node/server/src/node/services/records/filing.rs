@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use precinto_api::{Filed, NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
-use precinto_exchange::{Entry, IdKeys, Opening, Proposal, Wanted};
+use precinto_exchange::{Entry, IdKeys, Opening, Proposal, VersionRef};
 use precinto_import::records::rivals;
 use precinto_protocol::{
     aeo::lookup_tag,
@@ -16,16 +16,16 @@ use precinto_protocol::{
     transaction::TransactionId,
 };
 use precinto_records::{
-    Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated, prompted_by,
+    Checker, Facts, Fault, Problem, Record, RecordType, Schema, VersionHeader, prompted_by,
 };
 use serde_json::Value;
 
-use super::{Parts, comparing::earlier_version, contract_of, internal};
+use super::{Inner, comparing::earlier_version, contract_of, internal};
 use crate::{
     keyfile,
     node::{
         health::clock::wall_clock_ms,
-        services::{exchange, ledger_state::Notarized},
+        services::{exchange, ledger_state::LedgerState},
     },
 };
 
@@ -47,7 +47,7 @@ pub(super) fn check_new(
 }
 
 /// Refuses the valid documents of one request that have the same reference and differ.
-fn refuse_rivals(
+fn refuse_conflicts(
     record_type: RecordType,
     documents: &[Submission],
     checked: &mut [Result<Record, Unfiled>],
@@ -106,7 +106,7 @@ pub(super) enum Step {
 
 /// The officer and the options of a filing request.
 #[derive(Clone, Copy)]
-pub(super) struct Filer {
+pub(super) struct FilingOptions {
     /// The officer on whose behalf the documents are filed.
     pub(super) officer: OnBehalf,
     /// Whether one invalid document prevents the filing of all others.
@@ -115,17 +115,17 @@ pub(super) struct Filer {
 
 /// The documents and proposals to store in the vault before any call is submitted.
 #[derive(Default)]
-struct News {
+struct PendingWrites {
     entries: Vec<Entry>,
     proposals: Vec<Proposal>,
 }
 
-impl Parts {
+impl Inner {
     /// Validates documents, and drafts and stores the valid ones, except those that repeat a
     /// `pending` change.
     pub(super) fn draft(
         &self,
-        (filer, keys): (Filer, &IdKeys),
+        (options, keys): (FilingOptions, &IdKeys),
         record_type: RecordType,
         documents: &[Submission],
         pending: Vec<Option<Filed>>,
@@ -134,7 +134,7 @@ impl Parts {
             let refused = |_| Err(Unfiled::Refused(error.clone()));
             documents.iter().map(refused).collect()
         };
-        if let Err(error) = self.exchange.check_room() {
+        if let Err(error) = self.exchange.check_space() {
             return refuse_all(error);
         }
         let (ledger, schema) = match (self.ledger(), self.schema(record_type)) {
@@ -142,24 +142,25 @@ impl Parts {
             (Err(error), _) | (_, Err(error)) => return refuse_all(error),
         };
         let checked = self.validate((record_type, schema), documents);
-        if filer.strict && checked.iter().any(Result::is_err) {
+        if options.strict && checked.iter().any(Result::is_err) {
             let refused =
                 |it: Result<Record, Unfiled>| Err(it.err().unwrap_or(Unfiled::OthersInvalid));
             return checked.into_iter().map(refused).collect();
         }
-        let _deciding = self.approval.contains(&record_type).then(|| self.deciding.lock());
-        let mut news = News::default();
+        let _guard = self.approval.contains(&record_type).then(|| self.proposal_lock.lock());
+        let mut writes = PendingWrites::default();
         let drafts =
             checked.into_iter().zip(documents).zip(pending).map(|((record, document), pending)| {
                 let record = record?;
                 if let Some(filed) = pending {
                     return Ok(Draft::repeating(filed));
                 }
-                let draft = self.draft_one((&record, document), filer, (&ledger, keys), &mut news);
+                let draft =
+                    self.draft_one((&record, document), options, (&ledger, keys), &mut writes);
                 draft.map_err(Unfiled::Refused)
             });
         let drafts = drafts.collect();
-        match self.keep(&news) {
+        match self.store(&writes) {
             Ok(()) => drafts,
             Err(error) => refuse_all(error),
         }
@@ -184,7 +185,7 @@ impl Parts {
             self.check_operator(&record).map(|()| record)
         };
         let mut checked: Vec<_> = documents.iter().map(check).collect();
-        refuse_rivals(schema.0, documents, &mut checked);
+        refuse_conflicts(schema.0, documents, &mut checked);
         checked
     }
 
@@ -232,15 +233,15 @@ impl Parts {
     fn draft_one(
         &self,
         (record, submitted): (&Record, &Submission),
-        Filer { officer, .. }: Filer,
-        (ledger, keys): (&Notarized, &IdKeys),
-        news: &mut News,
+        FilingOptions { officer, .. }: FilingOptions,
+        (ledger, keys): (&LedgerState, &IdKeys),
+        writes: &mut PendingWrites,
     ) -> Result<Draft, NodeError> {
         let record_type = record.schema().record_type;
-        let (own, present) = self.locate((ledger, keys), record)?;
+        let (own, current) = self.locate((ledger, keys), record)?;
         let id = own.id;
-        present.as_ref().map_or(Ok(()), check_standing)?;
-        let comparison = self.compare(ledger, &own, present.as_ref(), submitted)?;
+        current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
+        let comparison = self.compare(ledger, &own, current.as_ref(), submitted)?;
         let newest = comparison.newest;
         let version = comparison.newest + 1;
         match comparison.verdict {
@@ -252,30 +253,30 @@ impl Parts {
             }
             _ => {}
         }
-        present.as_ref().map_or(Ok(()), |it| self.check_meanings(ledger, record, it))?;
+        current.as_ref().map_or(Ok(()), |it| self.check_meanings(ledger, record, it))?;
         let needs_approval = self.approval.contains(&record_type);
         if needs_approval {
-            if news.proposals.iter().any(|it| it.record.id == id) {
+            if writes.proposals.iter().any(|it| it.record.id == id) {
                 let message = "another document of this request already changes the record";
                 return Err(NodeError::new("not-newest", message));
             }
-            if let Some(waiting) = self.waits(&own, newest, submitted)? {
+            if let Some(waiting) = self.pending_commitment(&own, newest, submitted)? {
                 return Ok(Draft { id, version, step: Step::Approval(waiting) });
             }
             self.check_undecided(ledger, record_type, &id)?;
             self.check_replaceable(ledger, record_type, &id, submitted.follows.map(|_| officer))?;
         }
         let entry = self.entry_of(record, id, &submitted.document)?;
-        let filed = Wanted { record_type, id, commitment: entry.commitment };
-        if present.is_some() {
+        let filed = VersionRef { record_type, id, commitment: entry.commitment };
+        if current.is_some() {
             self.exchange.replaced.spare(filed.commitment, newest);
         }
-        news.entries.push(entry);
+        writes.entries.push(entry);
         let step = if needs_approval {
-            news.proposals.push(proposal(filed, None, officer, Some(newest)));
+            writes.proposals.push(proposal(filed, None, officer, Some(newest)));
             Step::Approval(filed.commitment)
         } else {
-            Step::Call(self.call(record, &filed, present.map(|it| it.number), None))
+            Step::Call(self.call(record, &filed, current.map(|it| it.number), None))
         };
         Ok(Draft { id, version, step })
     }
@@ -284,21 +285,21 @@ impl Parts {
     pub(super) fn call(
         &self,
         record: &Record,
-        &Wanted { record_type, id, commitment }: &Wanted,
+        &VersionRef { record_type, id, commitment }: &VersionRef,
         supersedes: Option<u32>,
         approved_by: Option<[u8; 16]>,
     ) -> OfficerCall {
         let schema = record.schema().hash();
         let tags = self.tags(record);
-        let stated = Stated { id, commitment, schema, tags, supersedes, approved_by };
+        let header = VersionHeader { id, commitment, schema, tags, supersedes, approved_by };
         let facts = record.facts().expect("records of notarized types have facts");
-        let (method, args) = facts.call(stated);
+        let (method, args) = facts.call(header);
         OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
     }
 
     /// Returns the commitment under which this document already awaits approval as the successor of
     /// `newest`.
-    fn waits(
+    fn pending_commitment(
         &self,
         own: &RecordRef,
         newest: u32,
@@ -317,7 +318,7 @@ impl Parts {
         let secret = Secret::new(keyfile::random());
         let fields = commitment::Record::read(kind, schema.hash(), document);
         let commitment = fields.map_err(|error| internal(&error.into()))?.commit(&secret);
-        let kept = Wanted { record_type: kind, id, commitment };
+        let kept = VersionRef { record_type: kind, id, commitment };
         let opening = Opening::Secret(*secret.as_bytes());
         Ok(exchange::entry(&self.node.member(), &kept, record, opening, document.into()))
     }
@@ -346,14 +347,15 @@ impl Parts {
         let mut drafts = here.map_err(|error| internal(&error.into()))?;
         let newest = ledger.version(record)?.map_or(0, |newest| newest.number);
         for number in 1..=newest {
-            let notarized = ledger.numbered(record, number)?.map(|(version, _)| version.commitment);
+            let notarized =
+                ledger.version_by_number(record, number)?.map(|(version, _)| version.commitment);
             drafts.retain(|it| Some(*it) != notarized);
         }
         vault.destroy_all(&drafts).map(|_| ()).map_err(|error| internal(&error.into()))
     }
 
     /// Stores the documents before the proposals, so that an approver always finds the document.
-    fn keep(&self, News { entries, proposals }: &News) -> Result<(), NodeError> {
+    fn store(&self, PendingWrites { entries, proposals }: &PendingWrites) -> Result<(), NodeError> {
         self.exchange.vault.put(entries).map_err(|error| internal(&error.into()))?;
         if proposals.is_empty() { Ok(()) } else { self.propose(proposals) }
     }
@@ -361,7 +363,7 @@ impl Parts {
 
 /// Creates an unapproved proposal of the officer `by`, with the current time.
 pub(super) fn proposal(
-    record: Wanted,
+    record: VersionRef,
     withdrawal: Option<WithdrawalReason>,
     by: OnBehalf,
     follows: Option<u32>,
@@ -378,10 +380,10 @@ pub(super) fn proposal(
 }
 
 /// Fails with `record-withdrawn` if the record was withdrawn.
-pub(super) fn check_standing(present: &Version<Facts>) -> Result<(), NodeError> {
+pub(super) fn check_not_withdrawn(current: &Version<Facts>) -> Result<(), NodeError> {
     let refuse = |reason: WithdrawalReason| {
-        let message = format!("record {} was withdrawn ({reason})", present.id);
+        let message = format!("record {} was withdrawn ({reason})", current.id);
         Err(NodeError::new("record-withdrawn", message))
     };
-    present.withdrawn.map_or(Ok(()), refuse)
+    current.withdrawn.map_or(Ok(()), refuse)
 }

@@ -5,20 +5,20 @@ use std::{panic::resume_unwind, thread};
 use precinto_api::{
     ChangedSince, EarlierCopy, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes,
 };
-use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
+use precinto_exchange::{Entry, IndexPosition, MAX_FOUND, Opening, Search};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     records::Version,
 };
 use precinto_records::{Facts, Record, RecordType, Terms};
 
-use super::Parts;
+use super::Inner;
 use crate::node::{
     health::clock::wall_clock_ms,
     services::{
         cursor::{RecordKey, bad_cursor},
-        exchange::{Access, Agreed, Subject, terms_of, usable_entry, vault_error},
-        ledger_state::Standing,
+        exchange::{Access, AgreementView, Subject, terms_of, usable_entry, vault_error},
+        ledger_state::RecordedVersion,
     },
 };
 
@@ -31,15 +31,15 @@ const MAX_EXAMINED: usize = 5_000;
 
 /// Minimum number of records for which two threads read a page. Starting a thread takes as long as
 /// reading a few records.
-const SPLIT_FROM: usize = 64;
+const MIN_PARALLEL: usize = 64;
 
 /// Time for which a search expects the document of a shared correction to arrive, in milliseconds.
 const ARRIVES_WITHIN_MS: u64 = 30_000;
 
 /// A page that is being filled.
 struct Page<'a> {
-    parts: &'a Parts,
-    agreed: Agreed,
+    inner: &'a Inner,
+    agreed: AgreementView,
     search: Search,
     wanted: Terms,
     record_type: RecordType,
@@ -50,7 +50,7 @@ struct Page<'a> {
     excluded: u64,
 }
 
-impl Parts {
+impl Inner {
     pub(super) fn find(
         &self,
         record_type: RecordType,
@@ -74,7 +74,7 @@ impl Parts {
         }
         // Read the arrival number first, so that everything this listing misses comes after it.
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
         let wanted = terms.clone();
         let kind = record_type.name().into();
@@ -84,7 +84,7 @@ impl Parts {
         let records = Vec::new();
         let excluded = 0;
         let mut page = Page {
-            parts: self,
+            inner: self,
             agreed,
             search,
             wanted,
@@ -103,17 +103,17 @@ impl Parts {
     }
 
     /// Combines a version with the readable part of its document.
-    pub(super) fn kept(
+    pub(super) fn record_view(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
-        (version, transaction): Standing,
+        (version, transaction): RecordedVersion,
         access: Option<Access>,
     ) -> Result<KeptRecord, NodeError> {
         let subject = Subject { record_type, version: &version, newest };
         let state = match &access {
             Some(access) => access.state,
-            None => agreed.held(&self.exchange.member, subject, None)?.state,
+            None => agreed.copy_terms(&self.exchange.member, subject, None)?.state,
         };
         let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
         let is_part =
@@ -140,7 +140,7 @@ impl Parts {
     /// Returns the last replaced version of a record that this node may read.
     fn earlier_copy(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         (record_type, newest): (RecordType, &Version<Facts>),
     ) -> Result<Option<EarlierCopy>, NodeError> {
         for version in agreed.ledger.earlier(record_type, newest) {
@@ -167,43 +167,47 @@ impl Page<'_> {
     /// Fills the page from the vault's index, in the order of the search. Returns the next cursor.
     fn search(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
         let mut search =
-            Search { after: cursor.map(read_place).transpose()?, ..self.search.clone() };
-        let vault = &self.parts.exchange.vault;
+            Search { after: cursor.map(parse_cursor).transpose()?, ..self.search.clone() };
+        let vault = &self.inner.exchange.vault;
         let lookups = self.wanted.lookups();
         for _ in 0..MAX_VAULT_PAGES {
-            let (places, next) = vault.places_of_any(&search, &lookups).map_err(vault_error)?;
-            let [first, second] = in_halves(&places, |half| self.newest_at(half));
-            for (standing, entry) in first?.into_iter().chain(second?) {
-                if standing.0.commitment != entry.commitment {
-                    self.add_corrected(standing, &entry)?;
-                } else if self.withdrawn || standing.0.withdrawn.is_none() {
-                    self.add(standing, Some(entry))?;
+            let (positions, next) =
+                vault.positions_of_any(&search, &lookups).map_err(vault_error)?;
+            let [first, second] = in_halves(&positions, |half| self.newest_at(half));
+            for (recorded, entry) in first?.into_iter().chain(second?) {
+                if recorded.0.commitment != entry.commitment {
+                    self.add_corrected(recorded, &entry)?;
+                } else if self.withdrawn || recorded.0.withdrawn.is_none() {
+                    self.add(recorded, Some(entry))?;
                 }
             }
             search.after = next;
-            search.limit = self.room();
+            search.limit = self.remaining();
             if search.after.is_none() || search.limit == 0 {
                 break;
             }
         }
-        Ok(search.after.map(write_place))
+        Ok(search.after.map(format_cursor))
     }
 
     /// Reads the matching entries at some index positions, each with its record's newest version. A
     /// replaced document is included only in a search by reference that also lists withdrawn
     /// records.
-    fn newest_at(&self, places: &[Place]) -> Result<Vec<(Standing, Entry)>, NodeError> {
-        let mut found = Vec::with_capacity(places.len());
-        for entry in self.parts.exchange.vault.entries_at(places) {
+    fn newest_at(
+        &self,
+        positions: &[IndexPosition],
+    ) -> Result<Vec<(RecordedVersion, Entry)>, NodeError> {
+        let mut found = Vec::with_capacity(positions.len());
+        for entry in self.inner.exchange.vault.entries_at(positions) {
             let entry = usable_entry(entry.map(Some))?;
-            let Some(entry) = entry.filter(|it| self.fits(it)) else { continue };
+            let Some(entry) = entry.filter(|it| self.is_match(it)) else { continue };
             let record = RecordKey { owner: entry.member.clone(), id: entry.id };
             let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
             let may_be_replaced = self.withdrawn && self.wanted.is_by_reference();
-            if let Some(standing) =
+            if let Some(recorded) =
                 newest.filter(|it| may_be_replaced || it.0.commitment == entry.commitment)
             {
-                found.push((standing, entry));
+                found.push((recorded, entry));
             }
         }
         Ok(found)
@@ -212,15 +216,15 @@ impl Page<'_> {
     /// Adds a partner's record whose correction this node lacks, without a document. A search for
     /// the reference of the last `copy` must still find the record, so that the reader learns that
     /// the copy is outdated.
-    fn add_corrected(&mut self, standing: Standing, copy: &Entry) -> Result<(), NodeError> {
-        let exchange = &self.parts.exchange;
-        let newest = (self.record_type, &standing.0.clone());
+    fn add_corrected(&mut self, recorded: RecordedVersion, copy: &Entry) -> Result<(), NodeError> {
+        let exchange = &self.inner.exchange;
+        let newest = (self.record_type, &recorded.0.clone());
         let is_arriving = wall_clock_ms() < newest.1.recorded_ms + ARRIVES_WITHIN_MS
             && exchange.basis(&self.agreed, newest, None)?.is_some();
         if is_arriving || exchange.copy_of(newest.1)?.is_some() {
             return Ok(());
         }
-        let kept = self.parts.kept(&self.agreed, newest, standing, None)?;
+        let kept = self.inner.record_view(&self.agreed, newest, recorded, None)?;
         // An agreement may have withheld the reference since the copy arrived.
         if kept
             .earlier
@@ -256,7 +260,7 @@ impl Page<'_> {
         })?;
         for version in changed {
             self.add_changed(&version)?;
-            if self.room() == 0 {
+            if self.remaining() == 0 {
                 return Ok(Some(RecordKey::of(&version).to_string()));
             }
         }
@@ -265,7 +269,7 @@ impl Page<'_> {
             None => {
                 // A number beyond the next arrival comes from a vault that was lost, so all
                 // arrivals are new.
-                let next_arrival = self.parts.exchange.vault.newest_arrival() + 1;
+                let next_arrival = self.inner.exchange.vault.newest_arrival() + 1;
                 self.arrived(since, since.arrival.filter(|it| *it <= next_arrival).unwrap_or(0))
             }
         }
@@ -273,7 +277,7 @@ impl Page<'_> {
 
     fn arrived(&mut self, since: ChangedSince, from: u64) -> Result<Option<String>, NodeError> {
         let arrivals =
-            self.parts.exchange.vault.arrivals(from, MAX_EXAMINED).map_err(vault_error)?;
+            self.inner.exchange.vault.arrivals(from, MAX_EXAMINED).map_err(vault_error)?;
         for (at, arrival) in arrivals.into_iter().enumerate() {
             let record_type = self.record_type;
             let wanted = arrival.record;
@@ -288,7 +292,7 @@ impl Page<'_> {
                     self.add_changed(&version)?;
                 }
             }
-            if self.room() == 0 || at + 1 == MAX_EXAMINED {
+            if self.remaining() == 0 || at + 1 == MAX_EXAMINED {
                 return Ok(Some((arrival.number + 1).to_string()));
             }
         }
@@ -298,9 +302,9 @@ impl Page<'_> {
     /// Adds a changed record if it matches the search. If only an earlier version matched, the
     /// record is added without its document, so that the client drops its copy.
     fn add_changed(&mut self, version: &Version<Facts>) -> Result<(), NodeError> {
-        let exchange = &self.parts.exchange;
+        let exchange = &self.inner.exchange;
         let record = RecordKey::of(version).with(self.record_type);
-        let Some(standing) = self.agreed.ledger.record(&record)? else { return Ok(()) };
+        let Some(recorded) = self.agreed.ledger.record(&record)? else { return Ok(()) };
         let entry = exchange.readable(&version.commitment)?;
         let is_covered =
             exchange.basis(&self.agreed, (self.record_type, version), self.purpose)?.is_some();
@@ -310,29 +314,29 @@ impl Page<'_> {
         }
         let entry = self.matching(version, entry.clone(), None)?.and(entry);
         let is_shown = entry.is_some() && (is_covered || self.purpose.is_none());
-        if !is_shown && self.did_fit(version)? {
-            self.add(standing, None)
+        if !is_shown && self.matched_earlier(version)? {
+            self.add(recorded, None)
         } else if entry.is_some() {
-            self.add(standing, entry)
+            self.add(recorded, entry)
         } else {
             Ok(())
         }
     }
 
-    fn fits(&self, entry: &Entry) -> bool {
+    fn is_match(&self, entry: &Entry) -> bool {
         (self.search.from_ms..=self.search.until_ms).contains(&entry.time_ms)
             && (self.wanted.matches_stored(&entry.terms) || self.wanted.matches(&terms_of(entry)))
     }
 
     /// Whether an earlier version of a record may have been returned for this search.
-    fn did_fit(&self, version: &Version<Facts>) -> Result<bool, NodeError> {
+    fn matched_earlier(&self, version: &Version<Facts>) -> Result<bool, NodeError> {
         if version.number == 1 {
             return Ok(false);
         }
-        let exchange = &self.parts.exchange;
+        let exchange = &self.inner.exchange;
         let newest = (self.record_type, version);
-        let is_erased =
-            self.agreed.held(&exchange.member, newest.into(), None)?.state == CopyState::Erased;
+        let is_erased = self.agreed.copy_terms(&exchange.member, newest.into(), None)?.state
+            == CopyState::Erased;
         if is_erased
             || self
                 .agreed
@@ -362,30 +366,30 @@ impl Page<'_> {
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
         let Some(entry) = entry else { return Ok(None) };
-        let access = self.parts.exchange.access(
+        let access = self.inner.exchange.access(
             &self.agreed,
             (self.record_type, version).into(),
             entry,
             purpose,
         )?;
-        Ok(access.filter(|it| self.fits(&it.entry)))
+        Ok(access.filter(|it| self.is_match(&it.entry)))
     }
 
     /// Adds a record as far as it is shared for the purpose.
-    fn add(&mut self, standing: Standing, entry: Option<Entry>) -> Result<(), NodeError> {
+    fn add(&mut self, recorded: RecordedVersion, entry: Option<Entry>) -> Result<(), NodeError> {
         let has_document = entry.is_some();
         let copy = self.purpose.and_then(|_| entry.clone());
-        let access = self.matching(&standing.0, entry, self.purpose)?;
+        let access = self.matching(&recorded.0, entry, self.purpose)?;
         if has_document && access.is_none() {
-            self.excluded += u64::from(self.matching(&standing.0, copy, None)?.is_some());
+            self.excluded += u64::from(self.matching(&recorded.0, copy, None)?.is_some());
         } else {
-            let newest = (self.record_type, &standing.0.clone());
-            self.records.push(self.parts.kept(&self.agreed, newest, standing, access)?);
+            let newest = (self.record_type, &recorded.0.clone());
+            self.records.push(self.inner.record_view(&self.agreed, newest, recorded, access)?);
         }
         Ok(())
     }
 
-    fn room(&self) -> usize {
+    fn remaining(&self) -> usize {
         self.search.limit.saturating_sub(self.records.len())
     }
 }
@@ -394,7 +398,7 @@ impl Page<'_> {
 fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> [R; 2] {
     let (first, second) = items.split_at(items.len() / 2);
     thread::scope(|scope| {
-        let helper = match items.len() >= SPLIT_FROM {
+        let helper = match items.len() >= MIN_PARALLEL {
             true => thread::Builder::new().spawn_scoped(scope, || work(second)).ok(),
             false => None,
         };
@@ -406,16 +410,16 @@ fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> 
     })
 }
 
-fn write_place(Place { time_ms, head }: Place) -> String {
+fn format_cursor(IndexPosition { time_ms, head }: IndexPosition) -> String {
     format!("{time_ms}-{:016x}", u64::from_be_bytes(head))
 }
 
-fn read_place(cursor: &str) -> Result<Place, NodeError> {
-    let place = cursor.split_once('-').and_then(|(time_ms, head)| {
+fn parse_cursor(cursor: &str) -> Result<IndexPosition, NodeError> {
+    let position = cursor.split_once('-').and_then(|(time_ms, head)| {
         let head = u64::from_str_radix(head, 16).ok()?.to_be_bytes();
-        Some(Place { time_ms: time_ms.parse().ok()?, head })
+        Some(IndexPosition { time_ms: time_ms.parse().ok()?, head })
     });
-    place.ok_or_else(bad_cursor)
+    position.ok_or_else(bad_cursor)
 }
 
 #[cfg(test)]
@@ -424,7 +428,7 @@ mod tests {
 
     #[test]
     fn the_halves_keep_the_order_of_the_list() {
-        for length in [0, 1, SPLIT_FROM - 1, SPLIT_FROM + 1] {
+        for length in [0, 1, MIN_PARALLEL - 1, MIN_PARALLEL + 1] {
             let items: Vec<usize> = (0..length).collect();
             assert_eq!(in_halves(&items, |half| half.to_vec()).concat(), items);
         }

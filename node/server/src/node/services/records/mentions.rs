@@ -10,10 +10,10 @@ use precinto_records::Facts;
 use precinto_register::Mention;
 
 use super::{
-    Parts,
+    Inner,
     recipients::{Fields, Received},
 };
-use crate::node::services::exchange::{Agreed, Subject, vault_error};
+use crate::node::services::exchange::{AgreementView, Subject, vault_error};
 
 /// Time after which a page ends.
 const PAGE_TIME: Duration = Duration::from_secs(1);
@@ -28,12 +28,12 @@ fn places(query: &Mention, entry: &Entry) -> Vec<String> {
     serde_json::from_str(&entry.text).map(|it| query.places(&it)).unwrap_or_default()
 }
 
-impl Parts {
+impl Inner {
     /// Returns one page of matching documents, starting at the commitment `from`.
     pub(super) fn mentions(&self, query: &Mention, from: &Hash) -> Result<Mentions, NodeError> {
         // Read the vault first, so that the ledger view has every partner's version in the vault.
         let commitments = self.exchange.vault.commitments_from(from);
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let mut page = Mentions::default();
         let mut bytes = 0;
         let began = Instant::now();
@@ -62,7 +62,7 @@ impl Parts {
     /// Describes a document, if its readable part contains the mention.
     fn mentioning(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         query: &Mention,
         mut entry: Entry,
     ) -> Result<Option<Mentioning>, NodeError> {
@@ -110,7 +110,7 @@ impl Parts {
     /// each with whether that is certain.
     fn recipients(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         record: &RecordRef,
         (filing, newest): (&Version<Facts>, &Version<Facts>),
         places: &[String],
@@ -118,7 +118,8 @@ impl Parts {
         let last_with =
             |commitment| agreed.ledger.version_with((record.record_type, newest), commitment);
         let version = last_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
-        let next = (version < newest.number).then(|| agreed.ledger.numbered(record, version + 1));
+        let next =
+            (version < newest.number).then(|| agreed.ledger.version_by_number(record, version + 1));
         let replaced_ms = next.transpose()?.flatten().map_or(u64::MAX, |it| it.0.recorded_ms);
         let fields =
             Fields { record, version, current_ms: filing.recorded_ms..replaced_ms, places };

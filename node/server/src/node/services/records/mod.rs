@@ -1,6 +1,6 @@
-//! The record service ([`Keeper`]): documents in the vault, and their commitments on the ledger. A
-//! document is stored before its transaction is sent, and is current only if the ledger's newest
-//! version holds its commitment.
+//! The record service ([`RecordService`]): documents in the vault, and their commitments on the
+//! ledger. A document is stored before its transaction is sent, and is current only if the ledger's
+//! newest version holds its commitment.
 //!
 //! # From a request to a partner's feed
 //! 1. `POST /v1/records/{type}` (`node/api/src/routes/records/filing.rs`) calls
@@ -14,8 +14,8 @@
 //!    adds the version.
 //! 5. The partner's node sees that version, and fetches the document into its own vault
 //!    (`services::exchange`).
-//! 6. There, [`changes`] journals the record, and `precinto_api`'s module `feed` serves it at `GET
-//!    /v1/feed`.
+//! 6. There, [`changes`] journals the record, and `precinto_api`'s module `feed` serves it at
+//!    `GET /v1/feed`.
 //!
 //! [`finding`] searches the vault's index. `node/records/src/terms.rs` lists the steps to add a
 //! search term.
@@ -63,13 +63,13 @@ use tokio::sync::watch;
 use zeroize::Zeroizing;
 
 use self::{
-    filing::Filer,
-    sending::{Recent, digest},
+    filing::FilingOptions,
+    sending::{RecentChanges, digest},
 };
 use super::{
-    exchange::{Access, Agreed, Exchange, Subject},
+    exchange::{Access, AgreementView, Exchange, Subject},
     follower::Live,
-    ledger_state::{Notarized, Standing, contract_of},
+    ledger_state::{LedgerState, RecordedVersion, contract_of},
 };
 use crate::{
     node::{owner, port::internal},
@@ -80,16 +80,16 @@ use crate::{
 
 /// Number of approved proposals that are submitted concurrently. Each is signed separately, because
 /// each may have a different author.
-const APPROVED_AT_ONCE: usize = 16;
+const CONCURRENT_APPROVALS: usize = 16;
 
 /// A record's newest version, the requested version, and the readable part of the requested one.
-type Shown = (Version<Facts>, Standing, Option<Access>);
+type VersionLookup = (Version<Facts>, RecordedVersion, Option<Access>);
 
 /// The record service of one member. Cheap to clone.
 #[derive(Clone)]
-pub(in crate::node) struct Keeper(Arc<Parts>);
+pub(in crate::node) struct RecordService(Arc<Inner>);
 
-struct Parts {
+struct Inner {
     node: Arc<dyn NodePort>,
     /// The exchange service, which holds the vault and the ledger.
     exchange: Arc<Exchange>,
@@ -101,18 +101,18 @@ struct Parts {
     /// The key under which the vault is encrypted.
     vault_key: VaultKey,
     /// The published code tables that validation uses.
-    codes: tables::Published,
+    codes: tables::PublishedTables,
     /// The channel's lookup key.
     lookup_key: Zeroizing<[u8; 32]>,
     /// Record types whose changes need four-eyes approval.
     approval: BTreeSet<RecordType>,
     /// Held while a proposal is approved, declined or replaced.
-    deciding: Mutex<()>,
+    proposal_lock: Mutex<()>,
     /// Recognizes the repetition of a pending change.
-    recent: Recent,
+    recent: RecentChanges,
 }
 
-impl Keeper {
+impl RecordService {
     /// Creates the record service of `node`, on the vault of `exchange`. `received` reports the
     /// arrival number of the newest received record until the node stops.
     pub(in crate::node) fn open(
@@ -120,41 +120,41 @@ impl Keeper {
         node: Arc<dyn NodePort>,
         exchange: Arc<Exchange>,
         received: watch::Receiver<u64>,
-    ) -> anyhow::Result<Keeper> {
-        Ok(Keeper(Arc::new(Parts {
+    ) -> anyhow::Result<RecordService> {
+        Ok(RecordService(Arc::new(Inner {
             node,
             status: super::exchange::Status::start(exchange.clone()),
             changes: Live::new(exchange.clone()),
-            codes: tables::Published::new(&exchange.member),
+            codes: tables::PublishedTables::new(&exchange.member),
             exchange,
             received,
             vault_key: config.vault_key.clone(),
             lookup_key: config.key("lookup.key")?,
             approval: config.approval.clone(),
-            deciding: Mutex::default(),
-            recent: Recent::default(),
+            proposal_lock: Mutex::default(),
+            recent: RecentChanges::default(),
         })))
     }
 
     async fn blocking<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Parts) -> T + Send + 'static,
+        work: impl FnOnce(&Inner) -> T + Send + 'static,
     ) -> T {
-        let parts = self.0.clone();
-        owner::blocking(move || work(&parts)).await
+        let inner = self.0.clone();
+        owner::blocking(move || work(&inner)).await
     }
 
     /// Runs a read of private records, once the node knows which records were erased.
     async fn read<T: Send + 'static>(
         &self,
-        work: impl FnOnce(&Parts) -> Result<T, NodeError> + Send + 'static,
+        work: impl FnOnce(&Inner) -> Result<T, NodeError> + Send + 'static,
     ) -> Result<T, NodeError> {
         self.0.exchange.check_own_records().await?;
         self.blocking(work).await
     }
 }
 
-impl RecordsPort for Keeper {
+impl RecordsPort for RecordService {
     fn check(
         &self,
         record_type: RecordType,
@@ -162,7 +162,7 @@ impl RecordsPort for Keeper {
     ) -> PortFuture<'_, Vec<Checked>> {
         Box::pin(async move {
             let keys = self.0.exchange.id_keys().await?;
-            self.read(move |parts| parts.check(&keys, record_type, &documents)).await
+            self.read(move |inner| inner.check(&keys, record_type, &documents)).await
         })
     }
 
@@ -178,22 +178,22 @@ impl RecordsPort for Keeper {
                 Ok(keys) => keys,
                 Err(error) => return vec![Err(error.into()); documents.len()],
             };
-            let filer = Filer { officer, strict };
+            let options = FilingOptions { officer, strict };
             let identify = |it: &Submission| {
                 digest("file", record_type, it.follows, &[it.as_written().as_bytes()])
             };
             let digests = documents.iter().map(identify).collect();
-            self.change(digests, move |parts, pending| {
-                Ok((officer, parts.draft((filer, &keys), record_type, &documents, pending)))
+            self.change(digests, move |inner, pending| {
+                Ok((officer, inner.draft((options, &keys), record_type, &documents, pending)))
             })
             .await
         })
     }
 
     fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>> {
-        Box::pin(self.blocking(|parts| {
-            parts.update_tables();
-            parts.codes.labels()
+        Box::pin(self.blocking(|inner| {
+            inner.update_tables();
+            inner.codes.labels()
         }))
     }
 
@@ -207,8 +207,8 @@ impl RecordsPort for Keeper {
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
         let digest =
             digest("withdraw", record_type, follows, &[&id.0, reason.to_string().as_bytes()]);
-        Box::pin(self.change_one((officer, digest), move |parts| {
-            Ok((officer, parts.withdraw(officer, &parts.own(record_type, id), reason, follows)?))
+        Box::pin(self.change_one((officer, digest), move |inner| {
+            Ok((officer, inner.withdraw(officer, &inner.own(record_type, id), reason, follows)?))
         }))
     }
 
@@ -218,7 +218,7 @@ impl RecordsPort for Keeper {
         after: Option<RecordId>,
         limit: usize,
     ) -> PortFuture<'_, PendingPage> {
-        Box::pin(self.read(move |parts| parts.pending(record_type, after.as_ref(), limit)))
+        Box::pin(self.read(move |inner| inner.pending(record_type, after.as_ref(), limit)))
     }
 
     fn approve(
@@ -235,11 +235,11 @@ impl RecordsPort for Keeper {
             })
         };
         let approved = stream::iter(proposed.into_iter().map(approve));
-        Box::pin(approved.buffered(APPROVED_AT_ONCE).collect())
+        Box::pin(approved.buffered(CONCURRENT_APPROVALS).collect())
     }
 
     fn decline(&self, record_type: RecordType, proposed: Proposed) -> PortFuture<'_, ()> {
-        Box::pin(self.blocking(move |parts| parts.decline(record_type, &proposed)))
+        Box::pin(self.blocking(move |inner| inner.decline(record_type, &proposed)))
     }
 
     fn find(
@@ -247,7 +247,7 @@ impl RecordsPort for Keeper {
         record_type: RecordType,
         question: RecordQuestion,
     ) -> PortFuture<'_, RecordsFound> {
-        Box::pin(self.read(move |parts| parts.find(record_type, question)))
+        Box::pin(self.read(move |inner| inner.find(record_type, question)))
     }
 
     fn disclose(
@@ -256,7 +256,7 @@ impl RecordsPort for Keeper {
         version: Option<u32>,
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure> {
-        Box::pin(self.read(move |parts| parts.disclose(&record, version, &fields)))
+        Box::pin(self.read(move |inner| inner.disclose(&record, version, &fields)))
     }
 
     fn opening(
@@ -265,22 +265,22 @@ impl RecordsPort for Keeper {
         id: RecordId,
         version: Option<u32>,
     ) -> PortFuture<'_, Opened> {
-        Box::pin(self.read(move |parts| parts.opening(&parts.own(record_type, id), version)))
+        Box::pin(self.read(move |inner| inner.opening(&inner.own(record_type, id), version)))
     }
 
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
-        Box::pin(self.read(move |parts| {
-            parts.exchange.check_owner(&record.owner)?;
-            let agreed = Agreed::newest(&parts.exchange.ledger, &parts.exchange.member)?;
-            let Some((newest, standing, access)) = parts.version(&agreed, &record, version)? else {
+        Box::pin(self.read(move |inner| {
+            inner.exchange.check_owner(&record.owner)?;
+            let agreed = AgreementView::newest(&inner.exchange.ledger, &inner.exchange.member)?;
+            let Some((newest, recorded, access)) = inner.version(&agreed, &record, version)? else {
                 return Ok(None);
             };
-            parts.kept(&agreed, (record.record_type, &newest), standing, access).map(Some)
+            inner.record_view(&agreed, (record.record_type, &newest), recorded, access).map(Some)
         }))
     }
 
     fn show_for(&self, record: RecordRef, purpose: Purpose) -> PortFuture<'_, Option<KeptRecord>> {
-        Box::pin(self.read(move |parts| parts.show_for(&record, purpose)))
+        Box::pin(self.read(move |inner| inner.show_for(&record, purpose)))
     }
 
     fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges> {
@@ -288,7 +288,7 @@ impl RecordsPort for Keeper {
     }
 
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions> {
-        Box::pin(self.read(move |parts| parts.mentions(&query, &from)))
+        Box::pin(self.read(move |inner| inner.mentions(&query, &from)))
     }
 
     fn erase_replaced(
@@ -299,24 +299,24 @@ impl RecordsPort for Keeper {
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
         let digest = digest("erase-replaced", record_type, follows, &[&id.0]);
-        Box::pin(self.change_one((officer, digest), move |parts| {
-            Ok((officer, parts.erase_replaced(officer, parts.own(record_type, id), follows)?))
+        Box::pin(self.change_one((officer, digest), move |inner| {
+            Ok((officer, inner.erase_replaced(officer, inner.own(record_type, id), follows)?))
         }))
     }
 
     fn count_copies(&self, owner: String) -> PortFuture<'_, u64> {
-        Box::pin(self.blocking(move |parts| parts.exchange.count_copies(&owner)))
+        Box::pin(self.blocking(move |inner| inner.exchange.count_copies(&owner)))
     }
 
     fn copies_erasure(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall> {
-        Box::pin(self.blocking(move |parts| parts.copies_erasure(&order)))
+        Box::pin(self.blocking(move |inner| inner.copies_erasure(&order)))
     }
 
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {
-        Box::pin(self.blocking(move |parts| {
+        Box::pin(self.blocking(move |inner| {
             // Renew the upload, because a client that finds its file here does not upload it again.
-            parts.exchange.vault.renew_upload(&digest);
-            let found = parts.exchange.vault.file(&digest);
+            inner.exchange.vault.renew_upload(&digest);
+            let found = inner.exchange.vault.file(&digest);
             found.map(|it| it.map(state)).map_err(|error| internal(&error.into()))
         }))
     }
@@ -328,11 +328,11 @@ impl RecordsPort for Keeper {
         index: u32,
         content: Vec<u8>,
     ) -> PortFuture<'_, FileState> {
-        Box::pin(self.blocking(move |parts| {
-            parts.exchange.check_room()?;
-            parts.exchange.vault.renew_upload(&digest);
-            let added = parts.exchange.vault.add_chunk(&digest, bytes, index, &content);
-            added.map(state).map_err(|error| parts.exchange.refused(error))
+        Box::pin(self.blocking(move |inner| {
+            inner.exchange.check_space()?;
+            inner.exchange.vault.renew_upload(&digest);
+            let added = inner.exchange.vault.add_chunk(&digest, bytes, index, &content);
+            added.map(state).map_err(|error| inner.exchange.refused(error))
         }))
     }
 
@@ -351,7 +351,7 @@ impl RecordsPort for Keeper {
         index: u32,
     ) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
-            if self.blocking(move |it| it.had_before(file, published_ms)).await? {
+            if self.blocking(move |it| it.was_private_before(file, published_ms)).await? {
                 let message = format!(
                     "the file {file} belongs to a private record, not to a published table"
                 );
@@ -419,7 +419,7 @@ impl RecordsPort for Keeper {
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers> {
         Box::pin(async move {
             let keys = self.0.exchange.id_keys().await?;
-            self.blocking(move |parts| parts.table_receivers(&keys, &file, common)).await
+            self.blocking(move |inner| inner.table_receivers(&keys, &file, common)).await
         })
     }
 
@@ -445,15 +445,15 @@ impl RecordsPort for Keeper {
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
-        Box::pin(self.blocking(move |parts| parts.exchange.note_reads(&reader, content, records)))
+        Box::pin(self.blocking(move |inner| inner.exchange.note_reads(&reader, content, records)))
     }
 
     fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>> {
-        Box::pin(self.read(move |parts| parts.exchange.uploads(after, limit)))
+        Box::pin(self.read(move |inner| inner.exchange.uploads(after, limit)))
     }
 
     fn remove_upload(&self, file: Hash) -> PortFuture<'_, ()> {
-        Box::pin(self.read(move |parts| parts.exchange.remove_upload(&file)))
+        Box::pin(self.read(move |inner| inner.exchange.remove_upload(&file)))
     }
 
     fn coverage(
@@ -461,7 +461,7 @@ impl RecordsPort for Keeper {
         record_type: RecordType,
         purpose: Option<Purpose>,
     ) -> PortFuture<'_, Coverage> {
-        Box::pin(self.read(move |parts| parts.exchange.coverage(record_type, purpose)))
+        Box::pin(self.read(move |inner| inner.exchange.coverage(record_type, purpose)))
     }
 
     fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
@@ -469,15 +469,15 @@ impl RecordsPort for Keeper {
     }
 
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>> {
-        Box::pin(self.blocking(move |parts| parts.exchange.holders(record_type, id)))
+        Box::pin(self.blocking(move |inner| inner.exchange.holders(record_type, id)))
     }
 
     fn told(&self, transaction: TransactionId) -> PortFuture<'_, Option<Told>> {
-        Box::pin(self.blocking(move |parts| parts.exchange.told(&transaction)))
+        Box::pin(self.blocking(move |inner| inner.exchange.received_report(&transaction)))
     }
 
     fn received(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
-        Box::pin(self.blocking(move |parts| parts.exchange.received(from, limit)))
+        Box::pin(self.blocking(move |inner| inner.exchange.received(from, limit)))
     }
 
     fn received_heights(&self) -> watch::Receiver<u64> {
@@ -497,7 +497,7 @@ impl RecordsPort for Keeper {
 
     fn rotate_key(&self) -> PortFuture<'_, ()> {
         Box::pin(async move {
-            self.blocking(|parts| parts.rotate_key()).await?;
+            self.blocking(|inner| inner.rotate_key()).await?;
             owner::spawn("vault", {
                 let exchange = self.0.exchange.clone();
                 move || exchange.rewrap()
@@ -507,7 +507,7 @@ impl RecordsPort for Keeper {
     }
 }
 
-impl Parts {
+impl Inner {
     fn rotate_key(&self) -> Result<(), NodeError> {
         self.vault_key.rotate(&self.exchange.vault).map_err(|error| {
             match error.downcast_ref() {
@@ -535,8 +535,8 @@ impl Parts {
         self.codes.checker()
     }
 
-    fn ledger(&self) -> Result<Notarized, NodeError> {
-        Notarized::newest(&self.exchange.ledger)
+    fn ledger(&self) -> Result<LedgerState, NodeError> {
+        LedgerState::newest(&self.exchange.ledger)
     }
 
     /// Returns the reference to a record of this node's member.
@@ -548,22 +548,22 @@ impl Parts {
     /// readable part.
     fn version(
         &self,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         record: &RecordRef,
         number: Option<u32>,
-    ) -> Result<Option<Shown>, NodeError> {
+    ) -> Result<Option<VersionLookup>, NodeError> {
         let Some(newest) = agreed.ledger.record(record)? else { return Ok(None) };
-        let standing = match number {
+        let recorded = match number {
             None => Some(newest.clone()),
-            Some(number) => agreed.ledger.numbered(record, number)?,
+            Some(number) => agreed.ledger.version_by_number(record, number)?,
         };
-        let Some(standing) = standing else { return Ok(None) };
+        let Some(recorded) = recorded else { return Ok(None) };
         let subject =
-            Subject { record_type: record.record_type, version: &standing.0, newest: &newest.0 };
-        let entry = self.exchange.readable(&standing.0.commitment)?;
+            Subject { record_type: record.record_type, version: &recorded.0, newest: &newest.0 };
+        let entry = self.exchange.readable(&recorded.0.commitment)?;
         let access = entry.map(|it| self.exchange.access(agreed, subject, it, None));
         let access = access.transpose()?.flatten();
-        Ok(Some((newest.0, standing, access)))
+        Ok(Some((newest.0, recorded, access)))
     }
 }
 

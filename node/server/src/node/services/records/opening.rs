@@ -8,10 +8,10 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-use super::{Parts, internal};
-use crate::node::services::exchange::Agreed;
+use super::{Inner, internal};
+use crate::node::services::exchange::AgreementView;
 
-impl Parts {
+impl Inner {
     /// Returns a version of an own record with its secret.
     pub(super) fn opening(
         &self,
@@ -65,7 +65,7 @@ impl Parts {
         record: &RecordRef,
         version: Option<u32>,
     ) -> Result<(u32, Entry), NodeError> {
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let found = self.version(&agreed, record, version)?;
         let copy =
             found.and_then(|(_, (version, _), access)| Some((version.number, access?.entry)));

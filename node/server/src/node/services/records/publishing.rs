@@ -11,17 +11,17 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-use super::{Parts, internal};
+use super::{Inner, internal};
 use crate::{
     decoding,
-    node::{owner, services::exchange::Agreed},
+    node::{owner, services::exchange::AgreementView},
 };
 
 /// Maximum size of a file whose headings are read for its description. An import preview has the
 /// same limit.
 const MAX_READ_BYTES: u64 = 32 << 20;
 
-impl Parts {
+impl Inner {
     /// Returns the other members that can fetch a file as a common table, or as a table of this
     /// node's member.
     pub(super) fn table_receivers(
@@ -43,7 +43,8 @@ impl Parts {
         if common {
             return Ok(Ok(others.into_iter().collect()));
         }
-        let Agreed { ledger, agreements } = Agreed::newest(&exchange.ledger, &exchange.member)?;
+        let AgreementView { ledger, agreements } =
+            AgreementView::newest(&exchange.ledger, &exchange.member)?;
         let record_type = RecordType::ReferenceTable;
         let located = exchange.locate((&ledger, keys), record_type, &file.to_hex());
         let version = match located.map(|it| (it.version, it.record.id)) {

@@ -5,10 +5,10 @@ use precinto_library::Labelling;
 use precinto_protocol::records::{RecordId, Version};
 use precinto_records::{Facts, Fault, Problem, Record, RecordType};
 
-use super::Parts;
-use crate::node::services::ledger_state::Notarized;
+use super::Inner;
+use crate::node::services::ledger_state::LedgerState;
 
-impl Parts {
+impl Inner {
     /// Refuses a scan whose `control_result` names no result of this member.
     pub(super) fn check_control_result(&self, record: &Record) -> Result<(), Unfiled> {
         let id =
@@ -27,19 +27,19 @@ impl Parts {
     /// which the labels have other meanings.
     pub(super) fn check_meanings(
         &self,
-        ledger: &Notarized,
+        ledger: &LedgerState,
         record: &Record,
-        present: &Version<Facts>,
+        current: &Version<Facts>,
     ) -> Result<(), NodeError> {
         let document = record.value();
         let Some(annotations) = document["annotations"].as_array() else { return Ok(()) };
-        let stored = self.stored(&present.commitment)?;
+        let stored = self.stored(&current.commitment)?;
         let Some(stored) = stored.filter(|it| it["taxonomy"] == document["taxonomy"]) else {
             return Ok(());
         };
-        let filed_ms = ledger.filing_of(RecordType::ReferenceData, present)?.recorded_ms;
-        let before = Labelling::of(&present.member, &stored, filed_ms);
-        let after = Labelling::of(&present.member, document, u64::MAX);
+        let filed_ms = ledger.filing_of(RecordType::ReferenceData, current)?.recorded_ms;
+        let before = Labelling::of(&current.member, &stored, filed_ms);
+        let after = Labelling::of(&current.member, document, u64::MAX);
         let labels = annotations.iter().filter_map(|it| it["label"].as_str());
         self.codes.labels().check_move(&before, &after, labels).map_err(|cause| {
             let hint = "Another file was published under the name of the scan's table. Write the intended table as \

@@ -8,8 +8,8 @@
 //!    attempt's results, even after a restart or a later change of the record, unless the
 //!    transaction was lost. The other mechanisms need no key.
 //! 2. *The first transaction is still pending at this node.* The ledger does not show it yet, and
-//!    would reject a second one. The in-memory cache [`Recent`] recognizes the equal change, and
-//!    returns the first transaction.
+//!    would reject a second one. The in-memory cache [`RecentChanges`] recognizes the equal change,
+//!    and returns the first transaction.
 //! 3. *The first transaction was executed.* `comparing` finds the same content in the newest
 //!    version, and nothing is sent. The content of a replaced version is refused with
 //!    `earlier-version`, unless `follows` names the newest one. A node that still awaits the newest
@@ -33,24 +33,24 @@ use precinto_records::RecordType;
 use tracing::Instrument;
 
 use super::{
-    Keeper, Parts,
+    Inner, RecordService,
     filing::{Draft, Step},
     internal,
 };
 
 /// Minimum number of recent changes that the cache holds. An overloaded node refuses writes long
 /// before this many are pending.
-const REMEMBERED: usize = 25_000;
+const GENERATION_SIZE: usize = 25_000;
 
 /// The changes that are being drafted, or were sent recently, by their [`digest`].
 #[derive(Default)]
-pub(super) struct Recent {
+pub(super) struct RecentChanges {
     drafting: KeyedLock,
     /// Two generations, the newer first. The older one is dropped when the newer one is full.
     sent: Mutex<[HashMap<Hash, Filed>; 2]>,
 }
 
-impl Recent {
+impl RecentChanges {
     fn find(&self, digests: &[Hash]) -> Vec<Option<Filed>> {
         let sent = self.sent.lock();
         digests.iter().map(|digest| sent.iter().find_map(|it| it.get(digest)).cloned()).collect()
@@ -61,7 +61,7 @@ impl Recent {
         // Insert in reverse order: if a request has two equal changes, the first one commits.
         for (digest, result) in digests.iter().zip(results).rev() {
             if let Ok(filed @ Filed { transaction: Some(_), .. }) = result {
-                if sent[0].len() >= REMEMBERED {
+                if sent[0].len() >= GENERATION_SIZE {
                     sent[1] = std::mem::take(&mut sent[0]);
                 }
                 sent[0].insert(*digest, filed.clone());
@@ -82,25 +82,25 @@ pub(super) fn digest(
 }
 
 /// Changes that are ready to be sent, and the officer on whose behalf they are sent.
-type Drafted = (OnBehalf, Vec<Result<Draft, Unfiled>>);
+type DraftBatch = (OnBehalf, Vec<Result<Draft, Unfiled>>);
 
-impl Keeper {
+impl RecordService {
     /// Drafts and sends changes, and returns one result for each of `digests`. For each change,
     /// `draft` gets the result of an equal change that is still pending, if there is one.
     pub(super) async fn change(
         &self,
         digests: Vec<Hash>,
-        draft: impl FnOnce(&Parts, Vec<Option<Filed>>) -> Result<Drafted, Unfiled> + Send + 'static,
+        draft: impl FnOnce(&Inner, Vec<Option<Filed>>) -> Result<DraftBatch, Unfiled> + Send + 'static,
     ) -> Vec<Result<Filed, Unfiled>> {
-        let keeper = self.clone();
+        let service = self.clone();
         let count = digests.len();
         let turn = self.0.recent.drafting.lock(digests.clone()).await;
         let change = async move {
-            let _turn = turn;
-            let pending = keeper.still_pending(&digests).await?;
-            let (officer, drafts) = keeper.blocking(move |parts| draft(parts, pending)).await?;
-            let results = keeper.send(officer, drafts).await;
-            keeper.0.recent.remember(&digests, &results);
+            let _guard = turn;
+            let pending = service.still_pending(&digests).await?;
+            let (officer, drafts) = service.blocking(move |inner| draft(inner, pending)).await?;
+            let results = service.send(officer, drafts).await;
+            service.0.recent.remember(&digests, &results);
             Ok::<_, Unfiled>(results)
         };
         // A separate task caches the transactions even if the client disconnects, which is when a
@@ -110,16 +110,17 @@ impl Keeper {
         results.unwrap_or_else(|error| vec![Err(error); count])
     }
 
-    /// Like [`Keeper::change`], for one change, which is not drafted if an equal one is pending.
+    /// Like [`RecordService::change`], for one change, which is not drafted if an equal one is
+    /// pending.
     pub(super) async fn change_one(
         &self,
         (caller, digest): (OnBehalf, Hash),
-        draft: impl FnOnce(&Parts) -> Result<(OnBehalf, Draft), Unfiled> + Send + 'static,
+        draft: impl FnOnce(&Inner) -> Result<(OnBehalf, Draft), Unfiled> + Send + 'static,
     ) -> Result<Filed, Unfiled> {
-        let draft = move |parts: &Parts, mut pending: Vec<Option<Filed>>| {
+        let draft = move |inner: &Inner, mut pending: Vec<Option<Filed>>| {
             let (officer, draft) = match pending.pop().flatten() {
                 Some(filed) => (caller, Draft::repeating(filed)),
-                None => draft(parts)?,
+                None => draft(inner)?,
             };
             Ok((officer, vec![Ok(draft)]))
         };

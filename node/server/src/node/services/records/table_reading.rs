@@ -8,13 +8,13 @@ use precinto_exchange::CHUNK_BYTES;
 use precinto_protocol::tables::TableVersion;
 use serde::de::DeserializeOwned;
 
-use super::{Keeper, internal, tables};
+use super::{RecordService, internal, tables};
 use crate::table_cache::Cache;
 
 /// Maximum size of a file that is decoded. Tables for validation have the same limit.
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
-impl Keeper {
+impl RecordService {
     /// Runs a decoding job on a version's file, or returns the cached result. Every call checks and
     /// reports the access.
     pub(super) async fn decode_table<J, T>(

@@ -23,13 +23,13 @@ use precinto_protocol::{
 };
 use precinto_records::{Checker, RecordType, Schema, Tables};
 
-use super::Parts;
+use super::Inner;
 use crate::{
     decoding::{self, Codes},
     node::{
         health::clock::wall_clock_ms,
         port::internal,
-        services::{exchange::Exchange, ledger_state::Notarized},
+        services::{exchange::Exchange, ledger_state::LedgerState},
     },
 };
 
@@ -87,7 +87,7 @@ struct Source {
     /// The version's `source`, which may end with the file's layout.
     text: String,
     /// Whether this node has the file, and the file is within the size limit.
-    here: bool,
+    is_available: bool,
     /// Whether this node lacks the file, while other nodes may validate records against it.
     missing: bool,
     /// The member that published the table, or [`COMMON`].
@@ -97,10 +97,10 @@ struct Source {
 }
 
 /// The loaded published tables, and the checker that uses them.
-pub(super) struct Published(Mutex<Known>);
+pub(super) struct PublishedTables(Mutex<LoadedTables>);
 
 /// The result of the last update.
-struct Known {
+struct LoadedTables {
     sources: Vec<Source>,
     /// The content of each source, so that a file is decoded once.
     contents: Vec<Content>,
@@ -113,11 +113,11 @@ struct Known {
     unknown_schemas: BTreeMap<String, String>,
 }
 
-impl Published {
+impl PublishedTables {
     /// Creates an instance with no tables loaded.
-    pub(super) fn new(member: &str) -> Published {
+    pub(super) fn new(member: &str) -> PublishedTables {
         let checker = Arc::new(Checker::new(Tables::default()));
-        Published(Mutex::new(Known {
+        PublishedTables(Mutex::new(LoadedTables {
             sources: Vec::new(),
             contents: Vec::new(),
             checker,
@@ -133,7 +133,11 @@ impl Published {
 
     /// Loads the published tables whose files are in the vault. The member's own tables take
     /// precedence over common ones.
-    pub(super) fn update(&self, ledger: &Notarized, exchange: &Exchange) -> Result<(), NodeError> {
+    pub(super) fn update(
+        &self,
+        ledger: &LedgerState,
+        exchange: &Exchange,
+    ) -> Result<(), NodeError> {
         let mut sources = sources(ledger, &exchange.member)?;
         let vault = &exchange.vault;
         let now_ms = wall_clock_ms();
@@ -150,7 +154,7 @@ impl Published {
             }
             source.missing = is_missing();
             let bytes = exchange.stored_bytes(&source.file);
-            source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
+            source.is_available = bytes.is_some_and(|it| it <= source.checks.max_bytes());
         }
         let mut known = self.0.lock();
         if known.sources != sources || known.contents.iter().any(Content::is_due) {
@@ -184,13 +188,13 @@ impl Published {
     }
 
     /// Records that a schema version is unknown. Returns whether it still needs to be reported.
-    fn is_news(&self, table: &str, label: &str) -> bool {
+    fn is_first_report(&self, table: &str, label: &str) -> bool {
         let before = self.0.lock().unknown_schemas.insert(table.into(), label.into());
         before.is_none_or(|before| before != label)
     }
 }
 
-impl Parts {
+impl Inner {
     /// Returns the newest published schema that is in force and known to this binary. Unknown
     /// schemas are skipped: only a few people are needed to publish a common table, and they could
     /// otherwise stop filing at all nodes.
@@ -212,7 +216,7 @@ impl Parts {
             }
             known.is_none()
         })?;
-        if let Some(label) = unknown.filter(|it| self.codes.is_news(&name, it)) {
+        if let Some(label) = unknown.filter(|it| self.codes.is_first_report(&name, it)) {
             self.exchange.metrics.alarm("record");
             tracing::error!(
                 code = "unknown-schema",
@@ -226,7 +230,11 @@ impl Parts {
 
     /// Whether a private record in this vault had the file before `published_ms`. Anyone who knows
     /// an image's digest can publish it as a table, and that must not make the image public.
-    pub(super) fn had_before(&self, file: Hash, published_ms: u64) -> Result<bool, NodeError> {
+    pub(super) fn was_private_before(
+        &self,
+        file: Hash,
+        published_ms: u64,
+    ) -> Result<bool, NodeError> {
         let vault = &self.exchange.vault;
         let ledger = self.ledger()?;
         for commitment in vault.referring(&file) {
@@ -241,7 +249,7 @@ impl Parts {
             let Some(record_type) = record_type else { continue };
             let record = RecordRef { owner, record_type, id };
             // Check the time of version 1, because the vault may hold only a later version.
-            let first = ledger.numbered(&record, 1)?;
+            let first = ledger.version_by_number(&record, 1)?;
             if first.is_some_and(|(it, _)| it.recorded_ms < published_ms) {
                 return Ok(true);
             }
@@ -257,7 +265,7 @@ impl Source {
             checks,
             file: version.edition.digest,
             text: version.edition.source,
-            here: false,
+            is_available: false,
             missing: false,
             owner: version.owner,
             published_ms: version.published_ms,
@@ -309,7 +317,7 @@ impl Source {
         if self.missing {
             return Content::Unknown(None);
         }
-        if !self.here {
+        if !self.is_available {
             return Content::Unusable;
         }
         let label = if let List::Edition(label, _) = list { label.as_str() } else { "" };
@@ -337,8 +345,8 @@ impl Source {
             }
             Err(error) => {
                 tracing::error!(?list, %file, %error, "failed to decode a published table; refusing its codes");
-                let may_pass = matches!(error, Failure::Unavailable(_));
-                Content::Unknown(may_pass.then(|| Instant::now() + RETRY_AFTER))
+                let is_temporary = matches!(error, Failure::Unavailable(_));
+                Content::Unknown(is_temporary.then(|| Instant::now() + RETRY_AFTER))
             }
         }
     }
@@ -361,7 +369,7 @@ fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -
 }
 
 /// Returns the published versions of the code lists and taxonomies that records refer to.
-fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
+fn sources(ledger: &LedgerState, member: &str) -> Result<Vec<Source>, NodeError> {
     let mut sources: Vec<Source> = Vec::new();
     for name in Tables::PUBLISHED {
         let Some(checks) = tables::List::of(TableKind::Codes, name) else { continue };
@@ -389,7 +397,7 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
 /// Returns the versions of all members' taxonomies, grouped by table, with the latest effective
 /// date first.
 pub(in crate::node) fn taxonomies(
-    ledger: &Notarized,
+    ledger: &LedgerState,
     member: &str,
 ) -> Result<Vec<TableVersion>, NodeError> {
     let mut all = Vec::new();
@@ -413,7 +421,7 @@ pub(in crate::node) fn taxonomies(
 }
 
 /// Returns the versions of a table that validation uses, with the latest effective date first.
-fn versions(ledger: &Notarized, owner: &str, name: &str) -> Result<Vec<TableVersion>, NodeError> {
+fn versions(ledger: &LedgerState, owner: &str, name: &str) -> Result<Vec<TableVersion>, NodeError> {
     let mut versions = Vec::new();
     ledger.each_edition(owner, name, |version| {
         versions.push(version);

@@ -12,14 +12,14 @@ use serde_json::Value;
 
 use crate::node::{
     port::internal,
-    services::exchange::{Agreed, Exchange},
+    services::exchange::{AgreementView, Exchange},
 };
 
 /// Discloses the legal name and the identifiers that match `entries`, as far as the member may use
 /// these fields now.
 pub(super) fn holder(
     exchange: &Exchange,
-    agreed: &Agreed,
+    agreed: &AgreementView,
     record: &RecordRef,
     entries: &[String],
 ) -> Result<Option<Disclosure>, NodeError> {

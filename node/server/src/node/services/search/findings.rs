@@ -15,8 +15,8 @@ use crate::node::{
     health::clock::wall_clock_ms,
     services::{
         cursor::RecordKey,
-        exchange::{Agreed, Basis, Exchange},
-        follower::{Again, Schedule, Tracker},
+        exchange::{AgreementView, Basis, Exchange},
+        follower::{Recheck, Schedule, Tracker},
         projection::{Projected, Projection},
     },
 };
@@ -33,7 +33,7 @@ impl Tracker for Alerts {
     fn reconsider(
         &mut self,
         exchange: &Exchange,
-        agreed: &Agreed,
+        agreed: &AgreementView,
         records @ (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = self.0.reconsider(exchange, agreed, records)?;
@@ -41,7 +41,7 @@ impl Tracker for Alerts {
             if newest.number > 1 && newest.member != exchange.member {
                 let (revision, ends_ms) = revision(exchange, agreed, newest)?.unzip();
                 self.0.revise((newest.member.clone(), newest.id), revision);
-                schedule.extend(ends_ms.flatten().map(|it| (at, Again::At(it))));
+                schedule.extend(ends_ms.flatten().map(|it| (at, Recheck::At(it))));
             }
         }
         Ok(schedule)
@@ -57,7 +57,7 @@ pub(super) fn has_finding(version: &Version<Facts>) -> bool {
 /// retention periods.
 fn revision(
     exchange: &Exchange,
-    agreed: &Agreed,
+    agreed: &AgreementView,
     newest: &Version<Facts>,
 ) -> Result<Option<(Revision, Option<u64>)>, NodeError> {
     let from_ms = wall_clock_ms().saturating_sub(ANNOUNCED_MS);
@@ -85,7 +85,7 @@ fn revision(
         return Ok(None);
     };
     earlier.reverse();
-    let first = agreed.ledger.numbered(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
+    let first = agreed.ledger.version_by_number(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
     let revision = Revision {
         newest: Arc::new(facts),
         withdrawn: newest.withdrawn,
@@ -101,12 +101,13 @@ fn revision(
 /// there are none.
 pub(super) fn document(
     exchange: &Exchange,
-    agreed: &Agreed,
+    agreed: &AgreementView,
     finding: &Finding,
 ) -> Result<Value, NodeError> {
     let (owner, id) = finding.key.clone();
     let record = RecordKey { owner, id }.with(Findings::TYPE);
-    let versions = agreed.ledger.numbered(&record, finding.version)?.zip(agreed.version(&record)?);
+    let versions =
+        agreed.ledger.version_by_number(&record, finding.version)?.zip(agreed.version(&record)?);
     let Some(((version, _), newest)) = versions else { return Ok(Value::Null) };
     Ok(exchange
         .alert_document(agreed, &version, &newest)?
@@ -123,7 +124,7 @@ impl Projection for Findings {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         if has_finding(version) { exchange.alert_basis(agreed, version) } else { Ok(None) }

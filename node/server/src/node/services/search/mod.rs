@@ -36,14 +36,14 @@ pub(in crate::node) use self::{seizures::Seizures, summary::Counters, transactio
 use super::{
     controls::Controls,
     cursor::RecordKey,
-    exchange::{Agreed, Exchange, vault_error},
+    exchange::{AgreementView, Exchange, vault_error},
     follower,
     projection::{Live, Projection},
 };
 use crate::node::{owner, port::internal};
 
 /// Interval at which the indexes follow the ledger between requests.
-const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Pause after a failed update, so that a damaged vault does not flood the log.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -86,7 +86,7 @@ impl Indexes {
     /// name index does not wait for a pass over millions of control results.
     async fn follow_controls(self: Arc<Self>) {
         loop {
-            sleep(FOLLOW_EVERY).await;
+            sleep(UPDATE_INTERVAL).await;
             if self.findings.is_in_use().await
                 && let Err(error) = self.findings.current().await
             {
@@ -104,7 +104,7 @@ impl Indexes {
 
     async fn follow(self: Arc<Self>) {
         loop {
-            sleep(FOLLOW_EVERY).await;
+            sleep(UPDATE_INTERVAL).await;
             if self.exchange.is_ready().await
                 && let Err(error) = self.names.current().await
             {
@@ -138,12 +138,12 @@ impl Indexes {
 
     async fn read<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&Exchange, &Agreed) -> Result<T, NodeError> + Send + 'static,
+        read: impl FnOnce(&Exchange, &AgreementView) -> Result<T, NodeError> + Send + 'static,
     ) -> Result<T, NodeError> {
         self.exchange.check_caught_up().await?;
         let exchange = self.exchange.clone();
         owner::blocking(move || {
-            read(&exchange, &Agreed::newest(&exchange.ledger, &exchange.member)?)
+            read(&exchange, &AgreementView::newest(&exchange.ledger, &exchange.member)?)
         })
         .await
     }
@@ -196,7 +196,7 @@ impl SearchPort for Indexes {
     fn agreements(&self) -> PortFuture<'_, Vec<Agreement>> {
         let exchange = self.exchange.clone();
         Box::pin(owner::blocking(move || {
-            Ok(Agreed::newest(&exchange.ledger, &exchange.member)?.agreements.to_vec())
+            Ok(AgreementView::newest(&exchange.ledger, &exchange.member)?.agreements.to_vec())
         }))
     }
 
@@ -208,7 +208,7 @@ impl SearchPort for Indexes {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let (index, is_current) = self.names.latest().await?;
-            let find = move |exchange: &Exchange, agreed: &Agreed| {
+            let find = move |exchange: &Exchange, agreed: &AgreementView| {
                 let query = NameQuery::new(&text);
                 let mut found = NameMatches { indexing: !is_current, ..NameMatches::default() };
                 for (examined, (details, grade)) in index.find(&query).enumerate() {
@@ -283,7 +283,7 @@ impl SearchPort for Indexes {
 /// use it now.
 fn usable(
     exchange: &Exchange,
-    agreed: &Agreed,
+    agreed: &AgreementView,
     key: &RecordKey,
 ) -> Result<Option<(String, Value)>, NodeError> {
     let version = agreed.ledger.version(&key.clone().with(RecordType::Aeo))?;
@@ -302,7 +302,7 @@ fn usable(
 /// depend on the name index.
 fn details(
     exchange: &Exchange,
-    agreed: &Agreed,
+    agreed: &AgreementView,
     member: &str,
     number: &str,
 ) -> Result<Option<OperatorDetails>, NodeError> {

@@ -19,7 +19,7 @@ use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 use crate::node::{
     owner,
     port::internal,
-    services::{exchange::Exchange, ledger_state::Notarized},
+    services::{exchange::Exchange, ledger_state::LedgerState},
 };
 
 /// Name of the register in progress reports.
@@ -30,7 +30,7 @@ pub(super) const REGISTER: &str = "register";
 const STEP: usize = 1000;
 
 /// The first components of the state keys to load, in loading order.
-const LOADED: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
+const KEY_PREFIXES: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
 
 /// The register of one channel, shared between requests.
 #[derive(Default)]
@@ -42,7 +42,8 @@ pub(super) struct Follower {
     register: Register,
     /// The first event that the register lacks; `None` before the first request.
     next_event: Option<Position>,
-    /// While the register is loading: the index into [`LOADED`], and the last key that was read.
+    /// While the register is loading: the index into [`KEY_PREFIXES`], and the last key that was
+    /// read.
     loading: Option<(usize, Option<Vec<u8>>)>,
     /// Number of keys that loading has read.
     loaded: u64,
@@ -68,7 +69,7 @@ impl LiveRegister {
             drop(follower);
             let mut writing = self.0.clone().write_owned().await;
             // Read under the lock, so that no step sees an older state than the step before it.
-            let state = Notarized::newest(ledger)?;
+            let state = LedgerState::newest(ledger)?;
             let exchange = exchange.clone();
             let (result, writing) = owner::blocking(move || {
                 let step = writing.step(&state);
@@ -94,19 +95,20 @@ impl Follower {
         self.loading.is_none() && self.next_event == Some(after_block) && after_block >= end
     }
 
-    fn report_progress(&self, exchange: &Exchange, state: &Notarized) -> anyhow::Result<()> {
+    fn report_progress(&self, exchange: &Exchange, state: &LedgerState) -> anyhow::Result<()> {
         let mut progress = None;
         if let (Some(_), Some(contract)) = (&self.loading, state.contract_id(aeo::CONTRACT)?) {
             let count =
                 |part| StateKey::new(contract).component(part).map(|it| exchange.count_keys(&it));
-            progress = Some((self.loaded, LOADED.into_iter().map(count).sum::<Result<_, _>>()?));
+            progress =
+                Some((self.loaded, KEY_PREFIXES.into_iter().map(count).sum::<Result<_, _>>()?));
         }
         exchange.loading.set(REGISTER, progress);
         Ok(())
     }
 
     /// Does a bounded part of the outstanding work.
-    fn step(&mut self, state: &Notarized) -> anyhow::Result<()> {
+    fn step(&mut self, state: &LedgerState) -> anyhow::Result<()> {
         let view = state.view();
         let (height, time_ms) =
             view.head()?.map_or((0, 0), |it| (it.block.height, it.block.time_ms));
@@ -165,10 +167,10 @@ impl Follower {
         contract: u32,
         (part, after): (usize, Option<Vec<u8>>),
     ) -> anyhow::Result<()> {
-        let prefix = StateKey::new(contract).component(LOADED[part])?;
+        let prefix = StateKey::new(contract).component(KEY_PREFIXES[part])?;
         let page = view.state_scan(prefix.as_bytes(), after.as_deref(), STEP)?;
         for (_, value) in &page {
-            match LOADED[part] {
+            match KEY_PREFIXES[part] {
                 ALIAS => self.register.set_alias(cbor::decode(value)?),
                 MRA => self.register.set_mra(cbor::decode(value)?),
                 _ => self.read_history(view, contract, &cbor::decode(value)?)?,
@@ -177,7 +179,7 @@ impl Follower {
         self.loaded += page.len() as u64;
         self.loading = match page.into_iter().nth(STEP - 1) {
             Some((last, _)) => Some((part, Some(last))),
-            None => (part + 1 < LOADED.len()).then_some((part + 1, None)),
+            None => (part + 1 < KEY_PREFIXES.len()).then_some((part + 1, None)),
         };
         Ok(())
     }
@@ -186,10 +188,14 @@ impl Follower {
         &mut self,
         view: &LedgerView,
         contract: u32,
-        of: &Authorization,
+        authorization: &Authorization,
     ) -> anyhow::Result<()> {
-        let components =
-            [HISTORY, of.operator.as_bytes(), of.member.as_bytes(), of.number.as_bytes()];
+        let components = [
+            HISTORY,
+            authorization.operator.as_bytes(),
+            authorization.member.as_bytes(),
+            authorization.number.as_bytes(),
+        ];
         let key =
             components.iter().try_fold(StateKey::new(contract), |key, it| key.component(it))?;
         let mut history = Vec::new();

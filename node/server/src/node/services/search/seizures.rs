@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::{Counters, findings::has_finding};
 use crate::node::services::{
-    exchange::{Agreed, Basis, Exchange},
+    exchange::{AgreementView, Basis, Exchange},
     projection::Projection,
 };
 
@@ -60,7 +60,7 @@ impl Projection for Seizures {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         if has_finding(version) {

@@ -15,7 +15,7 @@ use precinto_records::{Facts, RecordType, parse_time};
 use serde_json::Value;
 
 use crate::node::services::{
-    exchange::{Agreed, Basis, Exchange},
+    exchange::{AgreementView, Basis, Exchange},
     projection::Projection,
 };
 
@@ -65,7 +65,7 @@ impl Projection for Counters {
 
     fn basis<'a>(
         exchange: &Exchange,
-        agreed: &'a Agreed,
+        agreed: &'a AgreementView,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         exchange.rate_basis(agreed, version, None)

@@ -53,16 +53,16 @@ impl Collection {
         let digest = endorsement_digest(&statement.id(), 3);
         let signature = key(node).sign(digest.as_bytes());
         let endorsement = Endorsement { key_id: key(node).key_id(), signature };
-        self.answered(node.into(), Answer::Endorsed(endorsement), &KeyCache::new());
+        self.add_reply(node.into(), Reply::Endorsed(endorsement), &KeyCache::new());
     }
 
     fn refused_by(&mut self, node: NodeId) {
-        let answer = Answer::Refused { code: "no".into(), message: "not by us".into() };
-        self.answered(node, answer, &KeyCache::new());
+        let answer = Reply::Refused { code: "no".into(), message: "not by us".into() };
+        self.add_reply(node, answer, &KeyCache::new());
     }
 
     fn unanswered_by(&mut self, node: NodeId) {
-        self.answered(node, Answer::Nothing("away".into()), &KeyCache::new());
+        self.add_reply(node, Reply::Unavailable("away".into()), &KeyCache::new());
     }
 
     fn completed(&self) -> Vec<Endorsement> {
@@ -83,16 +83,16 @@ impl Collection {
 #[test]
 fn as_many_are_asked_as_the_policy_needs_and_no_member_twice() {
     let mut two = collection("2 of members", &["br", "br", "py"]);
-    assert_eq!(two.step(), Step::Ask(vec![1]));
+    assert_eq!(two.step(), Step::Request(vec![1]));
     two.endorsed_by(1);
     assert_eq!(two.completed().len(), 1);
-    assert_eq!(collection("3 of members", &["br", "br", "py"]).step(), Step::Ask(vec![1, 3]));
+    assert_eq!(collection("3 of members", &["br", "br", "py"]).step(), Step::Request(vec![1, 3]));
 }
 
 #[test]
 fn what_is_attached_is_sorted_signed_and_nothing_more() {
     let mut three = collection("3 of members", &["br", "py", "bo"]);
-    assert_eq!(three.step(), Step::Ask(vec![1, 2]));
+    assert_eq!(three.step(), Step::Request(vec![1, 2]));
     three.endorsed_by(2);
     three.endorsed_by(1);
     let endorsements = three.completed();
@@ -104,30 +104,30 @@ fn what_is_attached_is_sorted_signed_and_nothing_more() {
 #[test]
 fn an_endorsement_that_became_surplus_is_left_out() {
     let mut either = collection("(2 of members and owner) or 3 of members", &["br", "py", "bo"]);
-    assert_eq!(either.step(), Step::Ask(vec![1, 2]));
+    assert_eq!(either.step(), Step::Request(vec![1, 2]));
     either.endorsed_by(1);
     either.refused_by(2);
-    assert_eq!(either.step(), Step::Ask(vec![3]));
+    assert_eq!(either.step(), Step::Request(vec![3]));
     either.endorsed_by(3);
     assert_eq!(either.completed().len(), 2);
 
-    let mut given = collection("2 of members", &["br", "py"]);
-    given.endorsed_by(2);
-    given.endorsed_by(1);
-    assert_eq!(given.completed().len(), 1);
+    let mut collected = collection("2 of members", &["br", "py"]);
+    collected.endorsed_by(2);
+    collected.endorsed_by(1);
+    assert_eq!(collected.completed().len(), 1);
 }
 
 #[test]
 fn a_silent_node_is_replaced_by_another_a_refusing_one_by_another_member() {
     let mut silent = collection("2 of members", &["br", "br"]);
     silent.unanswered_by(1);
-    assert_eq!(silent.step(), Step::Ask(vec![2]));
+    assert_eq!(silent.step(), Step::Request(vec![2]));
     silent.endorsed_by(2);
     assert_eq!(silent.completed()[0].key_id, key(2).key_id());
 
     let mut refusing = collection("2 of members", &["br", "br", "py"]);
     refusing.refused_by(1);
-    assert_eq!(refusing.step(), Step::Ask(vec![3]));
+    assert_eq!(refusing.step(), Step::Request(vec![3]));
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn a_failure_names_every_member_and_passes_only_if_one_was_silent() {
     all.unanswered_by(1);
     all.unanswered_by(2);
     all.endorsed_by(4);
-    assert_eq!(all.step(), Step::Ask(vec![3]));
+    assert_eq!(all.step(), Step::Request(vec![3]));
     all.refused_by(3);
     let failed = all.failed();
     assert!(failed.retryable());
@@ -155,13 +155,13 @@ fn a_failure_names_every_member_and_passes_only_if_one_was_silent() {
 fn a_signature_that_does_not_verify_is_no_endorsement() {
     let mut forged = collection("2 of members", &["br", "py"]);
     let theirs = Endorsement { key_id: key(1).key_id(), signature: [7; 64] };
-    forged.answered(1, Answer::Endorsed(theirs), &KeyCache::new());
-    assert_eq!(forged.step(), Step::Ask(vec![2]));
+    forged.add_reply(1, Reply::Endorsed(theirs), &KeyCache::new());
+    assert_eq!(forged.step(), Step::Request(vec![2]));
     // A valid signature, but by another node's key.
     let digest = endorsement_digest(&forged.transaction().id(), 3);
     let signature = key(9).sign(digest.as_bytes());
     let others = Endorsement { key_id: key(9).key_id(), signature };
-    forged.answered(2, Answer::Endorsed(others), &KeyCache::new());
+    forged.add_reply(2, Reply::Endorsed(others), &KeyCache::new());
     assert!(forged.failed().retryable());
 }
 
@@ -175,5 +175,5 @@ fn a_policy_that_no_node_can_meet_fails_at_once() {
 fn answers_nobody_asked_for_change_nothing() {
     let mut two = collection("2 of members", &["br"]);
     two.unanswered_by(8);
-    assert_eq!(two.step(), Step::Ask(vec![1]));
+    assert_eq!(two.step(), Step::Request(vec![1]));
 }

@@ -13,16 +13,16 @@ use precinto_protocol::{
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{
-    Arrival, DESTROYED, Entry, RECEIPTS, RELEASES, Stored, Synced, Vault, VaultError, decode,
+    Arrival, CborRow, DELIVERIES, DESTROYED, Entry, PENDING_ACKS, Synced, Vault, VaultError, decode,
 };
-use crate::release::{Answer, Receipt, Release, Wanted};
+use crate::messages::{DeliveryAck, DeliveryEntry, ReceivedAck, VersionRef};
 
 /// Key in the default table for the id of the node that last queued acknowledgements for the whole
 /// vault.
 const NODE: &[u8] = b"node";
 
 /// Number of acknowledgements that are queued per batch: a few hundred kilobytes.
-const OWED_AT_ONCE: usize = 1000;
+const ACK_BATCH: usize = 1000;
 
 impl Vault {
     /// Records deliveries, replacing the entries for older versions. An existing acknowledgement of
@@ -30,48 +30,53 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn note_given(&self, releases: &[Release]) -> Result<(), VaultError> {
+    pub fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
         for release in releases {
-            let Release { record, member, node, .. } = release;
-            let key = release_key(record.record_type, &record.id, (member, *node));
+            let DeliveryEntry { record, member, node, .. } = release;
+            let key = delivery_key(record.record_type, &record.id, (member, *node));
             let answer = self.release(&key, record)?.and_then(|before| before.answer);
             let answer = answer.or_else(|| release.answer.clone());
-            let release = Release { answer, ..release.clone() };
-            batch.put_cf(self.table(RELEASES), key, cbor::encode(&release));
+            let release = DeliveryEntry { answer, ..release.clone() };
+            batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&release));
         }
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
     /// Records a node's acknowledgements of deliveries, and returns those that match no recorded
-    /// delivery. The write becomes durable with the next [`Vault::note_given`].
+    /// delivery. The write becomes durable with the next [`Vault::record_deliveries`].
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn note_answers(
+    pub fn record_acks(
         &self,
         node: (&MemberId, NodeId),
-        receipts: Vec<Receipt>,
-        heard_ms: u64,
-    ) -> Result<Vec<Receipt>, VaultError> {
+        receipts: Vec<DeliveryAck>,
+        received_ms: u64,
+    ) -> Result<Vec<DeliveryAck>, VaultError> {
         let mut batch = WriteBatch::default();
         let mut others = Vec::new();
-        for Receipt { record, fault } in receipts {
-            let key = release_key(record.record_type, &record.id, node);
+        for DeliveryAck { record, fault } in receipts {
+            let key = delivery_key(record.record_type, &record.id, node);
             let Some(release) = self.release(&key, &record)? else {
-                others.push(Receipt { record, fault });
+                others.push(DeliveryAck { record, fault });
                 continue;
             };
-            let release = Release { answer: Some(Answer { fault, heard_ms }), ..release };
-            batch.put_cf(self.table(RELEASES), key, cbor::encode(&release));
+            let release =
+                DeliveryEntry { answer: Some(ReceivedAck { fault, received_ms }), ..release };
+            batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&release));
         }
         self.db.write(batch)?;
         Ok(others)
     }
 
     /// Returns the delivery stored under `key`, if it is a delivery of this version.
-    fn release(&self, key: &[u8], record: &Wanted) -> Result<Option<Release>, VaultError> {
-        Ok(self.read::<Release>(RELEASES, key)?.filter(|it| it.record == *record))
+    fn release(
+        &self,
+        key: &[u8],
+        record: &VersionRef,
+    ) -> Result<Option<DeliveryEntry>, VaultError> {
+        Ok(self.read::<DeliveryEntry>(DELIVERIES, key)?.filter(|it| it.record == *record))
     }
 
     /// Returns the deliveries of a record, one per receiving node.
@@ -82,8 +87,8 @@ impl Vault {
         &self,
         record_type: RecordType,
         id: &RecordId,
-    ) -> Result<Vec<Release>, VaultError> {
-        self.noted(RELEASES, &record_key(record_type, id), usize::MAX)
+    ) -> Result<Vec<DeliveryEntry>, VaultError> {
+        self.rows_with_prefix(DELIVERIES, &record_key(record_type, id), usize::MAX)
     }
 
     /// Stores delivered records, and queues the acknowledgements for their owner, including those
@@ -92,16 +97,20 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn take(
+    pub fn store_received(
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[Receipt],
+        receipts: &[DeliveryAck],
         now_ms: u64,
     ) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
         for receipt in receipts {
-            batch.put_cf(self.table(RECEIPTS), receipt_key(owner, receipt), cbor::encode(receipt));
+            batch.put_cf(
+                self.table(PENDING_ACKS),
+                receipt_key(owner, receipt),
+                cbor::encode(receipt),
+            );
         }
         let good = receipts.iter().filter(|it| it.fault.is_none()).map(|it| &it.record);
         let numbered = self.number(owner, good, now_ms, &mut batch);
@@ -114,8 +123,8 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<Receipt>, VaultError> {
-        self.noted(RECEIPTS, &owner_key(owner), limit)
+    pub fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
+        self.rows_with_prefix(PENDING_ACKS, &owner_key(owner), limit)
     }
 
     /// Queues an acknowledgement for every record in the arrival log that is still stored, unless
@@ -124,22 +133,22 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn owe_receipts(&self, node: NodeId) -> Result<(), VaultError> {
+    pub fn queue_all_acks(&self, node: NodeId) -> Result<(), VaultError> {
         let own = node.to_be_bytes();
         let mut from = 1;
         if self.db.get(NODE)?.is_some_and(|last| last == own) {
             return Ok(());
         }
         loop {
-            let arrivals = self.arrivals(from, OWED_AT_ONCE)?;
+            let arrivals = self.arrivals(from, ACK_BATCH)?;
             let Some(last) = arrivals.last() else { break };
             from = last.number + 1;
             let mut batch = WriteBatch::default();
             for Arrival { owner, record, .. } in arrivals {
                 if self.has(&record.commitment)? {
-                    let receipt = Receipt { record, fault: None };
+                    let receipt = DeliveryAck { record, fault: None };
                     let key = receipt_key(&owner, &receipt);
-                    batch.put_cf(self.table(RECEIPTS), key, cbor::encode(&receipt));
+                    batch.put_cf(self.table(PENDING_ACKS), key, cbor::encode(&receipt));
                 }
             }
             self.db.write(batch)?;
@@ -151,10 +160,14 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn forget_receipts(&self, owner: &MemberId, heard: &[Receipt]) -> Result<(), VaultError> {
+    pub fn remove_acks(
+        &self,
+        owner: &MemberId,
+        confirmed: &[DeliveryAck],
+    ) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
-        for receipt in heard {
-            batch.delete_cf(self.table(RECEIPTS), receipt_key(owner, receipt));
+        for receipt in confirmed {
+            batch.delete_cf(self.table(PENDING_ACKS), receipt_key(owner, receipt));
         }
         // No sync is needed: sending an acknowledgement twice is harmless.
         Ok(self.db.write(batch)?)
@@ -165,10 +178,10 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn note_destroyed(&self, records: &[(RecordRef, Option<u64>)]) -> Result<(), VaultError> {
+    pub fn record_erasures(&self, records: &[(RecordRef, Option<u64>)]) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
-        for noted in records {
-            batch.put_cf(self.table(DESTROYED), cbor::encode(&noted.0), cbor::encode(noted));
+        for stored in records {
+            batch.put_cf(self.table(DESTROYED), cbor::encode(&stored.0), cbor::encode(stored));
         }
         Ok(self.db.write_opt(batch, Synced)?)
     }
@@ -179,7 +192,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn undeclared(&self) -> Result<Vec<(RecordRef, Option<u64>)>, VaultError> {
-        self.noted(DESTROYED, &[], usize::MAX)
+        self.rows_with_prefix(DESTROYED, &[], usize::MAX)
     }
 
     /// Whether a record was erased, and the erasure is not declared yet.
@@ -194,12 +207,12 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn forget_destroyed(&self, record: &RecordRef) -> Result<(), VaultError> {
+    pub fn remove_declared(&self, record: &RecordRef) -> Result<(), VaultError> {
         Ok(self.db.delete_cf(self.table(DESTROYED), cbor::encode(record))?)
     }
 
     /// Decodes at most `limit` rows of a table whose keys start with `prefix`.
-    pub(super) fn noted<T: Stored>(
+    pub(super) fn rows_with_prefix<T: CborRow>(
         &self,
         table: &'static str,
         prefix: &[u8],
@@ -223,7 +236,7 @@ fn record_key(record_type: RecordType, id: &RecordId) -> Vec<u8> {
 }
 
 /// Returns the key of a record's delivery to one node.
-pub(super) fn release_key(
+pub(super) fn delivery_key(
     record_type: RecordType,
     id: &RecordId,
     (member, node): (&MemberId, NodeId),
@@ -231,7 +244,7 @@ pub(super) fn release_key(
     [record_key(record_type, id), owner_key(member), node.to_be_bytes().into()].concat()
 }
 
-fn receipt_key(owner: &MemberId, receipt: &Receipt) -> Vec<u8> {
+fn receipt_key(owner: &MemberId, receipt: &DeliveryAck) -> Vec<u8> {
     [&owner_key(owner)[..], &[receipt.record.record_type as u8], &receipt.record.id.0].concat()
 }
 

@@ -1,4 +1,5 @@
-//! The peer messages about private records, and the owner's record of a delivery ([`Release`]).
+//! The peer messages about private records, and the owner's record of a delivery
+//! ([`DeliveryEntry`]).
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -10,13 +11,13 @@ use precinto_protocol::{
 
 /// Maximum number of records in one request. This many records of the usual size fit into one
 /// reply, and each reply costs both the owner and the receiver a disk write.
-pub const MAX_WANTED: usize = 256;
+pub const MAX_REQUESTED: usize = 256;
 
-/// Maximum size of an encoded [`Given`], in bytes: all fields of the largest record with their
-/// salts, indices and hashes.
-pub const MAX_GIVEN_BYTES: u64 = (MAX_RECORD_BYTES + MAX_FIELDS * 64) as u64;
+/// Maximum size of an encoded [`RecordReply`], in bytes: all fields of the largest record with
+/// their salts, indices and hashes.
+pub const MAX_RECORD_REPLY_BYTES: u64 = (MAX_RECORD_BYTES + MAX_FIELDS * 64) as u64;
 
-/// Reason code of a [`Given::Nothing`]: the reply is full, so request the record again.
+/// Reason code of a [`RecordReply::Nothing`]: the reply is full, so request the record again.
 pub const LATER: &str = "later";
 /// Reason code: the requesting member has used up its quota for now.
 pub(crate) const OVER_QUOTA: &str = "over-quota";
@@ -27,12 +28,12 @@ pub const LOST: &str = "lost";
 /// Reason code: the record has a newer version, or was withdrawn.
 pub(crate) const SUPERSEDED: &str = "superseded";
 
-/// Error code of a [`Receipt`]: the delivered fields do not match the commitment.
+/// Error code of a [`DeliveryAck`]: the delivered fields do not match the commitment.
 pub(crate) const WRONG_COMMITMENT: &str = "wrong-commitment";
 
 /// Identifies one version of a record. The owner is the member that receives the request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-pub struct Wanted {
+pub struct VersionRef {
     /// The record's type. It comes first in the sort order, so operator details sort before control
     /// results.
     #[n(0)]
@@ -47,14 +48,14 @@ pub struct Wanted {
 
 /// A request for records, sent to a node of another member or of the same member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Ask {
-    /// The requested records, at most [`MAX_WANTED`]. The reply is an array of [`Given`] in the
-    /// same order.
+pub struct FetchRequest {
+    /// The requested records, at most [`MAX_REQUESTED`]. The reply is an array of [`RecordReply`]
+    /// in the same order.
     #[n(0)]
-    pub records: Vec<Wanted>,
-    /// Acknowledgements of earlier deliveries, at most [`MAX_WANTED`].
+    pub records: Vec<VersionRef>,
+    /// Acknowledgements of earlier deliveries, at most [`MAX_REQUESTED`].
     #[n(1)]
-    pub receipts: Vec<Receipt>,
+    pub receipts: Vec<DeliveryAck>,
     /// The height that the requesting node has executed. The sender must not reply from an older
     /// state, which would not contain the newest records.
     #[n(2)]
@@ -63,10 +64,10 @@ pub struct Ask {
 
 /// A delivery acknowledgement. The receiver resends it until the record's owner has replied.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Receipt {
+pub struct DeliveryAck {
     /// The delivered version.
     #[n(0)]
-    pub record: Wanted,
+    pub record: VersionRef,
     /// The stable error code if the receiver rejected the record; `None` if the record was verified
     /// and is on disk.
     #[n(1)]
@@ -75,7 +76,7 @@ pub struct Receipt {
 
 /// The reply for one requested record.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
-pub enum Given {
+pub enum RecordReply {
     /// The whole record.
     #[n(0)]
     Whole {
@@ -99,42 +100,42 @@ pub enum Given {
     /// No content, with a stable reason code. The reason may be temporary.
     #[n(2)]
     Nothing(#[n(0)] String),
-    /// The record is too large for this reply and must be requested in chunks ([`WantedChunk`]).
+    /// The record is too large for this reply and must be requested in chunks ([`ChunkRequest`]).
     #[n(3)]
     InChunks,
 }
 
-impl Given {
+impl RecordReply {
     /// Whether the reply has no content and carries the code `reason`.
     pub fn is(&self, reason: &str) -> bool {
-        matches!(self, Given::Nothing(code) if code == reason)
+        matches!(self, RecordReply::Nothing(code) if code == reason)
     }
 
     /// Whether repeating the request soon may succeed.
-    pub(crate) fn comes_later(&self) -> bool {
-        matches!(self, Given::Nothing(code) if [LATER, OVER_QUOTA].contains(&&**code))
+    pub(crate) fn is_retryable(&self) -> bool {
+        matches!(self, RecordReply::Nothing(code) if [LATER, OVER_QUOTA].contains(&&**code))
     }
 }
 
-impl std::fmt::Debug for Given {
+impl std::fmt::Debug for RecordReply {
     /// Omits the private content.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Given::Whole { .. } => f.write_str("Whole"),
-            Given::Part { .. } => f.write_str("Part"),
-            Given::Nothing(code) => write!(f, "Nothing({code})"),
-            Given::InChunks => f.write_str("InChunks"),
+            RecordReply::Whole { .. } => f.write_str("Whole"),
+            RecordReply::Part { .. } => f.write_str("Part"),
+            RecordReply::Nothing(code) => write!(f, "Nothing({code})"),
+            RecordReply::InChunks => f.write_str("InChunks"),
         }
     }
 }
 
 /// A request for one chunk of a record's file, or of a large record itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct WantedChunk {
+pub struct ChunkRequest {
     /// The record.
     #[n(0)]
-    pub record: Wanted,
-    /// SHA-256 of the file; `None` requests the record itself, as an encoded [`Given`].
+    pub record: VersionRef,
+    /// SHA-256 of the file; `None` requests the record itself, as an encoded [`RecordReply`].
     #[n(1)]
     pub file: Option<Hash>,
     /// Number of the chunk, from 0.
@@ -144,7 +145,7 @@ pub struct WantedChunk {
 
 /// The reply to a successful request for a chunk.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
-pub struct GivenChunk {
+pub struct ChunkReply {
     /// Size of the whole file or encoded record, in bytes.
     #[n(0)]
     pub bytes: u64,
@@ -155,10 +156,10 @@ pub struct GivenChunk {
 
 /// The owner's log entry for the delivery of a record to one node of a member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Release {
+pub struct DeliveryEntry {
     /// The newest version that was delivered.
     #[n(0)]
-    pub record: Wanted,
+    pub record: VersionRef,
     /// The receiving member.
     #[n(1)]
     pub member: MemberId,
@@ -170,13 +171,13 @@ pub struct Release {
     pub given_ms: u64,
     /// The receiver's acknowledgement and its arrival time; `None` until it arrives.
     #[n(4)]
-    pub answer: Option<Answer>,
+    pub answer: Option<ReceivedAck>,
     /// The receiving node. Each node of a member has its own copy.
     #[n(5)]
     pub node: NodeId,
 }
 
-impl Release {
+impl DeliveryEntry {
     /// Whether the receiver has acknowledged that the delivery matches the notarized record.
     pub fn is_verified(&self) -> bool {
         self.answer.as_ref().is_some_and(|answer| answer.fault.is_none())
@@ -185,11 +186,11 @@ impl Release {
 
 /// A delivery acknowledgement with its arrival time.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Answer {
-    /// The error code if the receiver rejected the record; see [`Receipt::fault`].
+pub struct ReceivedAck {
+    /// The error code if the receiver rejected the record; see [`DeliveryAck::fault`].
     #[n(0)]
     pub fault: Option<String>,
     /// Arrival time by the owner's clock, as Unix time in milliseconds.
     #[n(1)]
-    pub heard_ms: u64,
+    pub received_ms: u64,
 }

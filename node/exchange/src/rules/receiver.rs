@@ -8,24 +8,27 @@ use precinto_protocol::{
     records::Version,
 };
 
-use super::Clerk;
-use crate::{Answered, Entry, Given, Ledger, Receipt, Store, Wanted, release::WRONG_COMMITMENT};
+use super::ExchangeRules;
+use crate::{
+    DeliveryAck, Entry, Ledger, RecordReply, RoundResult, Store, VersionRef,
+    messages::WRONG_COMMITMENT,
+};
 
 /// The action that a record's newest version requires of this node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Due {
+pub enum RequiredAction {
     /// No action is required.
     Nothing,
     /// Fetch the record from its owner: it is missing, or the stored copy lacks fields that are now
     /// shared.
-    Fetch(Wanted),
+    Fetch(VersionRef),
     /// Erase all versions: the retention period has ended, or the member must not hold the record
     /// (a withdrawal on grounds of rights, an erasure order or a missing consent).
     Destroy,
 }
 
 /// Delivered content that matches the notarized commitment. It has not been validated yet.
-pub enum Proven {
+pub enum VerifiedContent {
     /// The whole record.
     Whole {
         /// The document.
@@ -39,19 +42,19 @@ pub enum Proven {
 
 /// The result of processing a reply.
 #[derive(Debug)]
-pub struct Taken {
+pub struct ReceiveOutcome {
     /// One acknowledgement per checked record: accepted, or rejected with an error code.
-    pub checked: Vec<Receipt>,
+    pub checked: Vec<DeliveryAck>,
     /// Records that need not be requested again.
-    pub done: Vec<Wanted>,
+    pub done: Vec<VersionRef>,
     /// Whether the reply made progress. If not, the next request would be the same.
-    pub useful: bool,
+    pub made_progress: bool,
     /// The new acknowledgements to send to the owner. `None` if one of the owner's nodes did not
     /// reply. The acknowledgements that the request carried are then still pending too.
-    pub owed: Option<Vec<Receipt>>,
+    pub pending_acks: Option<Vec<DeliveryAck>>,
 }
 
-impl<L: Ledger, S: Store> Clerk<'_, L, S> {
+impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     /// Returns the action that the newest version of a record requires.
     ///
     /// # Errors
@@ -60,22 +63,26 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         &self,
         record_type: RecordType,
         version: &Version<L::Facts>,
-    ) -> Result<Due, L::Error> {
+    ) -> Result<RequiredAction, L::Error> {
         let state = self.ledger.state(self.member, (record_type, version), None)?;
         if !state.is_usable() {
-            return Ok(if state.is_readable() { Due::Nothing } else { Due::Destroy });
+            return Ok(if state.is_readable() {
+                RequiredAction::Nothing
+            } else {
+                RequiredAction::Destroy
+            });
         }
-        let Ok(grant) = self.granted(self.member, record_type, version)? else {
-            return Ok(Due::Nothing);
+        let Ok(grant) = self.grant_to(self.member, record_type, version)? else {
+            return Ok(RequiredAction::Nothing);
         };
         let hidden =
             |field: &String| grant.is_some_and(|grant| grant.share.withheld.contains(field));
-        match self.store.lacks(&version.commitment)? {
-            Some(lacking) if lacking.iter().all(hidden) => Ok(Due::Nothing),
+        match self.store.missing_fields(&version.commitment)? {
+            Some(missing) if missing.iter().all(hidden) => Ok(RequiredAction::Nothing),
             _ => {
                 let id = version.id;
                 let commitment = version.commitment;
-                Ok(Due::Fetch(Wanted { record_type, id, commitment }))
+                Ok(RequiredAction::Fetch(VersionRef { record_type, id, commitment }))
             }
         }
     }
@@ -86,36 +93,41 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
     ///
     /// # Errors
     /// Any error of the ledger or the store. No record is stored in that case.
-    pub fn take(
+    pub fn receive(
         &self,
         owner: &MemberId,
-        answered: Answered,
-        read: impl Fn(&Wanted, &Version<L::Facts>, Proven) -> Result<Entry, &'static str>,
-    ) -> Result<Taken, L::Error> {
-        let Answered { ask, given, heard } = answered;
+        round: RoundResult,
+        read: impl Fn(&VersionRef, &Version<L::Facts>, VerifiedContent) -> Result<Entry, &'static str>,
+    ) -> Result<ReceiveOutcome, L::Error> {
+        let RoundResult { request, replies, all_replied } = round;
         let mut entries = Vec::new();
         let mut checked = Vec::new();
         let mut done = Vec::new();
-        for (wanted, given) in ask.records.iter().zip(given) {
-            if given.comes_later() {
+        for (wanted, reply) in request.records.iter().zip(replies) {
+            if reply.is_retryable() {
                 continue;
             }
             done.push(*wanted);
-            let Some(opened) = self.open(owner, wanted, given, &read)? else { continue };
+            let Some(opened) = self.open(owner, wanted, reply, &read)? else { continue };
             let fault = opened.as_ref().err().map(|code| (*code).to_owned());
             entries.extend(opened);
-            checked.push(Receipt { record: *wanted, fault });
+            checked.push(DeliveryAck { record: *wanted, fault });
         }
         // Nodes of the same member send each other no acknowledgements.
         let receipts = if owner == self.member { Vec::new() } else { checked.clone() };
         // Delete the sent acknowledgements first: a new one for a later version of the same record
         // is stored under the same key.
-        if heard {
-            self.store.forget_receipts(owner, &ask.receipts)?;
+        if all_replied {
+            self.store.remove_acks(owner, &request.receipts)?;
         }
-        self.store.take(owner, &entries, &receipts, self.now_ms)?;
-        let useful = heard && (ask.records.is_empty() || !done.is_empty());
-        Ok(Taken { checked, done, useful, owed: heard.then_some(receipts) })
+        self.store.store_received(owner, &entries, &receipts, self.now_ms)?;
+        let made_progress = all_replied && (request.records.is_empty() || !done.is_empty());
+        Ok(ReceiveOutcome {
+            checked,
+            done,
+            made_progress,
+            pending_acks: all_replied.then_some(receipts),
+        })
     }
 
     /// Converts a delivered record into a vault entry, or returns its error code; `None` if there
@@ -123,9 +135,9 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
     fn open(
         &self,
         owner: &MemberId,
-        wanted: &Wanted,
-        given: Given,
-        read: impl Fn(&Wanted, &Version<L::Facts>, Proven) -> Result<Entry, &'static str>,
+        wanted: &VersionRef,
+        reply: RecordReply,
+        read: impl Fn(&VersionRef, &Version<L::Facts>, VerifiedContent) -> Result<Entry, &'static str>,
     ) -> Result<Option<Result<Entry, &'static str>>, L::Error> {
         // The record may have been corrected, or the agreement suspended, during the transfer.
         let Ok((version, grant)) = self.deliverable(owner, self.member, wanted)? else {
@@ -133,19 +145,19 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         };
         // Use the sender's list: the sender may have applied a different agreement from the one
         // that is now in force here.
-        let mut withheld = match &given {
-            Given::Part { withheld, .. } => withheld.clone(),
+        let mut withheld = match &reply {
+            RecordReply::Part { withheld, .. } => withheld.clone(),
             _ => Vec::new(),
         };
         // An owner that runs a release before 0.6 lists the photo option as a withheld field.
         withheld.retain(|it| it != Share::WITH_PHOTOS);
         let kept_ms = grant.and_then(|grant| grant.agreement.terms.kept_ms());
-        let proven = match prove(wanted, &version.schema, given) {
+        let verified = match verify_content(wanted, &version.schema, reply) {
             None => return Ok(None),
             Some(Err(code)) => return Ok(Some(Err(code))),
-            Some(Ok(proven)) => proven,
+            Some(Ok(verified)) => verified,
         };
-        Ok(Some(read(wanted, &version, proven).map(|entry| Entry {
+        Ok(Some(read(wanted, &version, verified).map(|entry| Entry {
             withheld,
             keep_until_ms: kept_ms.map(|kept_ms| version.recorded_ms + kept_ms),
             ..entry
@@ -154,22 +166,26 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
 }
 
 /// Verifies delivered content against the commitment; `None` if the reply has no content.
-pub(super) fn prove(
-    wanted: &Wanted,
+pub(super) fn verify_content(
+    wanted: &VersionRef,
     schema: &Hash,
-    given: Given,
-) -> Option<Result<Proven, &'static str>> {
-    let (is_it, proven) = match given {
-        Given::Nothing(_) | Given::InChunks => return None,
-        Given::Whole { text, secret } => {
+    reply: RecordReply,
+) -> Option<Result<VerifiedContent, &'static str>> {
+    let (is_match, verified) = match reply {
+        RecordReply::Nothing(_) | RecordReply::InChunks => return None,
+        RecordReply::Whole { text, secret } => {
             let record = Record::read(wanted.record_type, *schema, &text);
-            let is_it = record.is_ok_and(|it| it.commit(&Secret::new(secret)) == wanted.commitment);
-            (is_it, Proven::Whole { text, secret })
+            let is_match =
+                record.is_ok_and(|it| it.commit(&Secret::new(secret)) == wanted.commitment);
+            (is_match, VerifiedContent::Whole { text, secret })
         }
-        Given::Part { shown, .. } => {
-            let of_it = (shown.record_type, shown.schema) == (wanted.record_type, *schema);
-            (of_it && shown.verify(&wanted.commitment).is_ok(), Proven::Part(shown))
+        RecordReply::Part { shown, .. } => {
+            let is_same_record = (shown.record_type, shown.schema) == (wanted.record_type, *schema);
+            (
+                is_same_record && shown.verify(&wanted.commitment).is_ok(),
+                VerifiedContent::Part(shown),
+            )
         }
     };
-    Some(if is_it { Ok(proven) } else { Err(WRONG_COMMITMENT) })
+    Some(if is_match { Ok(verified) } else { Err(WRONG_COMMITMENT) })
 }

@@ -1,5 +1,5 @@
-//! Access reports (*readings*): a node reports reads of partners' records, and collects the reports
-//! about its own.
+//! Access reports (`Reading` on the ledger): a node reports reads of partners' records, and
+//! collects the reports about its own.
 //!
 //! After each period of ledger time, a node lists for every other member the reads of that member's
 //! records, and notarizes the root hash of all lists ([`precinto_protocol::agreements::reading`]).
@@ -9,7 +9,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use precinto_api::{NodeError, Told};
-use precinto_exchange::{Heard, Teller};
+use precinto_exchange::{ReceivedReport, ReportProgress};
 use precinto_network::RequestLane;
 use precinto_protocol::{
     agreements::{self, Reading, ToldList},
@@ -21,29 +21,29 @@ use tokio::time::interval;
 
 use super::{Exchange, vault_error};
 use crate::node::{
-    health::clock::wall_clock_ms, messages::PeerRequest, owner, services::ledger_state::Notarized,
+    health::clock::wall_clock_ms, messages::PeerRequest, owner, services::ledger_state::LedgerState,
 };
 
 /// Interval at which the node checks whether a reporting period has ended, and whether another node
 /// has notarized a new report.
-const LOOK_EVERY: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Timeout of a request for an access report.
-const TOLD_WITHIN: Duration = Duration::from_secs(20);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// An access report that a node has notarized but not yet delivered.
-struct Unheard {
+struct PendingReport {
     member: MemberId,
     reading: Reading,
     transaction: TransactionId,
-    teller: Teller,
+    progress: ReportProgress,
 }
 
 impl Exchange {
     /// Notarizes this node's access reports and collects those of partners, for the life of the
     /// node.
-    pub(in crate::node) async fn account_for_reading(self: Arc<Self>) {
-        let mut timer = interval(LOOK_EVERY);
+    pub(in crate::node) async fn exchange_access_reports(self: Arc<Self>) {
+        let mut timer = interval(POLL_INTERVAL);
         let began_ms = wall_clock_ms();
         // While a new node catches up, it must not mistake old reports for new ones.
         while !self.is_up_to_date().await {
@@ -51,18 +51,18 @@ impl Exchange {
         }
         loop {
             timer.tick().await;
-            if self.check_room().is_err() {
+            if self.check_space().is_err() {
                 continue;
             }
             let this = self.clone();
-            let unheard = owner::blocking(move || {
-                this.notarize_reading()?;
-                this.unheard(began_ms)
+            let pending = owner::blocking(move || {
+                this.notarize_report()?;
+                this.pending_reports(began_ms)
             });
-            match unheard.await {
-                Ok(unheard) => {
-                    for it in unheard {
-                        self.ask_for_reading(it).await;
+            match pending.await {
+                Ok(pending) => {
+                    for report in pending {
+                        self.request_report(report).await;
                     }
                 }
                 Err(error) => tracing::error!(%error, "failed to process access reports"),
@@ -71,28 +71,31 @@ impl Exchange {
     }
 
     /// Builds and notarizes this node's access report, if a period has ended.
-    fn notarize_reading(&self) -> Result<(), NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+    fn notarize_report(&self) -> Result<(), NodeError> {
+        let ledger = LedgerState::newest(&self.ledger)?;
         let own = (&*self.member, self.node);
-        let Some(notarized) = ledger.readings(own)? else { return Ok(()) };
+        let Some(notarized) = ledger.report_count(own)? else { return Ok(()) };
         let last = match notarized.checked_sub(1) {
             None => None,
-            Some(newest) => ledger.reading(own, newest)?,
+            Some(newest) => ledger.notarized_report(own, newest)?,
         };
         let last_ms = last.map_or(self.created_ms, |(_, entry)| entry.time_ms);
         let now_ms = ledger.time_ms()?;
-        let over_ms = now_ms - now_ms % ledger.reading_period_ms()?;
-        if over_ms <= last_ms {
+        let period_end_ms = now_ms - now_ms % ledger.reading_period_ms()?;
+        if period_end_ms <= last_ms {
             return Ok(());
         }
         // A report that was built but is not on the ledger yet is submitted again, because the
         // transaction may have been lost.
-        let listed = self.vault.newest_lists().map_err(vault_error)?;
+        let listed = self.vault.newest_reports().map_err(vault_error)?;
         let (until_ms, root) = match listed.filter(|(until_ms, _)| *until_ms > last_ms) {
             Some(listed) => listed,
             None => {
                 let owners = self.other_members();
-                (over_ms, self.vault.list_reads(over_ms, &owners).map_err(vault_error)?)
+                (
+                    period_end_ms,
+                    self.vault.build_reports(period_end_ms, &owners).map_err(vault_error)?,
+                )
             }
         };
         let args = cbor::encode(&Reading { node: self.node, until_ms, root });
@@ -108,84 +111,101 @@ impl Exchange {
 
     /// Returns the access report for the member of the node `from`, for the period that ended at
     /// `until_ms`; `None` if this node does not have it.
-    pub(in crate::node) fn tell(
+    pub(in crate::node) fn serve_report(
         &self,
         from: NodeId,
         until_ms: u64,
     ) -> Result<Option<ToldList>, NodeError> {
         let Some(member) = self.member_of(from) else { return Ok(None) };
-        self.vault.list(until_ms, &member).map_err(vault_error)
+        self.vault.report_for(until_ms, &member).map_err(vault_error)
     }
 
     /// Returns, for each active node of another member, the first report that it has notarized but
     /// not delivered. For a node that was never asked, only reports notarized since this node
     /// started (`began_ms`) count.
-    fn unheard(&self, began_ms: u64) -> Result<Vec<Unheard>, NodeError> {
-        let ledger = Notarized::newest(&self.ledger)?;
+    fn pending_reports(&self, began_ms: u64) -> Result<Vec<PendingReport>, NodeError> {
+        let ledger = LedgerState::newest(&self.ledger)?;
         let nodes = self.nodes.borrow().clone();
-        let mut unheard = Vec::new();
+        let mut pending = Vec::new();
         for node in nodes.iter().filter(|it| it.is_active() && it.member != self.member) {
-            let of = (&*node.member, node.id);
-            let Some(mut before) = ledger.readings(of)? else { continue };
-            let Some(teller) = self.vault.teller(node.id).map_err(vault_error)? else {
+            let reporter = (&*node.member, node.id);
+            let Some(mut before) = ledger.report_count(reporter)? else { continue };
+            let Some(progress) = self.vault.report_progress(node.id).map_err(vault_error)? else {
                 while let Some(newest) = before.checked_sub(1)
-                    && ledger.reading(of, newest)?.is_some_and(|(_, it)| it.time_ms >= began_ms)
+                    && ledger
+                        .notarized_report(reporter, newest)?
+                        .is_some_and(|(_, it)| it.time_ms >= began_ms)
                 {
                     before = newest;
                 }
-                self.vault.set_teller(node.id, &Teller::new(before)).map_err(vault_error)?;
+                self.vault
+                    .set_report_progress(node.id, &ReportProgress::new(before))
+                    .map_err(vault_error)?;
                 continue;
             };
-            if let Some((reading, entry)) = ledger.reading(of, teller.asked)? {
+            if let Some((reading, entry)) = ledger.notarized_report(reporter, progress.requested)? {
                 let transaction = TransactionId(entry.transaction);
-                unheard.push(Unheard { member: node.member.clone(), reading, transaction, teller });
+                pending.push(PendingReport {
+                    member: node.member.clone(),
+                    reading,
+                    transaction,
+                    progress,
+                });
             }
         }
-        Ok(unheard)
+        Ok(pending)
     }
 
     /// Requests a notarized report from a node. If the node does not reply, a later round repeats
     /// the request.
-    async fn ask_for_reading(self: &Arc<Self>, it: Unheard) {
-        let body = cbor::encode(&PeerRequest::Reading(it.reading.until_ms));
-        let answer = self.network.request(it.reading.node, RequestLane::Request, body, TOLD_WITHIN);
+    async fn request_report(self: &Arc<Self>, pending: PendingReport) {
+        let body = cbor::encode(&PeerRequest::Reading(pending.reading.until_ms));
+        let answer =
+            self.network.request(pending.reading.node, RequestLane::Request, body, REPORT_TIMEOUT);
         let Ok(answer) = answer.await else { return };
         let this = self.clone();
-        let heard = owner::blocking(move || this.hear(it, cbor::decode(&answer).ok().flatten()));
-        if let Err(error) = heard.await {
+        let stored = owner::blocking(move || {
+            this.verify_report(pending, cbor::decode(&answer).ok().flatten())
+        });
+        if let Err(error) = stored.await {
             tracing::error!(%error, "failed to store an access report");
         }
     }
 
     /// Stores a delivered report if it matches the notarized root, and raises an alarm otherwise.
-    fn hear(&self, it: Unheard, told: Option<ToldList>) -> Result<(), NodeError> {
-        let Unheard { member, reading, transaction, mut teller } = it;
-        let is_due = Notarized::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
+    fn verify_report(
+        &self,
+        pending: PendingReport,
+        delivered: Option<ToldList>,
+    ) -> Result<(), NodeError> {
+        let PendingReport { member, reading, transaction, mut progress } = pending;
+        let is_due = LedgerState::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
         // Accept a report only for the end of a period. Otherwise a node could notarize reports
         // constantly and fill this node's disk.
-        let told = told.filter(|_| is_due);
-        let opened = told.and_then(|told| told.open(&self.member, &reading.root).zip(Some(told)));
+        let delivered = delivered.filter(|_| is_due);
+        let opened = delivered
+            .and_then(|delivered| delivered.open(&self.member, &reading.root).zip(Some(delivered)));
         let Some((read, list)) = opened else {
-            teller.told_nothing();
+            progress.add_missing_report();
             self.metrics.alarm("reading");
             tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
-            return self.vault.set_teller(reading.node, &teller).map_err(vault_error);
+            return self.vault.set_report_progress(reading.node, &progress).map_err(vault_error);
         };
-        if teller.told(reading.until_ms, &read.reads) {
+        if progress.add_report(reading.until_ms, &read.reads) {
             self.metrics.alarm("reading");
             tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
         }
-        let heard = Heard { member, reading, transaction, list };
-        self.vault.hear(&teller, &heard, read.reads).map_err(vault_error)
+        let report = ReceivedReport { member, reading, transaction, list };
+        self.vault.store_report(&progress, &report, read.reads).map_err(vault_error)
     }
 
     /// Returns the access report that a transaction notarized, if its node has delivered it.
-    pub(in crate::node) fn told(
+    pub(in crate::node) fn received_report(
         &self,
         transaction: &TransactionId,
     ) -> Result<Option<Told>, NodeError> {
-        let heard = self.vault.heard(transaction).map_err(vault_error)?;
-        let Some(Heard { member, reading, list, .. }) = heard else { return Ok(None) };
+        let report = self.vault.received_report(transaction).map_err(vault_error)?;
+        let Some(ReceivedReport { member, reading, list, .. }) = report else { return Ok(None) };
         let read = list.open(&self.member, &reading.root);
         Ok(read.map(|read| Told { member, reading, list, reads: read.reads }))
     }

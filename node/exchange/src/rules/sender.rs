@@ -10,10 +10,10 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
 };
 
-use super::Clerk;
+use super::ExchangeRules;
 use crate::{
-    Answer, Ask, Given, LATER, Ledger, NOT_HELD, Opening, Receipt, Release, Store, VaultError,
-    Wanted, release::OVER_QUOTA,
+    DeliveryAck, DeliveryEntry, FetchRequest, LATER, Ledger, NOT_HELD, Opening, ReceivedAck,
+    RecordReply, Store, VaultError, VersionRef, messages::OVER_QUOTA,
 };
 
 /// Maximum age of the agreements on which a delivery is based. A suspension may take this long to
@@ -22,10 +22,10 @@ const MAX_AGE: Duration = Duration::from_secs(1);
 
 /// Size in bytes at which a reply accepts no more records. The reply then still fits into a frame,
 /// even if its last record has the maximum size.
-pub(super) const ANSWER_BYTES: usize = 512 * 1024;
+pub(super) const FULL_REPLY_BYTES: usize = 512 * 1024;
 
 /// Maximum size of a record inside a reply, in bytes. A larger record is delivered in chunks.
-const MAX_ANSWERED_BYTES: usize = 1400 * 1024;
+const MAX_INLINE_BYTES: usize = 1400 * 1024;
 
 /// The link from a control result to the partner's result that prompted the control. Only that
 /// partner, which `LINKED_MEMBER` names, receives the link.
@@ -42,13 +42,13 @@ const ANNOTATOR: &str = "/annotations/0/author";
 /// The last time at which this node was known to have executed all committed blocks, on a monotonic
 /// clock.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Confirmed(Option<Duration>);
+pub struct LastConfirmation(Option<Duration>);
 
-impl Confirmed {
+impl LastConfirmation {
     /// Records that the node has executed everything that was committed at `asked`. Pass the time
     /// of the query, not the time of its reply.
-    pub fn at(asked: Duration) -> Confirmed {
-        Confirmed(Some(asked))
+    pub fn at(asked: Duration) -> LastConfirmation {
+        LastConfirmation(Some(asked))
     }
 
     /// Whether the node knows every agreement that was on the ledger one second ago. Only then may
@@ -63,71 +63,72 @@ impl Confirmed {
 #[derive(Debug)]
 pub struct Delivery {
     /// One reply per record, in the order of the request.
-    pub given: Vec<Given>,
+    pub replies: Vec<RecordReply>,
     /// Number of delivered records, excluding those that must be fetched in chunks.
     pub records: usize,
     /// Total size of the delivered records, in bytes.
     pub bytes: usize,
     /// Records that the receiver may have but that cannot be read, each with its error.
-    pub unreadable: Vec<(Wanted, VaultError)>,
+    pub unreadable: Vec<(VersionRef, VaultError)>,
 }
 
-impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
+impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     /// Builds the reply to a node's request, as far as the agreements allow. Persists the
     /// deliveries and the node's acknowledgements of earlier ones. Delivers nothing if
-    /// `may_have_more` is false, which means that the member has used up its quota.
+    /// `within_quota` is false, which means that the member has used up its quota.
     ///
     /// # Errors
     /// Any error of the ledger or the store. Nothing may be sent in that case.
-    pub fn give(
+    pub fn deliver(
         &self,
         (member, node): (&MemberId, NodeId),
-        ask: Ask,
-        may_have_more: bool,
+        request: FetchRequest,
+        within_quota: bool,
     ) -> Result<Delivery, L::Error> {
         // Accept only error codes: text of unlimited length could fill this node's disk.
-        let is_noted = |it: &Receipt| it.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
-        let receipts = ask.receipts.into_iter().filter(is_noted).collect();
-        let others = self.store.note_answers((member, node), receipts, self.now_ms)?;
+        let has_valid_code =
+            |it: &DeliveryAck| it.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
+        let receipts = request.receipts.into_iter().filter(has_valid_code).collect();
+        let others = self.store.record_acks((member, node), receipts, self.now_ms)?;
         let mut delivery =
-            Delivery { given: Vec::new(), records: 0, bytes: 0, unreadable: Vec::new() };
-        let mut releases = self.told((member, node), others)?;
-        let mut made = 0;
-        for record in ask.records {
-            if !may_have_more || made >= ANSWER_BYTES {
-                let reason = if may_have_more { LATER } else { OVER_QUOTA };
-                delivery.given.push(Given::Nothing(reason.into()));
+            Delivery { replies: Vec::new(), records: 0, bytes: 0, unreadable: Vec::new() };
+        let mut releases = self.entries_for_acks((member, node), others)?;
+        let mut built_bytes = 0;
+        for record in request.records {
+            if !within_quota || built_bytes >= FULL_REPLY_BYTES {
+                let reason = if within_quota { LATER } else { OVER_QUOTA };
+                delivery.replies.push(RecordReply::Nothing(reason.into()));
                 continue;
             }
-            let (given, grant) = match self.choose(member, &record)? {
+            let (reply, grant) = match self.grant_for(member, &record)? {
                 Ok(grant) => match self.content(member, &record, grant.map(|it| it.share)) {
-                    Ok(given) => (given, grant),
+                    Ok(reply) => (reply, grant),
                     // Do not block the other records. Another node of this member may have a
                     // readable copy.
                     Err(error) => {
                         delivery.unreadable.push((record, error));
-                        (Given::Nothing(NOT_HELD.into()), None)
+                        (RecordReply::Nothing(NOT_HELD.into()), None)
                     }
                 },
-                Err(code) => (Given::Nothing(code.into()), None),
+                Err(code) => (RecordReply::Nothing(code.into()), None),
             };
-            if matches!(given, Given::Nothing(_)) {
-                delivery.given.push(given);
+            if matches!(reply, RecordReply::Nothing(_)) {
+                delivery.replies.push(reply);
                 continue;
             }
             releases.push(self.release(record, (member, node), grant));
-            let size = cbor::encode(&given).len();
+            let size = cbor::encode(&reply).len();
             // A record that will be sent in chunks counts too, because building it took time.
-            made += size;
-            if size > MAX_ANSWERED_BYTES {
-                delivery.given.push(Given::InChunks);
+            built_bytes += size;
+            if size > MAX_INLINE_BYTES {
+                delivery.replies.push(RecordReply::InChunks);
                 continue;
             }
             delivery.bytes += size;
             delivery.records += 1;
-            delivery.given.push(given);
+            delivery.replies.push(reply);
         }
-        self.store.note_given(&releases)?;
+        self.store.record_deliveries(&releases)?;
         Ok(delivery)
     }
 
@@ -135,16 +136,16 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
     /// node of the owner delivered them, or the receiver inherited them with its predecessor's
     /// vault. Skips records that the receiver may not have now, so that it cannot fill this node's
     /// disk.
-    fn told(
+    fn entries_for_acks(
         &self,
         (member, node): (&MemberId, NodeId),
-        receipts: Vec<Receipt>,
-    ) -> Result<Vec<Release>, L::Error> {
+        receipts: Vec<DeliveryAck>,
+    ) -> Result<Vec<DeliveryEntry>, L::Error> {
         let mut releases = Vec::new();
-        for Receipt { record, fault } in receipts {
-            let Ok(grant) = self.choose(member, &record)? else { continue };
-            let answer = Some(Answer { fault, heard_ms: self.now_ms });
-            releases.push(Release { answer, ..self.release(record, (member, node), grant) });
+        for DeliveryAck { record, fault } in receipts {
+            let Ok(grant) = self.grant_for(member, &record)? else { continue };
+            let answer = Some(ReceivedAck { fault, received_ms: self.now_ms });
+            releases.push(DeliveryEntry { answer, ..self.release(record, (member, node), grant) });
         }
         Ok(releases)
     }
@@ -152,11 +153,11 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
     /// Builds the log entry for the delivery of a record.
     pub fn release(
         &self,
-        record: Wanted,
+        record: VersionRef,
         (member, node): (&MemberId, NodeId),
         grant: Option<Grant<'_>>,
-    ) -> Release {
-        Release {
+    ) -> DeliveryEntry {
+        DeliveryEntry {
             record,
             member: member.clone(),
             node,
@@ -171,10 +172,10 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
     ///
     /// # Errors
     /// Any error of the ledger.
-    pub fn choose(
+    pub fn grant_for(
         &self,
         member: &MemberId,
-        wanted: &Wanted,
+        wanted: &VersionRef,
     ) -> Result<Result<Option<Grant<'a>>, &'static str>, L::Error> {
         Ok(self.deliverable(self.member, member, wanted)?.map(|(_, grant)| grant))
     }
@@ -187,10 +188,10 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
     pub fn content(
         &self,
         receiver: &str,
-        wanted: &Wanted,
+        wanted: &VersionRef,
         share: Option<&Share>,
-    ) -> Result<Given, VaultError> {
-        let not_held = || Ok(Given::Nothing(NOT_HELD.into()));
+    ) -> Result<RecordReply, VaultError> {
+        let not_held = || Ok(RecordReply::Nothing(NOT_HELD.into()));
         let Some(entry) = self.store.get(&wanted.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
         // Parse the document only if it may have a reserved field. A text search is enough to
@@ -198,7 +199,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let may_hide =
             [LINK, FILE_NAME, "\\u"].iter().any(|it| entry.text.contains(it.trim_matches('/')));
         let Some(share) = share.filter(|share| may_hide || !share.withheld.is_empty()) else {
-            return Ok(Given::Whole { text: entry.text, secret });
+            return Ok(RecordReply::Whole { text: entry.text, secret });
         };
         let record = Record::read(wanted.record_type, entry.schema, &entry.text)
             .map_err(|_| VaultError::Damaged(wanted.commitment))?;
@@ -209,7 +210,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         // for them succeed.
         let is_reserved = |it: &str| it == FILE_NAME || (hides_link && it.starts_with(LINK));
         if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
-            return Ok(Given::Whole { text: entry.text, secret });
+            return Ok(RecordReply::Whole { text: entry.text, secret });
         }
         let hides_annotators = share.withholds(ANNOTATOR);
         let names_annotator = |it: &str| it.starts_with("/answers/") && it.ends_with("/author");
@@ -220,6 +221,6 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         if shown.fields.is_empty() {
             return not_held();
         }
-        Ok(Given::Part { shown, withheld: share.withheld.clone() })
+        Ok(RecordReply::Part { shown, withheld: share.withheld.clone() })
     }
 }

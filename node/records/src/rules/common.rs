@@ -7,9 +7,9 @@ use precinto_protocol::{
 use serde_json::Value;
 
 use crate::{
-    place::{Place, Way},
+    json_node::{JsonNode, JsonPath},
     problem::{Fault, Problems, quoted},
-    tables::InForce,
+    tables::TablesInForce,
 };
 
 /// Editions of the Harmonized System that the WCO has published.
@@ -20,8 +20,8 @@ pub(crate) const HS_EDITIONS: [&str; 9] =
 pub(crate) type Normalize = fn(Scheme, &str) -> Result<String, IdentifierError>;
 
 pub(super) fn check(
-    record: &Place<'_>,
-    tables: &InForce<'_>,
+    record: &JsonNode<'_>,
+    tables: &TablesInForce<'_>,
     normalize: Normalize,
     problems: &mut Problems,
 ) {
@@ -30,26 +30,26 @@ pub(super) fn check(
         let hint = format!("is not a valid HS edition; valid editions: {}", HS_EDITIONS.join(", "));
         problems.add(record.at("hs_edition"), Fault::UnknownCode, hint);
     }
-    visit(record.value, &Way::Root, &mut |place| {
-        check_identifier(place, normalize, problems);
-        check_hs(place, edition, tables, problems);
+    visit(record.value, &JsonPath::Root, &mut |node| {
+        check_identifier(node, normalize, problems);
+        check_hs(node, edition, tables, problems);
     });
 }
 
 /// Calls `call` for every object with an identifier or an HS code, parents before children.
-fn visit(value: &Value, way: &Way<'_>, call: &mut impl FnMut(&Place<'_>)) {
+fn visit(value: &Value, path: &JsonPath<'_>, call: &mut impl FnMut(&JsonNode<'_>)) {
     match value {
         Value::Object(fields) => {
             if fields.contains_key("scheme") || fields.contains_key("hs") {
-                call(&Place { value, pointer: way.pointer() });
+                call(&JsonNode { value, pointer: path.pointer() });
             }
             for (name, value) in fields {
-                visit(value, &Way::Field(way, name), call);
+                visit(value, &JsonPath::Field(path, name), call);
             }
         }
         Value::Array(entries) => {
             for (index, value) in entries.iter().enumerate() {
-                visit(value, &Way::Entry(way, index), call);
+                visit(value, &JsonPath::Entry(path, index), call);
             }
         }
         _ => {}
@@ -57,8 +57,8 @@ fn visit(value: &Value, way: &Way<'_>, call: &mut impl FnMut(&Place<'_>)) {
 }
 
 /// Validates an identifier, which is any object with `scheme` and `value`.
-fn check_identifier(place: &Place<'_>, normalize: Normalize, problems: &mut Problems) {
-    let (Some(scheme), Some(value)) = (place.text("scheme"), place.text("value")) else { return };
+fn check_identifier(node: &JsonNode<'_>, normalize: Normalize, problems: &mut Problems) {
+    let (Some(scheme), Some(value)) = (node.text("scheme"), node.text("value")) else { return };
     let normalized = match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
         (Ok(scheme), _) => normalize(scheme, value),
         (_, Ok(scheme)) => scheme.normalize(value),
@@ -75,19 +75,19 @@ fn check_identifier(place: &Place<'_>, normalize: Normalize, problems: &mut Prob
             (Fault::CheckDigit, hint)
         }
     };
-    problems.add(place.at("value"), code, hint);
+    problems.add(node.at("value"), code, hint);
 }
 
 /// Checks that an HS code exists in the edition that the record names.
 fn check_hs(
-    place: &Place<'_>,
+    node: &JsonNode<'_>,
     edition: Option<&str>,
-    tables: &InForce<'_>,
+    tables: &TablesInForce<'_>,
     problems: &mut Problems,
 ) {
     // In a verdict on a declared code, `found` holds the correct code.
-    let code = place.field("hs").map(|it| it.field("found").unwrap_or(it));
-    let Some(Place { value: Value::String(code), pointer }) = code else { return };
+    let code = node.field("hs").map(|it| it.field("found").unwrap_or(it));
+    let Some(JsonNode { value: Value::String(code), pointer }) = code else { return };
     let Some(edition) = edition else {
         let hint = "missing: the HS edition, which is required when HS codes are used";
         return problems.add("/hs_edition", Fault::Missing, hint);

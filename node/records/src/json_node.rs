@@ -1,4 +1,4 @@
-//! [`Place`]: a value inside a record, with its JSON pointer.
+//! [`JsonNode`]: a value inside a record, with its JSON pointer.
 
 use std::fmt::Write;
 
@@ -6,31 +6,31 @@ use serde_json::Value;
 
 /// A value, and the JSON pointer to it.
 #[derive(Clone)]
-pub(crate) struct Place<'r> {
+pub(crate) struct JsonNode<'r> {
     pub(crate) value: &'r Value,
     pub(crate) pointer: String,
 }
 
-impl<'r> Place<'r> {
+impl<'r> JsonNode<'r> {
     pub(crate) fn root(value: &'r Value) -> Self {
-        Place { value, pointer: String::new() }
+        JsonNode { value, pointer: String::new() }
     }
 
     /// Returns a field of this object.
-    pub(crate) fn field(&self, name: &str) -> Option<Place<'r>> {
+    pub(crate) fn field(&self, name: &str) -> Option<JsonNode<'r>> {
         let value = self.value.get(name)?;
-        Some(Place { value, pointer: below(&self.pointer, name) })
+        Some(JsonNode { value, pointer: child_pointer(&self.pointer, name) })
     }
 
     /// Returns the entries of an array field. Yields nothing if there is no such array.
-    pub(crate) fn entries(&self, name: &str) -> impl Iterator<Item = Place<'r>> + use<'r> {
-        self.field(name).into_iter().flat_map(Place::all)
+    pub(crate) fn entries(&self, name: &str) -> impl Iterator<Item = JsonNode<'r>> + use<'r> {
+        self.field(name).into_iter().flat_map(JsonNode::all)
     }
 
     /// Returns the entries of this array. Yields nothing if the value is not an array.
-    pub(crate) fn all(self) -> impl Iterator<Item = Place<'r>> + use<'r> {
-        let Place { value, pointer } = self;
-        let entry = move |(index, value)| Place { value, pointer: nth(&pointer, index) };
+    pub(crate) fn all(self) -> impl Iterator<Item = JsonNode<'r>> + use<'r> {
+        let JsonNode { value, pointer } = self;
+        let entry = move |(index, value)| JsonNode { value, pointer: nth(&pointer, index) };
         value.as_array().into_iter().flatten().enumerate().map(entry)
     }
 
@@ -46,36 +46,36 @@ impl<'r> Place<'r> {
 
     /// Returns the JSON pointer to a field, whether or not the field exists.
     pub(crate) fn at(&self, name: &str) -> String {
-        below(&self.pointer, name)
+        child_pointer(&self.pointer, name)
     }
 }
 
 /// The path to a value during a traversal of a record. A path is converted to a
-/// [pointer](Way::pointer) only when needed, because a typical record has a hundred values and no
-/// errors.
+/// [pointer](JsonPath::pointer) only when needed, because a typical record has a hundred values and
+/// no errors.
 #[derive(Clone, Copy)]
-pub(crate) enum Way<'w> {
+pub(crate) enum JsonPath<'w> {
     /// The record itself.
     Root,
     /// A field of an object.
-    Field(&'w Way<'w>, &'w str),
+    Field(&'w JsonPath<'w>, &'w str),
     /// An entry of an array.
-    Entry(&'w Way<'w>, usize),
+    Entry(&'w JsonPath<'w>, usize),
 }
 
-impl Way<'_> {
+impl JsonPath<'_> {
     /// Returns the path as a JSON pointer (RFC 6901).
     pub(crate) fn pointer(&self) -> String {
         match self {
-            Way::Root => String::new(),
-            Way::Field(to, name) => below(&to.pointer(), name),
-            Way::Entry(to, index) => nth(&to.pointer(), *index),
+            JsonPath::Root => String::new(),
+            JsonPath::Field(to, name) => child_pointer(&to.pointer(), name),
+            JsonPath::Entry(to, index) => nth(&to.pointer(), *index),
         }
     }
 }
 
 /// Returns the pointer to a field of the object at `pointer` (RFC 6901).
-pub(crate) fn below(pointer: &str, name: &str) -> String {
+pub(crate) fn child_pointer(pointer: &str, name: &str) -> String {
     if name.bytes().any(|it| it == b'~' || it == b'/') {
         return format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));
     }
@@ -95,12 +95,12 @@ mod tests {
 
     #[test]
     fn pointers_escape_tildes_and_slashes() {
-        let lines = Way::Field(&Way::Root, "lines");
-        let entry = Way::Entry(&lines, 12);
+        let lines = JsonPath::Field(&JsonPath::Root, "lines");
+        let entry = JsonPath::Entry(&lines, 12);
         for (name, pointer) in
             [("hs", "/lines/12/hs"), ("a/", "/lines/12/a~1"), ("~", "/lines/12/~0")]
         {
-            assert_eq!(Way::Field(&entry, name).pointer(), pointer);
+            assert_eq!(JsonPath::Field(&entry, name).pointer(), pointer);
         }
     }
 }

@@ -6,38 +6,41 @@ use std::{
 };
 
 use precinto_api::NodeError;
-use precinto_exchange::{Ask, Confirmed, Delivery, Given, LOST, MAX_WANTED, NOT_HELD};
+use precinto_exchange::{
+    Delivery, FetchRequest, LOST, LastConfirmation, MAX_REQUESTED, NOT_HELD, RecordReply,
+};
 use precinto_protocol::identity::{MemberId, NodeId};
 use tokio::time::timeout;
 
 use super::{
     Exchange,
-    agreed::{Agreed, undecided},
+    agreement_view::{AgreementView, rules_error},
 };
 use crate::node::{ledger::submit::now, owner};
 
 /// Maximum wait for this node to reach the height of the requesting node.
-const EXECUTED_WITHIN: Duration = Duration::from_secs(2);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Exchange {
     /// Returns the reply to a request for records from the node `from`. Returns `None` if `from` is
     /// not a node of the channel, or if the current agreements cannot be determined.
-    pub(in crate::node) async fn give(
+    pub(in crate::node) async fn deliver(
         self: &Arc<Self>,
         from: NodeId,
-        ask: Ask,
-    ) -> Option<Vec<Given>> {
+        request: FetchRequest,
+    ) -> Option<Vec<RecordReply>> {
         let member = self.member_of(from)?;
-        if ask.records.len().max(ask.receipts.len()) > MAX_WANTED {
+        if request.records.len().max(request.receipts.len()) > MAX_REQUESTED {
             tracing::warn!(from, "a peer requested too many records in one request");
             return None;
         }
         let mut heights = self.heights.clone();
-        let executed = timeout(EXECUTED_WITHIN, heights.wait_for(|height| *height >= ask.height));
+        let executed =
+            timeout(CATCH_UP_TIMEOUT, heights.wait_for(|height| *height >= request.height));
         if !matches!(executed.await, Ok(Ok(_))) {
             return None;
         }
-        let _turn = self.quotas.turn(&member).await;
+        let _guard = self.quotas.turn(&member).await;
         // Check this after waiting for the turn, because the wait may outlast the confirmation that
         // the agreements are current.
         if !self.is_up_to_date().await {
@@ -46,51 +49,51 @@ impl Exchange {
         // The node may have been retired while it waited.
         let member = self.member_of(from)?;
         let this = self.clone();
-        let given = owner::blocking(move || this.give_as_agreed((&member, from), ask)).await;
-        given.ok()
+        let reply = owner::blocking(move || this.build_reply((&member, from), request)).await;
+        reply.ok()
     }
 
     /// Whether this node's view of the agreements is recent enough to act on.
     pub(super) async fn is_up_to_date(&self) -> bool {
         let mut confirmed = self.confirmed.lock().await;
-        let asked = now().steady;
-        if confirmed.is_recent(asked) {
+        let requested = now().steady;
+        if confirmed.is_recent(requested) {
             return true;
         }
-        let up_to_date = self.hears_leader().await;
+        let up_to_date = self.leader_confirms().await;
         if up_to_date {
-            *confirmed = Confirmed::at(asked);
+            *confirmed = LastConfirmation::at(requested);
         }
         up_to_date
     }
 
-    fn give_as_agreed(
+    fn build_reply(
         &self,
         (member, node): (&MemberId, NodeId),
-        ask: Ask,
-    ) -> Result<Vec<Given>, NodeError> {
-        let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        let may_have_more = self.may_have_more(member);
-        let named = ask.records.iter().chain(ask.receipts.iter().map(|it| &it.record));
+        request: FetchRequest,
+    ) -> Result<Vec<RecordReply>, NodeError> {
+        let agreed = AgreementView::newest(&self.ledger, &self.member)?;
+        let within_quota = self.within_quota(member);
+        let named = request.records.iter().chain(request.receipts.iter().map(|it| &it.record));
         let named = named.map(|it| self.own(it)).collect();
-        let asked = ask.records.clone();
-        let delivery = self.clerk(&agreed).give((member, node), ask, may_have_more);
+        let requested = request.records.clone();
+        let delivery = self.rules(&agreed).deliver((member, node), request, within_quota);
         self.touch(named);
-        let Delivery { mut given, records, bytes, unreadable } = delivery.map_err(undecided)?;
-        for (record, given) in asked.iter().zip(&mut given) {
-            if given.is(NOT_HELD) && self.vault.is_lost(&self.own(record), &record.commitment) {
-                *given = Given::Nothing(LOST.into());
+        let Delivery { mut replies, records, bytes, unreadable } = delivery.map_err(rules_error)?;
+        for (record, reply) in requested.iter().zip(&mut replies) {
+            if reply.is(NOT_HELD) && self.vault.is_lost(&self.own(record), &record.commitment) {
+                *reply = RecordReply::Nothing(LOST.into());
             }
         }
         for (record, error) in unreadable {
             tracing::error!(%error, record = %record.id, "failed to read a record; it is not delivered");
         }
         self.charge(member, records, bytes);
-        Ok(given)
+        Ok(replies)
     }
 
     /// Whether a member is within its quota. This node's own member has no quota.
-    pub(super) fn may_have_more(&self, member: &MemberId) -> bool {
+    pub(super) fn within_quota(&self, member: &MemberId) -> bool {
         *member == self.member || self.quotas.allows(member, Instant::now())
     }
 

@@ -1,15 +1,15 @@
-//! The exchange rules ([`Clerk`]). They use no threads, sockets or clock, so nodes and the
+//! The exchange rules ([`ExchangeRules`]). They use no threads, sockets or clock, so nodes and the
 //! simulator decide alike.
 
-mod giving;
+mod receiver;
 mod returning;
-mod taking;
+mod sender;
 #[cfg(test)]
 mod tests;
 
-pub use giving::{Confirmed, Delivery};
-pub use returning::{Reclaim, Returned};
-pub use taking::{Due, Proven, Taken};
+pub use receiver::{ReceiveOutcome, RequiredAction, VerifiedContent};
+pub use returning::{Reclaim, ReclaimReply};
+pub use sender::{Delivery, LastConfirmation};
 
 use precinto_protocol::{
     agreements::{CopyState, Grant, Obstacle, RecordRef},
@@ -18,14 +18,14 @@ use precinto_protocol::{
     records::Version,
 };
 
-use crate::{Ledger, Store, Wanted, release::SUPERSEDED};
+use crate::{Ledger, Store, VersionRef, messages::SUPERSEDED};
 
 /// A record's newest version with the agreement under which it is delivered, or the code of the
 /// obstacle.
 type Deliverable<'a, F> = Result<(Version<F>, Option<Grant<'a>>), &'static str>;
 
 /// The exchange rules, applied to one state of the ledger at one point in time.
-pub struct Clerk<'a, L, S> {
+pub struct ExchangeRules<'a, L, S> {
     /// The member that this node belongs to.
     pub member: &'a MemberId,
     /// The agreements and the notarized versions.
@@ -36,10 +36,10 @@ pub struct Clerk<'a, L, S> {
     pub now_ms: u64,
 }
 
-impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
+impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     /// Returns the agreement under which `receiver` gets a version, or the obstacle. The agreement
     /// is `None` for the receiver's own records, which need none.
-    fn granted(
+    fn grant_to(
         &self,
         receiver: &MemberId,
         record_type: RecordType,
@@ -56,14 +56,14 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         &self,
         owner: &MemberId,
         receiver: &MemberId,
-        &Wanted { record_type, id, commitment }: &Wanted,
+        &VersionRef { record_type, id, commitment }: &VersionRef,
     ) -> Result<Deliverable<'a, L::Facts>, L::Error> {
         let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
         let Some(version) = newest.filter(|it| it.commitment == commitment) else {
             return Ok(Err(SUPERSEDED));
         };
         let state = self.ledger.state(receiver, (record_type, &version), None)?;
-        Ok(match self.granted(receiver, record_type, &version)? {
+        Ok(match self.grant_to(receiver, record_type, &version)? {
             Ok(grant) if state.is_usable() => Ok((version, grant)),
             Err(obstacle) if state != CopyState::Withdrawn => Err(obstacle.name()),
             _ => Err(SUPERSEDED),

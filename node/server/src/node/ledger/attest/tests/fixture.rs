@@ -34,10 +34,10 @@ use tokio::{
     time::{interval, timeout},
 };
 
-use super::super::{Attester, Gossip, Halt, Metrics, Surroundings, run};
+use super::super::{Attester, Dependencies, Gossip, Halt, Metrics, run};
 
 /// Timeout of every wait. A working machine never reaches it, even under load.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Number of leaves in every block except the genesis. With two, every odd size is within a block.
 pub(super) const LEAVES: u64 = 2;
@@ -47,14 +47,14 @@ pub(super) const ORIGIN: Origin = Origin { channel: Hash([7; 32]), epoch: 0 };
 /// The node under test.
 pub(super) const SUBJECT: NodeId = 1;
 
-pub(super) async fn soon<T>(what: impl Future<Output = T>) -> T {
-    timeout(PATIENCE, what).await.expect("it happens within the bound")
+pub(super) async fn with_timeout<T>(what: impl Future<Output = T>) -> T {
+    timeout(TIMEOUT, what).await.expect("it happens within the bound")
 }
 
 /// Waits for a condition that no event announces.
 pub(super) async fn until(mut condition: impl FnMut() -> bool) {
     let mut look = interval(Duration::from_millis(2));
-    soon(async {
+    with_timeout(async {
         while !condition() {
             look.tick().await;
         }
@@ -106,7 +106,7 @@ pub(super) fn gossip(checkpoint: SignedCheckpoint) -> Vec<u8> {
 
 /// The state that survives a restart: a ledger with its genesis, and the data to build its next
 /// block.
-pub(super) struct Place {
+pub(super) struct TestLedger {
     pub(super) disk: MemoryDisk,
     pub(super) data: TempDir,
     pub(super) ledger: Ledger,
@@ -116,15 +116,15 @@ pub(super) struct Place {
     pub(super) per_slot: u64,
 }
 
-impl Place {
-    pub(super) fn new() -> Place {
+impl TestLedger {
+    pub(super) fn new() -> TestLedger {
         let disk = MemoryDisk::new();
         let ledger = Ledger::create_in_memory(&disk, identity()).unwrap();
         let data = tempfile::tempdir().unwrap();
-        let mut place =
-            Place { disk, data, ledger, frontier: Frontier::new(), next: 0, per_slot: 1 };
-        place.commit(0);
-        place
+        let mut storage =
+            TestLedger { disk, data, ledger, frontier: Frontier::new(), next: 0, per_slot: 1 };
+        storage.commit(0);
+        storage
     }
 
     /// Returns the correct checkpoint after the next block, without committing the block.
@@ -221,13 +221,13 @@ impl Place {
 }
 
 /// A scripted peer, which sends only what the test specifies.
-pub(super) struct Peering {
+pub(super) struct ScriptedPeer {
     handle: NetworkHandle,
     inbox: Inbox,
 }
 
-impl Peering {
-    async fn start(node: NodeId) -> Peering {
+impl ScriptedPeer {
+    async fn start(node: NodeId) -> ScriptedPeer {
         let hello = Hello {
             genesis: ORIGIN.channel,
             protocol_version: 1,
@@ -238,14 +238,14 @@ impl Peering {
         let listen = vec![SocketAddr::from(([127, 0, 0, 1], 0))];
         let config = NetworkConfig { identity: network_key(node), listen, hello };
         let (handle, inbox) = Network::start(config, Vec::new()).await.unwrap();
-        Peering { handle, inbox }
+        ScriptedPeer { handle, inbox }
     }
 
     async fn meet(&mut self, all: &[Peer], others: impl Iterator<Item = NodeId>) {
         self.handle.set_peers(all.to_vec()).await.unwrap();
         let mut missing: Vec<NodeId> = others.collect();
         while !missing.is_empty() {
-            let event = soon(self.inbox.events.recv()).await.unwrap();
+            let event = with_timeout(self.inbox.events.recv()).await.unwrap();
             if let PeerEvent::Connected(node) = event {
                 missing.retain(|other| *other != node);
             }
@@ -253,28 +253,32 @@ impl Peering {
     }
 
     /// Sends bytes on the gossip lane.
-    pub(super) fn say(&self, bytes: Vec<u8>) {
+    pub(super) fn send(&self, bytes: Vec<u8>) {
         self.handle.send(SUBJECT, FrameLane::Gossip, bytes).unwrap();
     }
 
     /// Waits for the node's own checkpoint of `size`. Smaller ones may come before it, never larger
     /// ones.
-    pub(super) async fn hear(&mut self, size: u64) -> SignedCheckpoint {
+    pub(super) async fn receive(&mut self, size: u64) -> SignedCheckpoint {
         loop {
-            let heard = self.hear_of(SUBJECT).await;
-            if heard.checkpoint.size == size {
-                return heard;
+            let received = self.receive_signed_by(SUBJECT).await;
+            if received.checkpoint.size == size {
+                return received;
             }
-            assert!(heard.checkpoint.size < size, "{} is above {size}", heard.checkpoint.size);
+            assert!(
+                received.checkpoint.size < size,
+                "{} is above {size}",
+                received.checkpoint.size
+            );
         }
     }
 
     /// Waits until the node under test gossips a checkpoint that `signer` signed.
-    pub(super) async fn hear_of(&mut self, signer: NodeId) -> SignedCheckpoint {
+    pub(super) async fn receive_signed_by(&mut self, signer: NodeId) -> SignedCheckpoint {
         loop {
-            let heard = self.next().await;
-            if heard.node == signer {
-                return heard;
+            let received = self.next().await;
+            if received.node == signer {
+                return received;
             }
         }
     }
@@ -282,10 +286,10 @@ impl Peering {
     /// Waits for the next checkpoint that the node under test gossips.
     pub(super) async fn next(&mut self) -> SignedCheckpoint {
         loop {
-            let frame: Frame = soon(self.inbox.gossip.recv()).await.unwrap();
+            let frame: Frame = with_timeout(self.inbox.gossip.recv()).await.unwrap();
             assert_eq!(frame.from, SUBJECT);
             match cbor::decode(&frame.bytes).unwrap() {
-                Gossip::Checkpoint(heard) => return heard,
+                Gossip::Checkpoint(received) => return received,
                 Gossip::Nodes(_) | Gossip::Dispute(_) => {}
                 other => panic!("these blocks are none: {other:?}"),
             }
@@ -294,11 +298,11 @@ impl Peering {
 }
 
 /// The node under test and its peers.
-pub(super) struct World {
-    pub(super) place: Place,
+pub(super) struct Fixture {
+    pub(super) storage: TestLedger,
     pub(super) cell: LedgerCell,
     pub(super) halt: Halt,
-    pub(super) peers: BTreeMap<NodeId, Peering>,
+    pub(super) peers: BTreeMap<NodeId, ScriptedPeer>,
     pub(super) provable: Provable,
     pub(super) nodes: watch::Sender<Arc<Vec<Node>>>,
     metrics: Arc<Metrics>,
@@ -308,12 +312,12 @@ pub(super) struct World {
     running: Option<JoinHandle<()>>,
 }
 
-impl World {
+impl Fixture {
     /// Connects all nodes, without starting attestation.
-    pub(super) async fn connected(place: Place, peers: &[NodeId]) -> World {
+    pub(super) async fn connected(storage: TestLedger, peers: &[NodeId]) -> Fixture {
         let mut all = BTreeMap::new();
         for node in [SUBJECT].iter().chain(peers) {
-            all.insert(*node, Peering::start(*node).await);
+            all.insert(*node, ScriptedPeer::start(*node).await);
         }
         let addresses: Vec<Peer> = all.iter().map(|(node, peer)| address(*node, peer)).collect();
         let ids: Vec<NodeId> = all.keys().copied().collect();
@@ -326,12 +330,12 @@ impl World {
             peering.meet(&addresses, ids.iter().copied().filter(|id| id != node)).await;
         }
         let subject = all.remove(&SUBJECT).unwrap();
-        World {
-            cell: LedgerCell::new(place.ledger.clone()),
-            halt: Halt::open(place.data.path()).unwrap(),
+        Fixture {
+            cell: LedgerCell::new(storage.ledger.clone()),
+            halt: Halt::open(storage.data.path()).unwrap(),
             metrics: Metrics::register(&Registry::new()).unwrap(),
-            heights: watch::Sender::new(place.ledger.head().unwrap().block.height),
-            place,
+            heights: watch::Sender::new(storage.ledger.head().unwrap().block.height),
+            storage,
             peers: all,
             provable: Provable::default(),
             nodes: watch::Sender::new(Arc::new(nodes())),
@@ -342,10 +346,10 @@ impl World {
     }
 
     /// Connects all nodes and starts attestation.
-    pub(super) async fn start(place: Place, peers: &[NodeId]) -> World {
-        let mut world = World::connected(place, peers).await;
-        world.run();
-        world
+    pub(super) async fn start(storage: TestLedger, peers: &[NodeId]) -> Fixture {
+        let mut fixture = Fixture::connected(storage, peers).await;
+        fixture.run();
+        fixture
     }
 
     pub(super) fn run(&mut self) {
@@ -357,31 +361,31 @@ impl World {
             ledger: self.cell.clone(),
             provable: self.provable.clone(),
         };
-        let around = Surroundings {
+        let deps = Dependencies {
             nodes: self.nodes.subscribe(),
-            heard: mpsc::channel(1).0,
+            contact_reports: mpsc::channel(1).0,
             network: self.network.clone(),
             signed: watch::Sender::default(),
             halt: self.halt.clone(),
             metrics: self.metrics.clone(),
         };
         let gossip = self.gossip.take().expect("it runs once");
-        let run = run(attester, around, self.heights.subscribe(), gossip);
+        let run = run(attester, deps, self.heights.subscribe(), gossip);
         self.running = Some(tokio::spawn(run));
     }
 
     /// Stops attestation, and returns the state that survives a restart.
-    pub(super) async fn stop(self) -> Place {
+    pub(super) async fn stop(self) -> TestLedger {
         drop(self.heights);
-        soon(self.running.expect("it runs")).await.unwrap();
-        self.place
+        with_timeout(self.running.expect("it runs")).await.unwrap();
+        self.storage
     }
 
     /// Commits the next block, and notifies the attestation task.
     pub(super) fn grow(&mut self) -> Checkpoint {
-        let checkpoint = self.place.grow();
-        let block = self.place.ledger.head().unwrap().block;
-        let view = self.place.ledger.view();
+        let checkpoint = self.storage.grow();
+        let block = self.storage.ledger.head().unwrap().block;
+        let view = self.storage.ledger.view();
         self.provable.executed(Version { block, trie: Trie::new(), view }, 0);
         self.announce();
         checkpoint
@@ -396,41 +400,41 @@ impl World {
     /// Commits the next block, and waits until the attestation task has handled it. `node` sends
     /// its checkpoint of the block in advance, and this node stores that checkpoint only after its
     /// own signing step.
-    pub(super) async fn grow_attended(&mut self, node: NodeId) -> Checkpoint {
-        let ahead = self.place.ahead();
-        self.say(node, ahead);
-        self.heard(node).await;
+    pub(super) async fn grow_and_wait(&mut self, node: NodeId) -> Checkpoint {
+        let ahead = self.storage.ahead();
+        self.send(node, ahead);
+        self.wait_processed(node).await;
         assert_eq!(self.grow(), ahead);
-        until(|| self.place.has(node, &ahead)).await;
+        until(|| self.storage.has(node, &ahead)).await;
         ahead
     }
 
     /// Waits until all earlier messages of `node` are processed, by sending a malformed frame and
     /// waiting for its alarm.
-    pub(super) async fn heard(&self, node: NodeId) {
+    pub(super) async fn wait_processed(&self, node: NodeId) {
         let dropped = self.alarms("malformed-gossip");
-        self.peers[&node].say(b"?".to_vec());
+        self.peers[&node].send(b"?".to_vec());
         until(|| self.alarms("malformed-gossip") > dropped).await;
     }
 
     /// Makes `node` sign `checkpoint` and send it to the node under test.
-    pub(super) fn say(&self, node: NodeId, checkpoint: Checkpoint) {
-        self.peers[&node].say(gossip(signed(node, checkpoint)));
+    pub(super) fn send(&self, node: NodeId, checkpoint: Checkpoint) {
+        self.peers[&node].send(gossip(signed(node, checkpoint)));
     }
 
     /// Makes `node` send the newest block's header, to show that it executed that block.
     pub(super) fn show_block(&self, node: NodeId) {
         let BlockSummary { raft_index, raft_term: term, content, .. } =
-            self.place.ledger.head().unwrap().block;
+            self.storage.ledger.head().unwrap().block;
         let previous = Hash::ZERO;
         let leader = network_key(node).key_id();
         let header = BlockHeader { origin: ORIGIN, term, raft_index, previous, content, leader };
         self.peers[&node]
-            .say(cbor::encode(&Gossip::Block(SignedHeader { header, signature: [0; 64] })));
+            .send(cbor::encode(&Gossip::Block(SignedHeader { header, signature: [0; 64] })));
     }
 
-    pub(super) async fn hear(&mut self, node: NodeId, size: u64) -> SignedCheckpoint {
-        self.peers.get_mut(&node).unwrap().hear(size).await
+    pub(super) async fn receive(&mut self, node: NodeId, size: u64) -> SignedCheckpoint {
+        self.peers.get_mut(&node).unwrap().receive(size).await
     }
 
     pub(super) fn alarms(&self, kind: &str) -> u64 {
@@ -455,7 +459,7 @@ impl World {
     }
 }
 
-fn address(node: NodeId, peering: &Peering) -> Peer {
+fn address(node: NodeId, peering: &ScriptedPeer) -> Peer {
     Peer {
         node,
         network_key: network_key(node).public().to_bytes(),

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     MAX_RECORD_BYTES,
-    place::Way,
+    json_node::JsonPath,
     problem::{Fault, Problems, quoted},
 };
 
@@ -34,8 +34,8 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
     let mut source = serde_json::Deserializer::from_slice(text);
     let mut values = 0;
-    let reader = Reader { way: &Way::Root, problems, values: &mut values };
-    let read = reader.deserialize(&mut source).and_then(|value| source.end().map(|()| value));
+    let parser = ValueParser { path: &JsonPath::Root, problems, values: &mut values };
+    let read = parser.deserialize(&mut source).and_then(|value| source.end().map(|()| value));
     match read {
         Ok(value) => return Some(value),
         Err(_) if values > MAX_VALUES => {
@@ -51,20 +51,20 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
 }
 
 /// Parser for the value at one path.
-struct Reader<'p> {
-    way: &'p Way<'p>,
+struct ValueParser<'p> {
+    path: &'p JsonPath<'p>,
     problems: &'p mut Problems,
     /// Number of values started so far in the whole document.
     values: &'p mut usize,
 }
 
-impl Reader<'_> {
+impl ValueParser<'_> {
     fn add(&mut self, code: Fault, hint: impl Into<String>) {
-        self.problems.add(self.way.pointer(), code, hint);
+        self.problems.add(self.path.pointer(), code, hint);
     }
 
-    fn at<'r>(&'r mut self, way: &'r Way<'r>) -> Reader<'r> {
-        Reader { way, problems: self.problems, values: self.values }
+    fn at<'r>(&'r mut self, path: &'r JsonPath<'r>) -> ValueParser<'r> {
+        ValueParser { path, problems: self.problems, values: self.values }
     }
 
     fn integer(mut self, size: u64, number: serde_json::Number) -> Value {
@@ -78,7 +78,7 @@ impl Reader<'_> {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Reader<'_> {
+impl<'de> DeserializeSeed<'de> for ValueParser<'_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, source: D) -> Result<Value, D::Error> {
@@ -90,7 +90,7 @@ impl<'de> DeserializeSeed<'de> for Reader<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for Reader<'_> {
+impl<'de> Visitor<'de> for ValueParser<'_> {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -132,8 +132,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
     fn visit_seq<A: SeqAccess<'de>>(mut self, mut source: A) -> Result<Value, A::Error> {
         let mut entries = Vec::new();
         loop {
-            let way = Way::Entry(self.way, entries.len());
-            match source.next_element_seed(self.at(&way))? {
+            let path = JsonPath::Entry(self.path, entries.len());
+            match source.next_element_seed(self.at(&path))? {
                 Some(entry) => entries.push(entry),
                 None => return Ok(Value::Array(entries)),
             }
@@ -147,15 +147,15 @@ impl<'de> Visitor<'de> for Reader<'_> {
             if !good {
                 self.add(Fault::BadName, format!("{} is not a valid field name", quoted(&name)));
             }
-            let way = if good { Way::Field(self.way, &name) } else { *self.way };
+            let path = if good { JsonPath::Field(self.path, &name) } else { *self.path };
             if fields.contains_key(&name) {
                 self.problems.add(
-                    way.pointer(),
+                    path.pointer(),
                     Fault::FieldTwice,
                     "appears twice: remove one occurrence",
                 );
             }
-            let value = source.next_value_seed(self.at(&way))?;
+            let value = source.next_value_seed(self.at(&path))?;
             if good {
                 fields.insert(name, value);
             }

@@ -1,4 +1,4 @@
-//! The peer allow-list (*roster*), which follows the registry while the node runs.
+//! The peer allow-list, which follows the registry while the node runs.
 //!
 //! Peers are the registry's active nodes, the nodes still in the Raft group, and *contacts*: nodes
 //! that a peer reports as newly registered. Without contacts, a node that joins, or was offline
@@ -25,7 +25,7 @@ use tokio::sync::{mpsc, watch};
 use super::raft::RaftHandle;
 
 /// The registry's nodes, as of the newest executed block.
-pub(in crate::node) type Registered = watch::Receiver<Arc<Vec<Node>>>;
+pub(in crate::node) type RegisteredNodes = watch::Receiver<Arc<Vec<Node>>>;
 
 /// Maximum number of contacts. A peer could otherwise report any number of unregistered nodes.
 const MAX_CONTACTS: usize = 64;
@@ -34,7 +34,7 @@ const MAX_CONTACTS: usize = 64;
 const QUEUE: usize = 16;
 
 /// The sender through which reports of new nodes reach the allow-list.
-pub(in crate::node) type Heard = mpsc::Sender<Vec<Node>>;
+pub(in crate::node) type ContactSender = mpsc::Sender<Vec<Node>>;
 
 /// Nodes that are reported to be registered, by id.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -61,8 +61,8 @@ impl Contacts {
     /// contacts.
     fn add(&mut self, nodes: Vec<Node>) {
         for node in nodes.into_iter().filter(Node::is_active) {
-            let sound = PublicKey::from_bytes(&node.network_key).is_ok();
-            if sound && self.0.len() < MAX_CONTACTS {
+            let is_valid = PublicKey::from_bytes(&node.network_key).is_ok();
+            if is_valid && self.0.len() < MAX_CONTACTS {
                 self.0.entry(node.id).or_insert_with(|| node.clone());
             }
             // Roles and addresses change; keys never do.
@@ -83,11 +83,11 @@ impl Contacts {
     /// Returns the ids of the contacts that are missing from the registry, or that are learners in
     /// the registry but reported as voters.
     pub(in crate::node) fn ids(&self, registered: &[Node]) -> impl Iterator<Item = NodeId> {
-        let is_news = |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
+        let is_new = |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
             Some(known) => known.role == NodeRole::Learner && node.role == NodeRole::Voter,
             None => true,
         };
-        self.0.values().filter(is_news).map(|node| node.id)
+        self.0.values().filter(is_new).map(|node| node.id)
     }
 
     /// Returns the peers that may connect. For a node in the registry, the registry alone decides.
@@ -121,7 +121,7 @@ fn peer(node: &Node) -> Peer {
 }
 
 /// The task that keeps the network's allow-list and the replica's contacts up to date.
-pub(in crate::node) struct Roster {
+pub(in crate::node) struct AllowList {
     /// This node.
     pub node: NodeId,
     /// The network, which enforces the allow-list.
@@ -129,52 +129,56 @@ pub(in crate::node) struct Roster {
     /// The replica.
     pub raft: RaftHandle,
     /// The registry.
-    pub registered: Registered,
+    pub registered: RegisteredNodes,
     /// Set to `true` when this node is retired.
     pub retired: watch::Sender<bool>,
     /// Nodes that are reported to be registered.
     pub contacts: Contacts,
-    heard: mpsc::Receiver<Vec<Node>>,
+    contact_reports: mpsc::Receiver<Vec<Node>>,
 }
 
-impl Roster {
+impl AllowList {
     /// Creates the task for `node`. Also returns the sender for reports of new nodes, and a
     /// receiver that becomes `true` when this node is retired.
     pub(in crate::node) fn new(
         node: NodeId,
         (network, raft): (NetworkHandle, RaftHandle),
-        registered: Registered,
+        registered: RegisteredNodes,
         contacts: Contacts,
-    ) -> (Roster, Heard, watch::Receiver<bool>) {
-        let (sender, heard) = mpsc::channel(QUEUE);
-        let (retired, told) = watch::channel(false);
-        (Roster { node, network, raft, registered, retired, contacts, heard }, sender, told)
+    ) -> (AllowList, ContactSender, watch::Receiver<bool>) {
+        let (sender, contact_reports) = mpsc::channel(QUEUE);
+        let (retired, is_retired) = watch::channel(false);
+        (
+            AllowList { node, network, raft, registered, retired, contacts, contact_reports },
+            sender,
+            is_retired,
+        )
     }
 
     /// Runs until the node stops.
     pub(in crate::node) async fn run(mut self) {
         let mut status = self.raft.watch();
-        let mut told = None;
+        let mut published = None;
         loop {
             let group = status.borrow().membership.clone();
             let registered = self.registered.borrow_and_update().clone();
             let now = (group.clone(), registered, self.contacts.clone());
-            if told.as_ref() != Some(&now) {
-                self.tell(&now.1, &group).await;
-                told = Some(now);
+            if published.as_ref() != Some(&now) {
+                self.publish(&now.1, &group).await;
+                published = Some(now);
             }
             let changed = |status: &Arc<Status>| status.membership != group;
             tokio::select! {
                 Ok(()) = self.registered.changed() => {}
                 Ok(_) = status.wait_for(changed) => {}
-                Some(nodes) = self.heard.recv() => self.contacts.add(nodes),
+                Some(nodes) = self.contact_reports.recv() => self.contacts.add(nodes),
                 else => return,
             }
         }
     }
 
-    async fn tell(&self, registered: &[Node], group: &Membership) {
-        self.raft.own(Input::Contacts(self.contacts.ids(registered).collect()));
+    async fn publish(&self, registered: &[Node], group: &Membership) {
+        self.raft.send_internal(Input::Contacts(self.contacts.ids(registered).collect()));
         let peers = self.contacts.peers(registered, group);
         if let Err(error) = self.network.set_peers(peers).await {
             tracing::error!(%error, "failed to update the peer allow-list");
@@ -212,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn the_registry_decides_about_whom_it_knows() {
+    fn the_registry_overrides_contacts() {
         let retired = Node { retired_ms: Some(1), ..node(2, 2) };
         let registered = [node(1, 1), retired.clone(), node(3, 3)];
         let mut contacts = Contacts::default();

@@ -1,4 +1,4 @@
-//! [`Agreed`]: the records and agreements of one ledger state, as the exchange rules read them.
+//! The records and agreements of one ledger state, as the exchange rules read them.
 
 use precinto_api::NodeError;
 use precinto_core::LedgerCell;
@@ -13,22 +13,25 @@ use precinto_records::{Facts, RecordType};
 use crate::node::{
     port::internal,
     services::ledger_state::{
-        Notarized, Signed, can_have_photos, is_for_recognition, is_limited_by_authorization,
-        shares_photos,
+        LedgerState, SignedAgreements, can_have_photos, is_for_recognition,
+        is_limited_by_authorization, shares_photos,
     },
 };
 
 /// The records and one member's agreements, in one ledger state.
-pub(in crate::node) struct Agreed {
-    pub ledger: Notarized,
-    pub agreements: Signed,
+pub(in crate::node) struct AgreementView {
+    pub ledger: LedgerState,
+    pub agreements: SignedAgreements,
 }
 
-impl Agreed {
+impl AgreementView {
     /// Reads the member's agreements from the newest state.
-    pub(in crate::node) fn newest(ledger: &LedgerCell, member: &str) -> Result<Agreed, NodeError> {
-        let ledger = Notarized::newest(ledger)?;
-        Ok(Agreed { agreements: ledger.agreements(member)?, ledger })
+    pub(in crate::node) fn newest(
+        ledger: &LedgerCell,
+        member: &str,
+    ) -> Result<AgreementView, NodeError> {
+        let ledger = LedgerState::newest(ledger)?;
+        Ok(AgreementView { agreements: ledger.agreements(member)?, ledger })
     }
 
     /// Returns the newest version of a record. A type whose contract the network lacks yields
@@ -46,7 +49,7 @@ impl Agreed {
     /// Returns the agreements that apply to the delivery of a version, and to a read without a
     /// purpose. If any covering agreement shares the version's photos, none of the returned
     /// agreements withholds them.
-    pub(super) fn together(
+    pub(super) fn combined_agreements(
         &self,
         receiver: &str,
         version: &Version<Facts>,
@@ -89,7 +92,7 @@ impl Agreed {
     /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`. That
     /// is the case if the operator does not consent, and no agreement for another purpose shares
     /// all fields of the copy.
-    pub(in crate::node) fn bars_copy(
+    pub(in crate::node) fn forbids_copy(
         &self,
         receiver: &str,
         version: &Version<Facts>,
@@ -103,12 +106,12 @@ impl Agreed {
     }
 }
 
-impl Ledger for Agreed {
+impl Ledger for AgreementView {
     type Facts = Facts;
     type Error = anyhow::Error;
 
     fn version(&self, record: &RecordRef) -> anyhow::Result<Option<Version<Facts>>> {
-        Ok(Agreed::version(self, record)?)
+        Ok(AgreementView::version(self, record)?)
     }
 
     fn grant(
@@ -117,7 +120,12 @@ impl Ledger for Agreed {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> anyhow::Result<Result<Grant<'_>, Obstacle>> {
-        Ok(self.ledger.grant(self.together(receiver, version)?, receiver, record_type, version)?)
+        Ok(self.ledger.grant(
+            self.combined_agreements(receiver, version)?,
+            receiver,
+            record_type,
+            version,
+        )?)
     }
 
     fn state(
@@ -128,15 +136,15 @@ impl Ledger for Agreed {
     ) -> anyhow::Result<CopyState> {
         Ok(match copy {
             Some(copy) => {
-                self.held_copy(holder, newest, copy)?.map_or(CopyState::Replaced, |it| it.1)
+                self.stored_copy_state(holder, newest, copy)?.map_or(CopyState::Replaced, |it| it.1)
             }
-            None => self.held(holder, newest.into(), None)?.state,
+            None => self.copy_terms(holder, newest.into(), None)?.state,
         })
     }
 }
 
 /// Converts an error of the exchange rules. A ledger error is returned unchanged, and any other
 /// becomes an internal error.
-pub(super) fn undecided(error: anyhow::Error) -> NodeError {
+pub(super) fn rules_error(error: anyhow::Error) -> NodeError {
     error.downcast().unwrap_or_else(|error| internal(&error))
 }

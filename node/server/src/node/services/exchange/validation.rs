@@ -1,7 +1,7 @@
 //! Validates a delivered record that matches its commitment, and builds its vault entry with the
 //! search terms.
 
-use precinto_exchange::{Entry, Opening, Proven, Wanted};
+use precinto_exchange::{Entry, Opening, VerifiedContent, VersionRef};
 use precinto_protocol::{identity::MemberId, records::Version};
 use precinto_records::{Checker, Facts, Record, Schema};
 
@@ -16,12 +16,12 @@ const INVALID_RECORD: &str = "invalid-record";
 /// `UNKNOWN_SCHEMA` or `INVALID_RECORD`.
 pub(super) fn open(
     checker: &Checker,
-    (wanted, version): (&Wanted, &Version<Facts>),
-    proven: Proven,
+    (wanted, version): (&VersionRef, &Version<Facts>),
+    verified: VerifiedContent,
     now_ms: u64,
 ) -> Result<Entry, &'static str> {
-    let (record, opening, text) = match proven {
-        Proven::Whole { text, secret } => {
+    let (record, opening, text) = match verified {
+        VerifiedContent::Whole { text, secret } => {
             let schema = Schema::with_hash(version.schema).ok_or(UNKNOWN_SCHEMA)?;
             if schema.record_type != wanted.record_type {
                 return Err(INVALID_RECORD);
@@ -29,7 +29,7 @@ pub(super) fn open(
             let record = checker.check_notarized(schema, text.as_bytes(), now_ms);
             (record.map_err(|_| INVALID_RECORD)?, Opening::Secret(secret), text)
         }
-        Proven::Part(part) => {
+        VerifiedContent::Part(part) => {
             let record = Record::shown(&part).ok_or(UNKNOWN_SCHEMA)?;
             let text = record.value().to_string();
             (record, Opening::Part(part), text)
@@ -41,7 +41,7 @@ pub(super) fn open(
 /// Builds the vault entry of a record, with its search terms.
 pub(in crate::node) fn entry(
     owner: &MemberId,
-    wanted: &Wanted,
+    wanted: &VersionRef,
     record: &Record,
     opening: Opening,
     text: String,
@@ -83,7 +83,7 @@ mod tests {
 
     /// Returns the disk budget for `documents` bytes: 20 % more, plus 350 bytes per record, mostly
     /// for search terms.
-    const fn room_for(documents: u64) -> u64 {
+    const fn disk_budget(documents: u64) -> u64 {
         documents + documents / 5 + RECORDS * 350
     }
 
@@ -106,7 +106,7 @@ mod tests {
             let record = checker.check(schema, text.as_bytes(), u64::from(until.0) * DAY_MS);
             let commitment = sha256(&[text.as_bytes()]);
             let id = RecordId(*commitment.as_bytes().last_chunk().unwrap());
-            let wanted = Wanted { record_type, id, commitment };
+            let wanted = VersionRef { record_type, id, commitment };
             let secret = Opening::Secret(*sha256(&[commitment.as_bytes()]).as_bytes());
             entry(&MemberId::from("uy-dna"), &wanted, &record.unwrap(), secret, text)
         };
@@ -120,6 +120,9 @@ mod tests {
         let files = fs::read_dir(directory.path()).unwrap().map(Result::unwrap);
         let tables = files.filter(|it| it.path().extension().is_some_and(|it| it == "sst"));
         let taken: u64 = tables.map(|it| it.metadata().unwrap().len()).sum();
-        assert!((documents / 2..room_for(documents)).contains(&taken), "{taken} for {documents}");
+        assert!(
+            (documents / 2..disk_budget(documents)).contains(&taken),
+            "{taken} for {documents}"
+        );
     }
 }

@@ -1,6 +1,6 @@
-//! The governance task runner ([`Steward`]). Every node checks whether a task ([`Duty`]) needs a
-//! call of the governance contract. The leader submits the call; the other nodes do so only if the
-//! task stays pending.
+//! The governance task runner ([`TaskRunner`]). Every node checks whether a task
+//! ([`GovernanceTask`]) needs a call of the governance contract. The leader submits the call; the
+//! other nodes do so only if the task stays pending.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,23 +13,23 @@ use super::{own_calls::OwnCalls, raft::RaftHandle};
 use crate::node::owner;
 
 /// Interval between checks for a pending governance task.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Number of checks after which a non-leader submits the call too, because the leader may withhold
 /// it. An unchanged call is also resubmitted at this interval.
-const PATIENCE: u32 = 15;
+const TAKEOVER_CHECKS: u32 = 15;
 
-/// Number of checks for which a `Due::Soon` call waits for a better one.
-const GRACE: u32 = 3;
+/// Number of checks for which a `TaskAction::Soon` call waits for a better one.
+const GRACE_CHECKS: u32 = 3;
 
 /// A governance task that any node can perform.
-pub(in crate::node) trait Duty: Send + Sync + 'static {
+pub(in crate::node) trait GovernanceTask: Send + Sync + 'static {
     /// Returns the action that the task needs in `view`, the newest state.
-    fn due(&self, view: &LedgerView) -> Result<Due, ProveError>;
+    fn due(&self, view: &LedgerView) -> Result<TaskAction, ProveError>;
 }
 
 /// The action that a governance task needs.
-pub(in crate::node) enum Due {
+pub(in crate::node) enum TaskAction {
     /// No action is needed.
     Nothing,
     /// A call is needed, but others must act first.
@@ -50,7 +50,7 @@ pub(in crate::node) struct GovernanceCall {
 }
 
 /// The governance task runner.
-pub(in crate::node) struct Steward {
+pub(in crate::node) struct TaskRunner {
     /// This node.
     pub node: NodeId,
     /// Submits the calls.
@@ -61,30 +61,34 @@ pub(in crate::node) struct Steward {
     pub raft: RaftHandle,
 }
 
-impl Steward {
-    /// Checks `duty` periodically and submits its calls, until the node stops.
-    pub(in crate::node) async fn run(self: Arc<Self>, duty: impl Duty) {
-        let duty = Arc::new(duty);
-        let mut timer = interval(LOOK_EVERY);
-        let mut due_for = 0;
-        let mut asked = None;
+impl TaskRunner {
+    /// Checks `task` periodically and submits its calls, until the node stops.
+    pub(in crate::node) async fn run(self: Arc<Self>, task: impl GovernanceTask) {
+        let task = Arc::new(task);
+        let mut timer = interval(POLL_INTERVAL);
+        let mut pending_checks = 0;
+        let mut submitted = None;
         loop {
             timer.tick().await;
-            let looking = duty.clone();
+            let shared_task = task.clone();
             let view = self.ledger.view();
-            let due = owner::blocking(move || looking.due(&view)).await;
+            let due = owner::blocking(move || shared_task.due(&view)).await;
             match due {
-                Ok(Due::Nothing) => {
-                    due_for = 0;
-                    asked = None;
+                Ok(TaskAction::Nothing) => {
+                    pending_checks = 0;
+                    submitted = None;
                     continue;
                 }
-                Ok(Due::NotYet) => {}
-                Ok(Due::Soon(_)) if due_for < GRACE => {}
-                Ok(Due::Call(call) | Due::Soon(call)) => {
-                    let mine = due_for >= PATIENCE || self.raft.status().leader == Some(self.node);
-                    if mine && (due_for % PATIENCE == 0 || asked.as_ref() != Some(&call)) {
-                        asked = Some(call.clone());
+                Ok(TaskAction::NotYet) => {}
+                Ok(TaskAction::Soon(_)) if pending_checks < GRACE_CHECKS => {}
+                Ok(TaskAction::Call(call) | TaskAction::Soon(call)) => {
+                    let should_submit = pending_checks >= TAKEOVER_CHECKS
+                        || self.raft.status().leader == Some(self.node);
+                    if should_submit
+                        && (pending_checks % TAKEOVER_CHECKS == 0
+                            || submitted.as_ref() != Some(&call))
+                    {
+                        submitted = Some(call.clone());
                         let this = self.clone();
                         let GovernanceCall { method, args } = call;
                         let submit = move || this.calls.submit(governance::CONTRACT, method, args);
@@ -95,7 +99,7 @@ impl Steward {
                     tracing::error!(%error, "failed to determine the pending governance tasks")
                 }
             }
-            due_for += 1;
+            pending_checks += 1;
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::node::health::clock::wall_clock_ms;
 
 /// The current ledger, and the runtime in which calls are simulated.
 #[derive(Clone)]
-pub(in crate::node) struct Present {
+pub(in crate::node) struct Simulator {
     /// Genesis hash of the channel.
     pub channel: Hash,
     /// The ledger.
@@ -17,7 +17,7 @@ pub(in crate::node) struct Present {
     pub tools: Tools,
 }
 
-impl Present {
+impl Simulator {
     /// Height of the newest block.
     pub(super) fn height(&self) -> u64 {
         self.ledger.get().head().map_or(0, |head| head.block.height)

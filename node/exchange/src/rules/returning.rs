@@ -3,15 +3,15 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, identity::MemberId};
 
-use super::{Clerk, Proven, giving::ANSWER_BYTES, taking::prove};
-use crate::{Entry, Given, Ledger, MAX_WANTED, Opening, Store, VaultError, Wanted};
+use super::{ExchangeRules, VerifiedContent, receiver::verify_content, sender::FULL_REPLY_BYTES};
+use crate::{Entry, Ledger, MAX_REQUESTED, Opening, RecordReply, Store, VaultError, VersionRef};
 
 /// An owner's query about a version of its own record.
 #[derive(Clone, Copy, Debug, Encode, Decode)]
 pub struct Reclaim {
     /// The version.
     #[n(0)]
-    pub record: Wanted,
+    pub record: VersionRef,
     /// Whether the owner needs the document. Otherwise it only learns whether the node has a copy.
     #[n(1)]
     pub with_content: bool,
@@ -19,7 +19,7 @@ pub struct Reclaim {
 
 /// The reply to a [`Reclaim`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub enum Returned {
+pub enum ReclaimReply {
     /// The node has no readable copy.
     #[n(0)]
     Absent,
@@ -29,43 +29,45 @@ pub enum Returned {
     Held,
     /// The whole copy.
     #[n(2)]
-    Content(#[n(0)] Given),
+    Content(#[n(0)] RecordReply),
 }
 
-impl Returned {
+impl ReclaimReply {
     /// Returns the content if it is the whole document with this commitment and schema.
-    pub fn proven(self, wanted: &Wanted, schema: &Hash) -> Option<Proven> {
+    pub fn verified(self, wanted: &VersionRef, schema: &Hash) -> Option<VerifiedContent> {
         match self {
-            Returned::Content(whole @ Given::Whole { .. }) => prove(wanted, schema, whole)?.ok(),
+            ReclaimReply::Content(whole @ RecordReply::Whole { .. }) => {
+                verify_content(wanted, schema, whole)?.ok()
+            }
             _ => None,
         }
     }
 }
 
-impl<L: Ledger, S: Store> Clerk<'_, L, S> {
+impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     /// Replies to an owner's queries in order, and stops when the message is full.
     ///
     /// # Errors
     /// Any error of the ledger or the store.
-    pub fn give_back(
+    pub fn return_copies(
         &self,
         owner: &MemberId,
-        asked: &[Reclaim],
-    ) -> Result<Vec<Returned>, L::Error> {
+        requested: &[Reclaim],
+    ) -> Result<Vec<ReclaimReply>, L::Error> {
         let mut replies = Vec::new();
         let mut bytes = 0;
-        for Reclaim { record, with_content } in asked.iter().take(MAX_WANTED) {
+        for Reclaim { record, with_content } in requested.iter().take(MAX_REQUESTED) {
             replies.push(match self.copy_of(owner, record)? {
-                None => Returned::Absent,
+                None => ReclaimReply::Absent,
                 Some((Entry { text, opening: Opening::Secret(secret), .. }, true))
                     if *with_content =>
                 {
                     bytes += text.len();
-                    Returned::Content(Given::Whole { text, secret })
+                    ReclaimReply::Content(RecordReply::Whole { text, secret })
                 }
-                Some(_) => Returned::Held,
+                Some(_) => ReclaimReply::Held,
             });
-            if bytes >= ANSWER_BYTES {
+            if bytes >= FULL_REPLY_BYTES {
                 break;
             }
         }
@@ -80,15 +82,16 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
     pub fn copy_of(
         &self,
         owner: &MemberId,
-        wanted: &Wanted,
+        wanted: &VersionRef,
     ) -> Result<Option<(Entry, bool)>, L::Error> {
-        let Wanted { record_type, id, commitment } = *wanted;
+        let VersionRef { record_type, id, commitment } = *wanted;
         let entry = match self.store.get(&commitment) {
             Err(VaultError::Damaged(_)) => None,
             read => read?,
         };
-        let is_it = |it: &Entry| (&it.member, &*it.kind, it.id) == (owner, record_type.name(), id);
-        let Some(entry) = entry.filter(is_it) else { return Ok(None) };
+        let is_match =
+            |it: &Entry| (&it.member, &*it.kind, it.id) == (owner, record_type.name(), id);
+        let Some(entry) = entry.filter(is_match) else { return Ok(None) };
         let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
         let state = |it| self.ledger.state(self.member, (record_type, &it), Some(&entry));
         let may_return = newest.map(state).transpose()?.is_none_or(|it| it.is_readable())

@@ -1,0 +1,126 @@
+//! The fetch queue ([`FetchQueue`]): the missing records of one owner.
+
+use std::collections::BTreeSet;
+
+use crate::{DeliveryAck, FetchRequest, MAX_REQUESTED, VersionRef};
+
+/// Maximum number of queued records per owner. A full queue takes a few megabytes.
+pub const MAX_QUEUED: usize = 100_000;
+
+/// The queue of records to fetch from one owner, sorted by record type. Benefits at the border
+/// depend on operator details, so these never wait behind a long list of control results.
+#[derive(Default, Debug)]
+pub struct FetchQueue {
+    wanted: BTreeSet<VersionRef>,
+    /// Records to request again later, at most [`MAX_QUEUED`]. No node of the owner had them, but
+    /// the owner may be recovering them.
+    postponed: BTreeSet<VersionRef>,
+    /// The first record, in sort order, that was dropped because the queue was full.
+    first_dropped: Option<VersionRef>,
+    /// Height of the newest state that was scanned for missing records.
+    height: u64,
+}
+
+impl FetchQueue {
+    /// Queues the records that are missing in the state at `height`. A full queue drops the records
+    /// that sort last.
+    pub fn add(&mut self, missing: Vec<VersionRef>, height: u64) {
+        self.height = height.max(self.height);
+        for record in missing {
+            self.wanted.insert(record);
+            if self.wanted.len() > MAX_QUEUED {
+                let dropped = self.wanted.pop_last();
+                self.first_dropped = self.first_dropped.into_iter().chain(dropped).min();
+            }
+        }
+    }
+
+    /// Returns the next request: at most [`MAX_REQUESTED`] records, and the height of a state that
+    /// contains them all. Without the height, an owner that is behind would reply that the records
+    /// do not exist, and they would not be requested again.
+    pub fn next_request(&self, receipts: Vec<DeliveryAck>) -> FetchRequest {
+        let records = self.wanted.iter().take(MAX_REQUESTED).copied().collect();
+        FetchRequest { records, receipts, height: self.height }
+    }
+
+    /// Remembers records for [`FetchQueue::resume`].
+    pub fn postpone(&mut self, records: Vec<VersionRef>) {
+        let capacity = MAX_QUEUED - self.postponed.len();
+        self.postponed.extend(records.into_iter().take(capacity));
+    }
+
+    /// Queues the postponed records again. Returns whether there were any.
+    pub fn resume(&mut self) -> bool {
+        let postponed: Vec<VersionRef> = std::mem::take(&mut self.postponed).into_iter().collect();
+        let has_any = !postponed.is_empty();
+        self.add(postponed, 0);
+        has_any
+    }
+
+    /// Removes records from the queue. Returns whether the queue is now empty and must be refilled
+    /// with the dropped records.
+    pub fn done(&mut self, records: &[VersionRef]) -> bool {
+        for record in records {
+            self.wanted.remove(record);
+            self.postponed.remove(record);
+        }
+        self.wanted.is_empty() && self.first_dropped.is_some()
+    }
+
+    /// Returns the record from which the ledger must refill the queue, once the queue is empty.
+    pub fn take_refill_start(&mut self) -> Option<VersionRef> {
+        self.first_dropped.take_if(|_| self.wanted.is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{commitment::RecordType, hash::Hash, records::RecordId};
+
+    use super::*;
+
+    fn wanted(number: usize) -> VersionRef {
+        let id = RecordId((number as u128).to_be_bytes());
+        VersionRef { record_type: RecordType::ControlResult, id, commitment: Hash::ZERO }
+    }
+
+    #[test]
+    fn a_queue_that_overflowed_is_refilled_once_empty() {
+        let mut queue = FetchQueue::default();
+        queue.add((0..MAX_QUEUED + 2).map(wanted).collect(), 1);
+        queue.add(vec![wanted(MAX_QUEUED + 9)], 1);
+        let first = queue.next_request(Vec::new()).records;
+        assert_eq!((first.len(), first[0]), (MAX_REQUESTED, wanted(0)));
+        assert!(!queue.done(&first));
+        assert_eq!(queue.take_refill_start(), None);
+        assert_eq!(queue.next_request(Vec::new()).records[0], wanted(MAX_REQUESTED));
+        let rest: Vec<VersionRef> = (0..MAX_QUEUED).map(wanted).collect();
+        assert!(queue.done(&rest));
+        assert_eq!(
+            [queue.take_refill_start(), queue.take_refill_start()],
+            [Some(wanted(MAX_QUEUED)), None]
+        );
+    }
+
+    #[test]
+    fn operator_details_go_first_even_when_the_queue_is_full() {
+        let mut queue = FetchQueue::default();
+        queue.add((0..MAX_QUEUED).map(wanted).collect(), 1);
+        let details = VersionRef { record_type: RecordType::Aeo, ..wanted(MAX_QUEUED) };
+        queue.add(vec![details], 2);
+        assert_eq!(queue.next_request(Vec::new()).records[..2], [details, wanted(0)]);
+        assert_eq!(
+            (queue.first_dropped, queue.wanted.len()),
+            (Some(wanted(MAX_QUEUED - 1)), MAX_QUEUED)
+        );
+    }
+
+    #[test]
+    fn an_owner_must_know_every_record_that_it_is_asked_for() {
+        let mut queue = FetchQueue::default();
+        queue.add(vec![wanted(1)], 7);
+        queue.add(vec![wanted(2)], 9);
+        queue.add(Vec::new(), 8);
+        assert_eq!(queue.next_request(Vec::new()).height, 9);
+    }
+}

@@ -1,0 +1,417 @@
+use precinto_protocol::{
+    aeo::Date,
+    agreements::{Agreement, Asked, Party, Purpose, RecordRef, ScopeFacts, Share, Terms, granted},
+    commitment::{Record, Secret},
+    hash::Hash,
+    records::RecordId,
+};
+use tempfile::tempdir;
+
+use super::*;
+use crate::{
+    DeliveryAck, DeliveryEntry, Entry, FetchRequest, FetchRound, LATER, NOT_HELD, Opening,
+    ReceivedAck, RecordReply, Vault, VaultError, VersionRef, memory::MemoryStore,
+};
+
+const TYPE: RecordType = RecordType::ControlResult;
+const SCHEMA: Hash = Hash([9; 32]);
+
+/// A test ledger with agreements and record versions.
+#[derive(Default)]
+struct TestLedger {
+    agreements: Vec<Agreement>,
+    versions: Vec<Version<()>>,
+}
+
+impl Ledger for TestLedger {
+    type Facts = ();
+    type Error = VaultError;
+
+    fn version(&self, record: &RecordRef) -> Result<Option<Version<()>>, VaultError> {
+        let is_match = |it: &&Version<()>| (&it.member, it.id) == (&record.owner, record.id);
+        Ok(self.versions.iter().rev().find(is_match).cloned())
+    }
+
+    fn grant(
+        &self,
+        receiver: &str,
+        record_type: RecordType,
+        version: &Version<()>,
+    ) -> Result<Result<Grant<'_>, Obstacle>, VaultError> {
+        let facts = Some(ScopeFacts::default());
+        let asked = Asked { owner: &version.member, receiver, record_type, facts };
+        Ok(granted(&self.agreements, &asked, u64::from(u32::MAX)))
+    }
+}
+
+impl TestLedger {
+    fn agree(&mut self, withheld: &[&str]) {
+        let withheld = withheld.iter().map(|it| (*it).to_owned()).collect();
+        let share = Share {
+            record_type: TYPE,
+            withheld,
+            chapters: Vec::new(),
+            categories: Vec::new(),
+            aeo_types: Vec::new(),
+            aeo_roles: Vec::new(),
+        };
+        let party = |it: &str| Party { signed_ms: Some(1), ..Party::new(it.into()) };
+        self.agreements.push(Agreement {
+            id: format!("a{}", self.agreements.len()),
+            terms: Terms {
+                shares: vec![share],
+                purposes: vec![Purpose::RiskModels],
+                valid_from: Date(0),
+                valid_until: None,
+                text: None,
+                keep_days: None,
+                replaces: None,
+                onward: None,
+                two_persons: None,
+            },
+            parties: ["br", "uy"].map(party).into(),
+        });
+    }
+
+    /// `uy` files another version of its only record.
+    fn file(&mut self, store: &MemoryStore, text: &str) -> VersionRef {
+        let id = RecordId([1; 16]);
+        let secret = [7; 32];
+        let record = Record::read(TYPE, SCHEMA, text).unwrap();
+        let commitment = record.commit(&Secret::new(secret));
+        let wanted = VersionRef { record_type: TYPE, id, commitment };
+        store.put(entry(&wanted, Opening::Secret(secret), text));
+        self.versions.push(Version {
+            member: "uy".into(),
+            id,
+            number: self.versions.len() as u32 + 1,
+            commitment,
+            schema: SCHEMA,
+            tags: Vec::new(),
+            facts: (),
+            endorsed_by: Vec::new(),
+            recorded_ms: 0,
+            withdrawn: None,
+            approved_by: None,
+        });
+        wanted
+    }
+}
+
+fn entry(wanted: &VersionRef, opening: Opening, text: &str) -> Entry {
+    Entry {
+        commitment: wanted.commitment,
+        kind: TYPE.name().into(),
+        member: "uy".into(),
+        id: wanted.id,
+        opening,
+        schema: SCHEMA,
+        text: text.into(),
+        time_ms: 0,
+        terms: Vec::new(),
+        files: Vec::new(),
+        withheld: Vec::new(),
+        keep_until_ms: None,
+    }
+}
+
+fn read(
+    wanted: &VersionRef,
+    _: &Version<()>,
+    verified: VerifiedContent,
+) -> Result<Entry, &'static str> {
+    Ok(match verified {
+        VerifiedContent::Whole { text, secret } => entry(wanted, Opening::Secret(secret), &text),
+        VerifiedContent::Part(part) => entry(wanted, Opening::Part(part), ""),
+    })
+}
+
+/// Returns the exchange rules of a member's node, as sender or receiver.
+fn rules<'a>(
+    member: &'a MemberId,
+    ledger: &'a TestLedger,
+    store: &'a MemoryStore,
+) -> ExchangeRules<'a, TestLedger, MemoryStore> {
+    ExchangeRules { member, ledger, store, now_ms: 5 }
+}
+
+/// Builds a request from `br`, with its pending acknowledgements.
+fn request(records: Vec<VersionRef>, br: &MemoryStore) -> FetchRequest {
+    let receipts = br.receipts(&"uy".into(), 9).unwrap();
+    FetchRequest { records, receipts, height: 0 }
+}
+
+/// Runs one request from node 2 of `br` to `uy`. The sender decides by the ledger `state`, and the
+/// receiver checks the reply against the ledger `later`.
+fn transfer(
+    records: Vec<VersionRef>,
+    (state, later): (&TestLedger, &TestLedger),
+    (uy, br): (&MemoryStore, &MemoryStore),
+) -> ReceiveOutcome {
+    let members = ["uy", "br"].map(String::from);
+    let mut round = FetchRound::new(request(records, br));
+    let sender = rules(&members[0], state, uy);
+    let delivery = sender.deliver((&members[1], 2), round.next_request(), true).unwrap();
+    round.add_reply(Some(delivery.replies));
+    rules(&members[1], later, br).receive(&members[0], round.end().unwrap(), read).unwrap()
+}
+
+#[test]
+fn an_owner_hears_of_each_version_that_has_come() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    for text in [r#"{"a":1}"#, r#"{"a":2}"#] {
+        let wanted = state.file(&uy, text);
+        // The request for the second version carries the acknowledgement of the first.
+        let taken = transfer(vec![wanted], (&state, &state), (&uy, &br));
+        assert_eq!(taken.checked, [DeliveryAck { record: wanted, fault: None }]);
+        assert_eq!(br.receipts(&"uy".into(), 9).unwrap(), taken.checked);
+        assert_eq!(taken.pending_acks, Some(taken.checked));
+    }
+    transfer(Vec::new(), (&state, &state), (&uy, &br));
+    let holders = uy.holders(TYPE, &RecordId([1; 16]));
+    assert!(holders.len() == 1 && holders[0].is_verified(), "{holders:?}");
+}
+
+#[test]
+fn another_owner_node_records_an_ack_only_under_an_agreement() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    let wanted = state.file(&uy, r#"{"a":1}"#);
+    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    let uy_member = "uy".into();
+    let br_member = "br".into();
+    let holders_after_acks = |state: &TestLedger| {
+        let second = MemoryStore::default();
+        let rules = rules(&uy_member, state, &second);
+        let delivery = rules.deliver((&br_member, 2), request(Vec::new(), &br), true).unwrap();
+        assert_eq!(delivery.records, 0);
+        second.holders(TYPE, &wanted.id)
+    };
+    let holders = holders_after_acks(&state);
+    assert!(holders.len() == 1 && holders[0].is_verified(), "{holders:?}");
+    state.agreements.clear();
+    assert_eq!(holders_after_acks(&state), []);
+}
+
+#[test]
+fn an_ack_stays_pending_until_every_owner_node_replies() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    let wanted = state.file(&uy, r#"{"a":1}"#);
+    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    let owner = String::from("uy");
+    let member = String::from("br");
+    let mut round = FetchRound::new(request(Vec::new(), &br));
+    round.add_reply(Some(Vec::new()));
+    round.add_reply(None);
+    let taken = rules(&member, &state, &br).receive(&owner, round.end().unwrap(), read).unwrap();
+    assert_eq!((taken.pending_acks, br.receipts(&owner, 9).unwrap().len()), (None, 1));
+}
+
+#[test]
+fn fields_that_become_shared_during_a_transfer_are_fetched() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&["/a"]);
+    let wanted = state.file(&uy, r#"{"a":1,"b":2}"#);
+    let mut later =
+        TestLedger { agreements: state.agreements.clone(), versions: state.versions.clone() };
+    later.agree(&[]);
+    transfer(vec![wanted], (&state, &later), (&uy, &br));
+    let due = |ledger: &TestLedger| {
+        rules(&"br".into(), ledger, &br).due(TYPE, &state.versions[0]).unwrap()
+    };
+    assert_eq!(
+        (due(&state), due(&later)),
+        (RequiredAction::Nothing, RequiredAction::Fetch(wanted))
+    );
+    transfer(vec![wanted], (&later, &later), (&uy, &br));
+    assert_eq!(due(&later), RequiredAction::Nothing);
+}
+
+#[test]
+fn what_is_no_longer_agreed_when_it_arrives_is_not_taken() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    let wanted = state.file(&uy, r#"{"a":1}"#);
+    let mut later =
+        TestLedger { agreements: state.agreements.clone(), versions: state.versions.clone() };
+    later.agreements[0].parties[1].suspended_ms = Some(2);
+    let taken = transfer(vec![wanted], (&state, &later), (&uy, &br));
+    assert_eq!((taken.checked, taken.done), (Vec::new(), vec![wanted]));
+    assert!(br.get(&wanted.commitment).unwrap().is_none());
+}
+
+#[test]
+fn a_full_answer_puts_off_the_rest() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    let long =
+        format!("{{\"a\":[{}1]}}", r#""0123456789012345678901234567890123456789","#.repeat(14_000));
+    let wanted = state.file(&uy, &long);
+    let uy_member = "uy".into();
+    let br_member = "br".into();
+    let deliver = |within_quota| {
+        let rules = rules(&uy_member, &state, &uy);
+        rules.deliver((&br_member, 2), request(vec![wanted; 2], &br), within_quota).unwrap()
+    };
+    let delivery = deliver(true);
+    assert!(
+        matches!(&delivery.replies[..], [RecordReply::Whole { .. }, RecordReply::Nothing(code)] if code == LATER)
+    );
+    assert_eq!(delivery.records, 1);
+    let delivery = deliver(false);
+    assert!(delivery.replies.iter().all(RecordReply::is_retryable) && delivery.records == 0);
+    assert_eq!(delivery.replies.len(), 2);
+}
+
+#[test]
+fn a_record_that_cannot_be_read_does_not_stop_the_others() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&["/a"]);
+    let wanted = state.file(&uy, r#"{"a":1,"b":2}"#);
+    uy.put(entry(&wanted, Opening::Secret([7; 32]), "{"));
+    let uy_member = "uy".into();
+    let br_member = "br".into();
+    let rules = rules(&uy_member, &state, &uy);
+    let delivery = rules.deliver((&br_member, 2), request(vec![wanted; 2], &br), true).unwrap();
+    let not_held = |it: &RecordReply| matches!(it, RecordReply::Nothing(code) if code == NOT_HELD);
+    assert!(delivery.replies.len() == 2 && delivery.replies.iter().all(not_held));
+    assert_eq!((delivery.records, delivery.unreadable.len()), (0, 2));
+}
+
+#[test]
+fn only_valid_error_codes_of_acks_are_stored() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    let wanted = state.file(&uy, r#"{"a":1}"#);
+    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    let uy_member = "uy".into();
+    let br_member = "br".into();
+    let stored = |fault: &str| {
+        let receipts = vec![DeliveryAck { record: wanted, fault: Some(fault.into()) }];
+        let request = FetchRequest { records: Vec::new(), receipts, height: 0 };
+        rules(&uy_member, &state, &uy).deliver((&br_member, 2), request, true).unwrap();
+        uy.holders(TYPE, &wanted.id).remove(0).answer.and_then(|it| it.fault)
+    };
+    assert_eq!(stored(&"It was in the mail. ".repeat(9)), None);
+    assert_eq!(stored("invalid-record").as_deref(), Some("invalid-record"));
+}
+
+#[test]
+fn a_shortened_retention_period_erases_the_copy() {
+    let mut state = TestLedger::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
+    state.agree(&[]);
+    let wanted = state.file(&uy, r#"{"a":1}"#);
+    transfer(vec![wanted], (&state, &state), (&uy, &br));
+    state.agree(&[]);
+    let terms = &mut state.agreements[1].terms;
+    terms.keep_days = Some(1);
+    terms.replaces = Some("a0".into());
+    let due = rules(&"br".into(), &state, &br).due(TYPE, &state.versions[0]).unwrap();
+    assert_eq!(due, RequiredAction::Destroy);
+}
+
+/// The vault and the in-memory store keep the same delivery bookkeeping.
+#[test]
+fn both_stores_keep_what_is_noted() {
+    let directory = tempdir().unwrap();
+    let vault = Vault::open(directory.path(), &[7; 32]).unwrap();
+    let memory = MemoryStore::default();
+    keeps_what_is_noted(&vault, |id| vault.holders(TYPE, id).unwrap());
+    keeps_what_is_noted(&memory, |id| memory.holders(TYPE, id));
+}
+
+fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<DeliveryEntry>) {
+    let owner = "uy".to_owned();
+    let member = "br".to_owned();
+    let version = |number| {
+        let id = RecordId([1; 16]);
+        let commitment = Hash([number; 32]);
+        VersionRef { record_type: TYPE, id, commitment }
+    };
+    let release = |record| DeliveryEntry {
+        record,
+        member: member.clone(),
+        agreement: "a".into(),
+        given_ms: 1,
+        answer: None,
+        node: 2,
+    };
+    let receipt = |record| DeliveryAck { record, fault: None };
+    let answers = || -> Vec<Option<ReceivedAck>> {
+        holders(&version(1).id).into_iter().map(|it| it.answer).collect()
+    };
+    let said = |record| store.record_acks((&member, 2), vec![receipt(record)], 5).unwrap();
+
+    store.record_deliveries(&[release(version(1))]).unwrap();
+    assert_eq!(said(version(2)), [receipt(version(2))], "of another version");
+    assert_eq!(answers(), [None]);
+    said(version(1));
+    store.record_deliveries(&[release(version(1))]).unwrap();
+    assert_eq!(
+        answers(),
+        [Some(ReceivedAck { fault: None, received_ms: 5 })],
+        "the same, given again"
+    );
+    store.record_deliveries(&[release(version(2))]).unwrap();
+    assert_eq!(answers(), [None]);
+
+    let part =
+        Entry { withheld: vec!["/a".into()], ..entry(&version(1), Opening::Secret([1; 32]), "") };
+    assert_eq!(store.missing_fields(&version(1).commitment).unwrap(), None);
+    store.store_received(&owner, std::slice::from_ref(&part), &[receipt(version(1))], 5).unwrap();
+    assert_eq!(store.missing_fields(&version(1).commitment).unwrap(), Some(part.withheld.clone()));
+    assert_eq!(store.get(&version(1).commitment).unwrap(), Some(part));
+    store.store_received(&owner, &[], &[receipt(version(2))], 5).unwrap();
+    assert_eq!(store.receipts(&owner, 9).unwrap(), [receipt(version(2))], "one of each record");
+    store.remove_acks(&owner, &[receipt(version(2))]).unwrap();
+    assert_eq!(store.receipts(&owner, 9).unwrap(), []);
+}
+
+#[test]
+fn only_the_owner_gets_a_copy_back_and_only_a_whole_one_that_is_not_erased() {
+    for withheld in [&[][..], &["/b"]] {
+        let mut state = TestLedger::default();
+        let uy = MemoryStore::default();
+        let br = MemoryStore::default();
+        state.agree(withheld);
+        let record = state.file(&uy, r#"{"a":1,"b":2}"#);
+        transfer(vec![record], (&state, &state), (&uy, &br));
+        let back = |state: &TestLedger, to: &str, with_content| {
+            let asked = [Reclaim { record, with_content }];
+            rules(&"br".into(), state, &br).return_copies(&to.into(), &asked).unwrap().remove(0)
+        };
+        state.agreements.clear();
+        assert_eq!(
+            back(&state, "uy", true).verified(&record, &SCHEMA).is_some(),
+            withheld.is_empty()
+        );
+        let other = VersionRef { commitment: Hash::ZERO, ..record };
+        assert!(back(&state, "uy", true).verified(&other, &SCHEMA).is_none());
+        assert_eq!(back(&state, "uy", false), ReclaimReply::Held);
+        // Any member can notarize another member's id and commitment.
+        state.versions.push(Version { member: "pe".into(), ..state.versions[0].clone() });
+        assert_eq!(back(&state, "pe", true), ReclaimReply::Absent);
+        state.versions[0].withdrawn = Some(precinto_protocol::records::WithdrawalReason::Rights);
+        assert_eq!(back(&state, "uy", true), ReclaimReply::Held);
+    }
+}
