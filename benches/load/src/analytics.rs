@@ -22,7 +22,7 @@ use precinto_cluster_tests::{NODES, Network, eventually};
 use serde_json::{Value, value::RawValue};
 use tokio::{task::spawn_blocking, time::sleep};
 
-use crate::{drive, exchange, lists, process, say};
+use crate::{drive, exchange, lists, print_progress, process};
 
 const TYPE: &str = "control-result";
 const WAIT: Duration = Duration::from_secs(120);
@@ -59,7 +59,7 @@ pub(crate) async fn recall_of_seeds() -> anyhow::Result<Recall> {
     let mut quality = [Quality::default(); 5];
     for (seed, quality) in (1..).zip(&mut quality) {
         *quality = measure_quality(seed).await?;
-        say(format_args!("seed {seed}: {quality:.3?}"))?;
+        print_progress(format_args!("seed {seed}: {quality:.3?}"))?;
     }
     Ok(Recall { quality })
 }
@@ -246,7 +246,7 @@ pub(crate) fn train_command(network: &Network, node: u64) -> Command {
 async fn train(network: &Network, results: usize) -> anyhow::Result<Training> {
     let (seconds, peak_bytes) = process::watch(train_command(network, NODES[0])).await?;
     let training = Training { results, seconds, peak_bytes };
-    say(format_args!("{training:?}"))?;
+    print_progress(format_args!("{training:?}"))?;
     Ok(training)
 }
 
@@ -263,18 +263,18 @@ async fn evaluate(network: &Network) -> anyhow::Result<f64> {
     let review = printed(evaluate).await?;
     let seconds = began.elapsed().as_secs_f64();
     ensure!(review["models"][0]["evaluation"].is_object(), "the evaluation has no figures");
-    say(format_args!("evaluated on {} cases in {seconds:.1} s", review["cases"]))?;
+    print_progress(format_args!("evaluated on {} cases in {seconds:.1} s", review["cases"]))?;
     Ok(seconds)
 }
 
-/// Commits certifications one at a time, while `go_on` returns true for their count.
+/// Commits certifications one at a time, while `should_continue` returns true for their count.
 async fn commits(
     client: &Client,
     series: &str,
-    go_on: impl Fn(usize) -> bool,
+    should_continue: impl Fn(usize) -> bool,
 ) -> anyhow::Result<Latency> {
     let mut times = Vec::new();
-    while go_on(times.len()) {
+    while should_continue(times.len()) {
         let request = CertifyRequest {
             scheme: "tin".into(),
             identifier: format!("UY{series}{}", times.len()),

@@ -8,14 +8,14 @@ use std::{
 
 use anyhow::Context;
 use hdrhistogram::Histogram;
-use precinto_bench_report::results::{Done, Kind, Latency, Workload};
+use precinto_bench_report::results::{Kind, Latency, RequestResults, Workload};
 use precinto_client::Client;
 
 use crate::{
+    dataset::Dataset,
     keys::{Random, Ranks},
     pace::{Pace, Turn},
     request::{self, Outcome, PATIENCE},
-    stock::Stock,
 };
 
 /// Upper bound of the latency histogram, in microseconds. No request takes longer.
@@ -83,8 +83,8 @@ impl Tally {
     }
 
     /// Returns the results of each kind of request, for a run that took `seconds`.
-    pub(crate) fn figures(&self, seconds: f64) -> Vec<Done> {
-        let figures = self.kinds.iter().map(|(kind, count)| Done {
+    pub(crate) fn figures(&self, seconds: f64) -> Vec<RequestResults> {
+        let figures = self.kinds.iter().map(|(kind, count)| RequestResults {
             kind: *kind,
             done: count.outcome.done,
             per_second: count.outcome.done as f64 / seconds,
@@ -126,7 +126,7 @@ pub(crate) fn distribution(times: impl IntoIterator<Item = Duration>) -> Latency
 #[derive(Debug)]
 struct Shared {
     workload: Workload,
-    stock: Arc<Stock>,
+    dataset: Arc<Dataset>,
     ranks: Ranks,
     pace: Pace,
     tally: Mutex<Tally>,
@@ -145,22 +145,25 @@ impl Shared {
 /// If a client's task fails.
 pub(crate) async fn drive(
     workload: &Workload,
-    stock: &Arc<Stock>,
+    dataset: &Arc<Dataset>,
     nodes: &[(u64, Client)],
     pace: Pace,
 ) -> anyhow::Result<Tally> {
     let shared = Arc::new(Shared {
         workload: workload.clone(),
-        stock: stock.clone(),
-        ranks: Ranks::new(workload.keys, stock.known()),
+        dataset: dataset.clone(),
+        ranks: Ranks::new(workload.keys, dataset.known()),
         pace,
         tally: Mutex::default(),
     });
     let mut tasks = Vec::new();
     for (number, (voter, client)) in (0..workload.clients).zip(nodes.iter().cycle()) {
-        let asker =
-            Asker { voter: *voter, client: client.clone(), random: Random::new(number as u64) };
-        tasks.push(tokio::spawn(asker.run(shared.clone())));
+        let load_client = LoadClient {
+            voter: *voter,
+            client: client.clone(),
+            random: Random::new(number as u64),
+        };
+        tasks.push(tokio::spawn(load_client.run(shared.clone())));
     }
     for task in tasks {
         task.await?;
@@ -170,13 +173,13 @@ pub(crate) async fn drive(
 }
 
 /// A client that sends one request at a time.
-struct Asker {
+struct LoadClient {
     voter: u64,
     client: Client,
     random: Random,
 }
 
-impl Asker {
+impl LoadClient {
     async fn run(mut self, shared: Arc<Shared>) {
         let mix = &shared.workload.mix;
         while let Some(turn) = shared.pace.turn().await {
@@ -197,14 +200,14 @@ impl Asker {
             return (sent(turn), Outcome::failure(NOT_SENT));
         }
         if kind == Kind::Certify {
-            let sign = |_| shared.stock.certification(self.voter);
+            let sign = |_| shared.dataset.certification(self.voter);
             let transactions = (0..shared.workload.batch).map(sign).collect();
             let sent = sent(turn);
             let endorse = shared.workload.endorse;
             return (sent, request::submit(&self.client, transactions, endorse).await);
         }
-        let record = shared.stock.record(shared.ranks.draw(&mut self.random));
-        (sent(turn), request::ask(&self.client, kind, &record).await)
+        let record = shared.dataset.record(shared.ranks.draw(&mut self.random));
+        (sent(turn), request::query(&self.client, kind, &record).await)
     }
 }
 

@@ -15,7 +15,7 @@ use anyhow::{Context, ensure};
 use precinto_bench_report::etcd::{Etcd, Puts};
 use tempfile::TempDir;
 
-use crate::{drive::distribution, machine, process::Usage, say, suite::Extent};
+use crate::{drive::distribution, machine, print_progress, process::Usage, suite::RunSize};
 
 const MEMBERS: usize = 3;
 
@@ -29,7 +29,7 @@ const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// Starts a cluster and measures puts of new keys with one client and with many.
 pub(crate) async fn measure(quick: bool) -> anyhow::Result<Etcd> {
-    let time = Duration::from_secs_f64(Extent::new(quick).seconds);
+    let time = Duration::from_secs_f64(RunSize::new(quick).seconds);
     tokio::task::spawn_blocking(move || {
         let version = version()?;
         let directory = TempDir::with_prefix("precinto-etcd-")?;
@@ -41,7 +41,7 @@ pub(crate) async fn measure(quick: bool) -> anyhow::Result<Etcd> {
             rows.push(point(&members, clients, time)?);
         }
         let etcd = Etcd { version, value_bytes: grpc::VALUE_BYTES, sync, rows };
-        say(format_args!("{}", etcd.table()))?;
+        print_progress(format_args!("{}", etcd.table()))?;
         Ok(etcd)
     })
     .await?

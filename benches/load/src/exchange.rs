@@ -13,7 +13,7 @@ use precinto_cluster_tests::{LEARNER, NODES, Network, eventually};
 use serde_json::value::RawValue;
 use tokio::time::timeout;
 
-use crate::{drive, lists, say};
+use crate::{drive, lists, print_progress};
 
 /// The node whose member owns the records.
 const OWNER: u64 = NODES[0];
@@ -33,7 +33,7 @@ const BATCH: usize = 250;
 const IN_FLIGHT: usize = 4;
 
 /// Time limit for one request, or for the delivery of one record.
-const SOON: Duration = Duration::from_secs(20);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Time limit for the delivery of all records.
 const PATIENCE: Duration = Duration::from_secs(1200);
@@ -55,7 +55,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
     let filed_s = began.elapsed().as_secs_f64();
     verified(&network, &NODES[1..], SINGLES + records).await;
     let copied_s = began.elapsed().as_secs_f64();
-    say(format_args!(
+    print_progress(format_args!(
         "{records} records filed in {filed_s:.1} s, at three partners after {copied_s:.1} s"
     ))?;
 
@@ -68,7 +68,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
     network.ready(&[LEARNER]).await;
     verified(&network, &[LEARNER], records).await;
     let caught_up_s = began.elapsed().as_secs_f64();
-    say(format_args!("a partner that was away has as many after {caught_up_s:.1} s"))?;
+    print_progress(format_args!("a partner that was away has as many after {caught_up_s:.1} s"))?;
     Ok(Exchange { records, latency, filed_s, copied_s, caught_up_s })
 }
 
@@ -82,10 +82,13 @@ async fn one_by_one(network: &Network, documents: &[&str]) -> anyhow::Result<Lat
     for document in documents {
         let document = RawValue::from_string((*document).to_owned())?;
         let began = Instant::now();
-        let filed = owner.file_records(TYPE, &[document], BatchMode::Strict, Some(SOON)).await?;
+        let filed =
+            owner.file_records(TYPE, &[document], BatchMode::Strict, Some(REQUEST_TIMEOUT)).await?;
         let id = filed.results.first().and_then(|it| it.id.clone()).context("nothing was filed")?;
-        for told in join_all(partners.iter_mut().map(|it| timeout(SOON, it.next()))).await {
-            let event = told?.context("a partner's stream ended")??;
+        for next_event in
+            join_all(partners.iter_mut().map(|it| timeout(REQUEST_TIMEOUT, it.next()))).await
+        {
+            let event = next_event?.context("a partner's stream ended")??;
             ensure!(event.record.is_some_and(|it| it.id == id), "another record came");
         }
         times.push(began.elapsed());
@@ -98,7 +101,8 @@ pub(crate) async fn file(owner: &Client, documents: &[&str]) -> anyhow::Result<(
     let file = async |batch: &[&str]| {
         let records = batch.iter().map(|it| RawValue::from_string((*it).to_owned()));
         let records = records.collect::<Result<Vec<_>, _>>()?;
-        let filed = owner.file_records(TYPE, &records, BatchMode::Strict, Some(SOON)).await?;
+        let filed =
+            owner.file_records(TYPE, &records, BatchMode::Strict, Some(REQUEST_TIMEOUT)).await?;
         let bad = filed.results.into_iter().find(|it| it.outcome != "filed");
         ensure!(bad.is_none(), "not filed: {bad:?}");
         Ok(())

@@ -8,11 +8,11 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_bench_report::explorer::{Explorer, Timed};
+use precinto_bench_report::explorer::{Explorer, ResponseTimes};
 use precinto_cluster_tests::{Network, VOTERS, eventually};
 use serde_json::{Value, json};
 
-use crate::{exchange, lists, network::Bench, say};
+use crate::{exchange, lists, network::Bench, print_progress};
 
 /// The node that has the records and gets the requests.
 const NODE: u64 = VOTERS[0];
@@ -134,14 +134,14 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
     }
     let checks = checks::measure(network, records).await?;
     let figures = Explorer { records, requests, checks };
-    say(format_args!("{}", figures.table()))?;
+    print_progress(format_args!("{}", figures.table()))?;
     Ok(figures)
 }
 
 /// Summarizes response times in milliseconds.
-fn timed(what: String, mut times: Vec<f64>) -> Timed {
+fn timed(what: String, mut times: Vec<f64>) -> ResponseTimes {
     times.sort_by(f64::total_cmp);
-    Timed { what, p50_ms: times[times.len() / 2], p95_ms: times[times.len() * 95 / 100] }
+    ResponseTimes { what, p50_ms: times[times.len() / 2], p95_ms: times[times.len() * 95 / 100] }
 }
 
 /// Returns an operator's name without its legal form.

@@ -21,7 +21,7 @@ const CLIENTS: usize = 16;
 const BEFORE: Duration = Duration::from_secs(4);
 
 /// Duration of the load after the kill. Requests in this time count as affected.
-const TOUCHED: Duration = Duration::from_secs(5);
+const AFTER: Duration = Duration::from_secs(5);
 
 /// Time limit for a node to become ready after a start, with a ledger of any size.
 pub(crate) const READY_WITHIN: Duration = Duration::from_secs(300);
@@ -30,7 +30,7 @@ pub(crate) const READY_WITHIN: Duration = Duration::from_secs(300);
 pub(crate) async fn measure(bench: &mut Bench) -> anyhow::Result<Failover> {
     let leader = bench.network.leader_among(&VOTERS).await;
     let nodes: Vec<(u64, Client)> =
-        bench.asked(At::Spread, leader).into_iter().filter(|(id, _)| *id != leader).collect();
+        bench.targets(At::Spread, leader).into_iter().filter(|(id, _)| *id != leader).collect();
     let workload = Workload {
         arrival: Arrival::Closed,
         clients: CLIENTS,
@@ -40,11 +40,11 @@ pub(crate) async fn measure(bench: &mut Bench) -> anyhow::Result<Failover> {
         at: At::Follower,
         endorse: false,
         attest: true,
-        seconds: (BEFORE + TOUCHED).as_secs_f64(),
+        seconds: (BEFORE + AFTER).as_secs_f64(),
     };
-    let stock = bench.stock.clone();
+    let dataset = bench.dataset.clone();
     let load = tokio::spawn(async move {
-        drive(&workload, &stock, &nodes, Pace::closed(BEFORE + TOUCHED)).await
+        drive(&workload, &dataset, &nodes, Pace::closed(BEFORE + AFTER)).await
     });
     sleep(BEFORE).await;
     let killed = std::time::Instant::now();

@@ -19,8 +19,8 @@ use crate::{
     explorer::Api,
     lists, machine,
     network::Bench,
+    print_progress,
     process::{self, Usage},
-    say,
 };
 
 /// The node whose member owns the data.
@@ -52,7 +52,7 @@ pub(crate) async fn measure(authorizations: usize, results: usize) -> anyhow::Re
     let (loaded, cursor) = first_copy(&mut bench, (authorizations, results), true).await?;
     let suspension = drive::distribution(suspensions(&bench.network, cursor).await?);
     let figures = Feed { authorizations, results, copies: [cold, loaded], suspension };
-    say(format_args!("{}", figures.table()))?;
+    print_progress(format_args!("{}", figures.table()))?;
     Ok(figures)
 }
 

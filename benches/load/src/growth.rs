@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use precinto_bench_report::results::{Arrival, At, Filled, GrowthRun, Keys, Kind, Mix, Workload};
+use precinto_bench_report::results::{
+    Arrival, At, FillResult, GrowthRun, Keys, Kind, Mix, Workload,
+};
 use precinto_cluster_tests::{LEARNER, VOTERS, eventually};
 use serde_json::Value;
 use tokio::{
@@ -12,15 +14,14 @@ use tokio::{
 };
 
 use crate::{
+    dataset::EXPIRES_AFTER_MS,
     drive::drive,
     failover::{READY_WITHIN, start},
     machine,
     network::{Bench, fill_workload},
     pace::Pace,
-    process,
-    request::{Outcome, ask},
-    say,
-    stock::EXPIRES_AFTER_MS,
+    print_progress, process,
+    request::{Outcome, query},
 };
 
 /// Environment variable with the number of Raft entries that a node retains below its synced
@@ -31,7 +32,7 @@ const KEEP_ENTRIES: &str = "PRECINTO_KEEP_ENTRIES";
 const SNAPSHOT_TAKEN: &str = "a snapshot took over";
 
 /// Time limit for a message to appear in a node's log.
-const TOLD_WITHIN: Duration = Duration::from_secs(10);
+const LOGGED_WITHIN: Duration = Duration::from_secs(10);
 
 /// Metric of the first entry that a node keeps.
 const FIRST_INDEX: &str = "precinto_raft_first_index";
@@ -44,32 +45,36 @@ const COMPACTED_WITHIN: Duration = Duration::from_secs(60);
 
 /// Number of single-transaction blocks that remove all expired replay entries. Each block removes
 /// about 8,000.
-const NUDGES: u64 = 20;
+const CLEANUP_BLOCKS: u64 = 20;
 
 /// Compaction counts as finished when the disk use is constant for this long.
 const QUIET: Duration = Duration::from_secs(3);
 
 /// Time limit for compaction to finish.
-const REST_WITHIN: Duration = Duration::from_secs(120);
+const QUIET_WITHIN: Duration = Duration::from_secs(120);
 
 /// Duration of the measurement of idle CPU use.
 const IDLE: Duration = Duration::from_secs(4);
 
 /// Fills a new network, and measures its disk use and memory once it is idle.
-pub(crate) async fn fill(records: u64) -> anyhow::Result<(Bench, Filled)> {
+pub(crate) async fn fill(records: u64) -> anyhow::Result<(Bench, FillResult)> {
     let bench = Bench::start(None).await?;
     let fill_per_second = bench.fill(records).await?;
-    say(format_args!("{records} records: filled, {fill_per_second:.0} a second"))?;
-    rest(&bench).await?;
+    print_progress(format_args!("{records} records: filled, {fill_per_second:.0} a second"))?;
+    await_compaction(&bench).await?;
     let disk = bench.disk(VOTERS[0]);
     let idle_rss_bytes = bench.rss_bytes()?;
-    say(format_args!("{records} records: {} MB of memory when idle", idle_rss_bytes / 1_000_000))?;
-    Ok((bench, Filled { records, fill_per_second, disk, idle_rss_bytes }))
+    print_progress(format_args!(
+        "{records} records: {} MB of memory when idle",
+        idle_rss_bytes / 1_000_000
+    ))?;
+    Ok((bench, FillResult { records, fill_per_second, disk, idle_rss_bytes }))
 }
 
 /// Fills a new network and measures it. Each workload runs for `seconds`.
 pub(crate) async fn measure(records: u64, seconds: f64) -> anyhow::Result<GrowthRun> {
-    let (mut bench, Filled { fill_per_second, disk, idle_rss_bytes, .. }) = fill(records).await?;
+    let (mut bench, FillResult { fill_per_second, disk, idle_rss_bytes, .. }) =
+        fill(records).await?;
     let idle_cpu_us_per_second = idle_cpu(&bench).await?;
     let sync = machine::sync_time(bench.network.root())?;
 
@@ -81,7 +86,7 @@ pub(crate) async fn measure(records: u64, seconds: f64) -> anyhow::Result<Growth
     let join_ms = join(&mut bench).await?;
     let joined_rss_bytes = process::rss_bytes(bench.pid(LEARNER)?)?;
     let audited_per_second = audit(&mut bench).await?;
-    say(format_args!(
+    print_progress(format_args!(
         "{records} records: {} bytes of ledger, restart {:.0} ms, join {join_ms:.0} ms, \
          {audited_per_second:.0} audited a second",
         disk.ledger_bytes, restarted.took_ms
@@ -127,11 +132,11 @@ fn workloads(seconds: f64) -> Vec<Workload> {
 }
 
 /// Waits until the fill's replay entries are removed and compaction has finished.
-async fn rest(bench: &Bench) -> anyhow::Result<()> {
+async fn await_compaction(bench: &Bench) -> anyhow::Result<()> {
     sleep(Duration::from_millis(EXPIRES_AFTER_MS) + Duration::from_secs(1)).await;
-    nudge(bench).await?;
+    commit_cleanup_blocks(bench).await?;
     let mut before = (Instant::now(), bench.disk(VOTERS[0]));
-    eventually("the disk comes to rest", REST_WITHIN, async || {
+    eventually("the disk comes to rest", QUIET_WITHIN, async || {
         let disk = bench.disk(VOTERS[0]);
         if disk != before.1 {
             before = (Instant::now(), disk);
@@ -143,22 +148,22 @@ async fn rest(bench: &Bench) -> anyhow::Result<()> {
 }
 
 /// Commits a few blocks.
-async fn nudge(bench: &Bench) -> anyhow::Result<()> {
+async fn commit_cleanup_blocks(bench: &Bench) -> anyhow::Result<()> {
     let workload = Workload { batch: 1, clients: 1, ..fill_workload() };
-    let nodes = bench.asked(At::Spread, VOTERS[0]);
-    drive(&workload, &bench.stock, &nodes, Pace::requests(NUDGES)).await?;
+    let nodes = bench.targets(At::Spread, VOTERS[0]);
+    drive(&workload, &bench.dataset, &nodes, Pace::requests(CLEANUP_BLOCKS)).await?;
     Ok(())
 }
 
 /// A voter after its restart.
-struct Restarted {
+struct RestartResult {
     took_ms: f64,
     rss_bytes: u64,
 }
 
 /// Restarts each voter with a short Raft log, and waits for the compaction. Returns the first
 /// voter's measurements.
-async fn restart_all(bench: &mut Bench) -> anyhow::Result<Restarted> {
+async fn restart_all(bench: &mut Bench) -> anyhow::Result<RestartResult> {
     bench.network.set_environment(&[(KEEP_ENTRIES, FEW_ENTRIES)]);
     let mut first = None;
     for voter in VOTERS {
@@ -166,10 +171,10 @@ async fn restart_all(bench: &mut Bench) -> anyhow::Result<Restarted> {
         ensure!(bench.network.ended(voter).await.success(), "node {voter} did not stop in order");
         let took_ms = start(bench, voter).await;
         let rss_bytes = process::rss_bytes(bench.pid(voter)?)?;
-        first.get_or_insert(Restarted { took_ms, rss_bytes });
+        first.get_or_insert(RestartResult { took_ms, rss_bytes });
     }
     bench.network.leader_among(&VOTERS).await;
-    nudge(bench).await?;
+    commit_cleanup_blocks(bench).await?;
     for voter in VOTERS {
         let node = bench.network.node(voter);
         eventually("the Raft log is short", COMPACTED_WITHIN, async || {
@@ -213,13 +218,13 @@ async fn idle_cpu(bench: &Bench) -> anyhow::Result<f64> {
 /// serves a query.
 async fn join(bench: &mut Bench) -> anyhow::Result<f64> {
     let height = bench.network.status(VOTERS[0]).await.as_of.height;
-    let record = bench.stock.record(0);
+    let record = bench.dataset.record(0);
     let began = Instant::now();
     bench.network.boot(LEARNER);
     let client = bench.network.client(LEARNER);
     eventually("the learner has joined", READY_WITHIN, async || {
         let status = client.status().await.ok()?;
-        let outcome = ask(&client, Kind::Status, &record).await;
+        let outcome = query(&client, Kind::Status, &record).await;
         (status.as_of.height >= height && outcome == Outcome { done: 1, ..Outcome::default() })
             .then_some(())
     })
@@ -227,7 +232,7 @@ async fn join(bench: &mut Bench) -> anyhow::Result<f64> {
     let took = began.elapsed();
     // The log message appears slightly later.
     let node = bench.network.node(LEARNER);
-    eventually("the learner took a snapshot, not the log", TOLD_WITHIN, async || {
+    eventually("the learner took a snapshot, not the log", LOGGED_WITHIN, async || {
         node.log().contains(SNAPSHOT_TAKEN).then_some(())
     })
     .await;

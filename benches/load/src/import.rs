@@ -2,10 +2,10 @@
 
 use std::{fs, path::Path};
 
-use precinto_bench_report::import::{Checked, Imports};
+use precinto_bench_report::import::{DryRun, Imports};
 use precinto_cluster_tests::Network;
 
-use crate::{lists, network::Bench, process, say};
+use crate::{lists, network::Bench, print_progress, process};
 
 /// Checks a list of authorizations and a table of control results, each with a tenth of `rows` and
 /// with all.
@@ -24,7 +24,7 @@ pub(crate) async fn measure(rows: usize) -> anyhow::Result<Imports> {
         commands.push((format!("{command} --dry-run"), [run(rows / 10).await?, run(rows).await?]));
     }
     let figures = Imports { commands };
-    say(format_args!("{}", figures.table()))?;
+    print_progress(format_args!("{}", figures.table()))?;
     Ok(figures)
 }
 
@@ -33,10 +33,10 @@ async fn check(
     command: &str,
     file: &Path,
     rows: usize,
-) -> anyhow::Result<Checked> {
+) -> anyhow::Result<DryRun> {
     let args: Vec<&str> = command.split(' ').chain(["--dry-run"]).collect();
     let (seconds, peak_bytes) = process::watch(lists::command(network, &args, Some(file))).await?;
-    Ok(Checked { rows, seconds, peak_bytes })
+    Ok(DryRun { rows, seconds, peak_bytes })
 }
 
 fn results(rows: usize) -> String {

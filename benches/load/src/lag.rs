@@ -13,7 +13,7 @@ use crate::{
     drive::drive,
     network::{Bench, fill_workload},
     pace::Pace,
-    process, say,
+    print_progress, process,
 };
 
 /// Niceness of the follower: a tenth of the weight of the other nodes.
@@ -28,7 +28,7 @@ const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(900);
 pub(crate) async fn measure(records: u64) -> anyhow::Result<Lag> {
     let bench = Bench::start(None).await?;
     let leader = bench.network.leader_among(&VOTERS).await;
-    let (slow, slow_client) = bench.asked(At::Follower, leader).pop().context("no follower")?;
+    let (slow, slow_client) = bench.targets(At::Follower, leader).pop().context("no follower")?;
     // Linux has a priority for each thread, which new threads inherit.
     for thread in fs::read_dir(format!("/proc/{}/task", bench.pid(slow)?))? {
         let id = Pid::from_raw(thread?.file_name().to_string_lossy().parse()?);
@@ -38,7 +38,7 @@ pub(crate) async fn measure(records: u64) -> anyhow::Result<Lag> {
         }
     }
     let workload = fill_workload();
-    let nodes = bench.asked(At::Leader, leader);
+    let nodes = bench.targets(At::Leader, leader);
     let behind = async || {
         let theirs = slow_client.status().await.ok()?;
         let own = nodes[0].1.status().await.ok()?;
@@ -54,7 +54,7 @@ pub(crate) async fn measure(records: u64) -> anyhow::Result<Lag> {
     };
     let pace = Pace::requests(records.div_ceil(workload.batch as u64));
     let tally = tokio::select! {
-        tally = drive(&workload, &bench.stock, &nodes, pace) => tally?,
+        tally = drive(&workload, &bench.dataset, &nodes, pace) => tally?,
         never = watch => never,
     };
     let per_second = tally.done() as f64 / began.elapsed().as_secs_f64();
@@ -74,6 +74,6 @@ pub(crate) async fn measure(records: u64) -> anyhow::Result<Lag> {
         follower_bytes: peak(slow)?,
         peer_bytes,
     };
-    say(format_args!("{}", lag.table()))?;
+    print_progress(format_args!("{}", lag.table()))?;
     Ok(lag)
 }

@@ -6,17 +6,16 @@ use anyhow::Context;
 use clap::{Args, value_parser};
 use precinto_bench_report::{
     links::{LinkRun, SlowLinks},
-    results::{Arrival, At, Done, Workload},
+    results::{Arrival, At, RequestResults, Workload},
 };
 use precinto_chaos::{
-    inside,
     links::{Links, SlowLink},
-    slow,
+    namespaces, slow,
 };
 
 use crate::{
     network::{Bench, fill_workload},
-    say,
+    print_progress,
 };
 
 /// Single transactions are sent on a schedule, at a rate that fills no link.
@@ -42,9 +41,10 @@ pub(crate) struct LinkArgs {
 /// Restarts this process in new namespaces, and measures a new network for each round-trip time and
 /// rate.
 pub(crate) async fn measure(args: &LinkArgs) -> anyhow::Result<SlowLinks> {
-    let (means, reason) = inside::enter()?;
+    let (capabilities, reason) = namespaces::enter()?;
     let reason = reason.unwrap_or_default();
-    let links = means.links.with_context(|| format!("namespaces are not allowed ({reason})"))?;
+    let links =
+        capabilities.links.with_context(|| format!("namespaces are not allowed ({reason})"))?;
     let mut rows = Vec::new();
     for &round_trip_ms in &args.round_trip_ms {
         for &mbit in &args.mbit {
@@ -52,7 +52,7 @@ pub(crate) async fn measure(args: &LinkArgs) -> anyhow::Result<SlowLinks> {
         }
     }
     let results = SlowLinks { queue_ms: args.queue_ms, rows };
-    say(format_args!("{}", results.table()))?;
+    print_progress(format_args!("{}", results.table()))?;
     Ok(results)
 }
 
@@ -67,7 +67,7 @@ async fn row(
         kbit_per_second: mbit_per_second * 1_000,
         queue: Duration::from_millis(args.queue_ms),
     };
-    say(format_args!("{link}"))?;
+    print_progress(format_args!("{link}"))?;
     let bench = Bench::boot(slow::network(links, link).await).await;
     let first_term = slow::term(&bench.network).await;
     let seconds = args.seconds as f64;
@@ -76,7 +76,7 @@ async fn row(
     let at_leader = certify(&bench, singles(At::Leader)).await?;
     let at_follower = certify(&bench, singles(At::Follower)).await?;
     let import = slow::import(&bench.network).await;
-    say(format_args!("{import:.1?}"))?;
+    print_progress(format_args!("{import:.1?}"))?;
     let batches = Workload { clients: 9, batch: 100, seconds, ..fill_workload() };
     let batches = certify(&bench, batches).await?;
     Ok(LinkRun {
@@ -92,8 +92,8 @@ async fn row(
     })
 }
 
-async fn certify(bench: &Bench, workload: Workload) -> anyhow::Result<Done> {
+async fn certify(bench: &Bench, workload: Workload) -> anyhow::Result<RequestResults> {
     let mut point = bench.measure(&workload).await?;
-    crate::say_point(&point)?;
+    crate::print_point(&point)?;
     point.done.pop().context("no transaction was sent")
 }

@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, bail};
-use precinto_bench_report::results::{Lists, News};
+use precinto_bench_report::results::{Lists, Propagation};
 use precinto_cluster_tests::{Network, VOTERS, built, in_days};
 use tokio::task::spawn_blocking;
 
@@ -96,7 +96,7 @@ pub(crate) async fn seconds(mut command: Command) -> anyhow::Result<f64> {
 }
 
 /// Measures the time that each suspension takes to reach every voter.
-pub(crate) async fn news(bench: &Bench, suspensions: usize) -> anyhow::Result<News> {
+pub(crate) async fn news(bench: &Bench, suspensions: usize) -> anyhow::Result<Propagation> {
     let out = bench.network.root().join("news.json");
     let urls: Vec<&str> = VOTERS.iter().map(|id| bench.network.node(*id).url()).collect();
     let mut command = built("precinto-news");

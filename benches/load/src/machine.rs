@@ -34,14 +34,14 @@ pub(crate) fn describe(directory: &Path, binary: &Path) -> anyhow::Result<Machin
     let memory = fs::read_to_string("/proc/meminfo")?;
     let memory_kib = memory.split_whitespace().nth(1).context("no MemTotal")?;
     let binary = binary.to_string_lossy();
-    let digest = said("sha256sum", &[&binary]);
-    let version = said(&binary, &["--version"]);
+    let digest = output_of("sha256sum", &[&binary]);
+    let version = output_of(&binary, &["--version"]);
     Ok(Machine {
         cpu: field("model name").to_owned(),
         cores: available_parallelism()?.get(),
         cpu_features: features.map(|feature| (*feature).to_owned()).collect(),
         memory_mib: memory_kib.parse::<u64>()? / 1024,
-        kernel: said("uname", &["-sr"]),
+        kernel: output_of("uname", &["-sr"]),
         disk: disk_of(directory),
         profile: profile_in(&version).unwrap_or("unknown").to_owned(),
         commit: commit_in(&version).unwrap_or("unknown").to_owned(),
@@ -59,7 +59,7 @@ pub(crate) fn load_average() -> anyhow::Result<f64> {
 
 /// Device and file system of a directory.
 fn disk_of(directory: &Path) -> String {
-    let text = said("df", &["--output=source,fstype", &directory.to_string_lossy()]);
+    let text = output_of("df", &["--output=source,fstype", &directory.to_string_lossy()]);
     let line = text.lines().last().unwrap_or_default();
     line.split_whitespace().collect::<Vec<_>>().join(", ")
 }
@@ -78,7 +78,7 @@ fn profile_in(version: &str) -> Option<&str> {
 }
 
 /// Returns a program's standard output, or an empty string if the program cannot run.
-fn said(program: &str, args: &[&str]) -> String {
+fn output_of(program: &str, args: &[&str]) -> String {
     let output = Command::new(program).args(args).output();
     output.map_or_else(|_| String::new(), |it| String::from_utf8_lossy(&it.stdout).trim().into())
 }

@@ -20,6 +20,7 @@
 
 mod analytics;
 mod binary;
+mod dataset;
 mod drive;
 mod etcd;
 mod exchange;
@@ -41,7 +42,6 @@ mod process;
 mod request;
 mod restart;
 mod scale;
-mod stock;
 mod suite;
 mod wire;
 
@@ -59,7 +59,7 @@ use precinto_bench_report::{
 };
 use serde_json::Value;
 
-use crate::{binary::BuildArgs, network::Bench, suite::Extent};
+use crate::{binary::BuildArgs, network::Bench, suite::RunSize};
 
 /// Start networks and benchmark them. Their data goes to TMPDIR, which should be on the disk that
 /// you want to measure.
@@ -291,19 +291,19 @@ async fn main() -> anyhow::Result<()> {
             Value::Object(serde_json::from_slice(&bytes?)?)
         }
         Command::Network { quick } => {
-            serde_json::to_value(suite::measure(Extent::new(*quick)).await?)?
+            serde_json::to_value(suite::measure(RunSize::new(*quick)).await?)?
         }
         Command::Growth { records, fill_only: true, .. } => {
             serde_json::to_value(growth::fill(*records).await?.1)?
         }
         Command::Growth { records, fill_only: false, quick } => {
-            let seconds = Extent::new(*quick).seconds;
+            let seconds = RunSize::new(*quick).seconds;
             serde_json::to_value(growth::measure(*records, seconds).await?)?
         }
         Command::Overload { quick } => serde_json::to_value(overload::measure(*quick).await?)?,
         Command::Endorsement { quick } => {
-            let figures = suite::endorsement(Extent::new(*quick)).await?;
-            say(format_args!("{}", figures.table()))?;
+            let figures = suite::endorsement(RunSize::new(*quick)).await?;
+            print_progress(format_args!("{}", figures.table()))?;
             serde_json::to_value(figures)?
         }
         Command::Lag { records } => serde_json::to_value(lag::measure(*records).await?)?,
@@ -318,7 +318,7 @@ async fn main() -> anyhow::Result<()> {
         Command::Import { rows } => serde_json::to_value(import::measure(*rows as usize).await?)?,
         Command::Analytics { results } => {
             let figures = analytics::measure(*results).await?;
-            say(format_args!("{}", figures.table()))?;
+            print_progress(format_args!("{}", figures.table()))?;
             serde_json::to_value(figures)?
         }
         Command::Explorer { records } => {
@@ -330,9 +330,9 @@ async fn main() -> anyhow::Result<()> {
         Command::Links(args) => serde_json::to_value(links::measure(args).await?)?,
         Command::Failover => {
             let mut bench = Bench::start(None).await?;
-            bench.fill(Extent::new(false).records).await?;
+            bench.fill(RunSize::new(false).records).await?;
             let failover = failover::measure(&mut bench).await?;
-            say(format_args!("{failover:.1?}"))?;
+            print_progress(format_args!("{failover:.1?}"))?;
             serde_json::to_value(failover)?
         }
         Command::Point(args) => {
@@ -343,7 +343,7 @@ async fn main() -> anyhow::Result<()> {
             };
             bench.fill(args.records).await?;
             let point = bench.measure(&args.into()).await?;
-            say_point(&point)?;
+            print_point(&point)?;
             serde_json::to_value(point)?
         }
     };
@@ -360,16 +360,16 @@ fn write(out: &Path, result: &Value) -> anyhow::Result<()> {
 }
 
 /// Prints a progress line.
-pub(crate) fn say(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
+pub(crate) fn print_progress(line: fmt::Arguments<'_>) -> anyhow::Result<()> {
     Ok(writeln!(stdout(), "{line}")?)
 }
 
 /// Prints the results of a measurement.
-pub(crate) fn say_point(point: &Point) -> anyhow::Result<()> {
+pub(crate) fn print_point(point: &Point) -> anyhow::Result<()> {
     let Workload { arrival, clients, batch, at, .. } = &point.workload;
     for done in &point.done {
         let latency = done.latency;
-        say(format_args!(
+        print_progress(format_args!(
             "{}, {clients} clients x {batch}, {arrival:?}, at {at:?}: {:.0}/s, p50 {:.2} ms, p99 \
              {:.2} ms, p99.9 {:.2} ms, failed {:?}",
             done.kind, done.per_second, latency.p50, latency.p99, latency.p999, done.failed
@@ -379,7 +379,7 @@ pub(crate) fn say_point(point: &Point) -> anyhow::Result<()> {
         let mut threads: Vec<_> = node.threads_us.iter().filter(|(_, us)| **us >= 0.5).collect();
         threads.sort_by(|one, other| other.1.total_cmp(one.1));
         let threads: Vec<_> = threads.iter().map(|(name, us)| format!("{name} {us:.0}")).collect();
-        say(format_args!(
+        print_progress(format_args!(
             "  node {}{}: {:.0} us each: {}; {} MB",
             node.node,
             if node.leads { " (leader)" } else { "" },
@@ -388,7 +388,7 @@ pub(crate) fn say_point(point: &Point) -> anyhow::Result<()> {
             node.rss_bytes / 1_000_000
         ))?;
     }
-    say(format_args!(
+    print_progress(format_args!(
         "  generator: {:.0} us each; fdatasync p50 {:.0} us",
         point.generator_cpu_us, point.sync.p50_us
     ))

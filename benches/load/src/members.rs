@@ -14,8 +14,8 @@ use tokio::time::sleep;
 use crate::{
     failover,
     network::{Bench, fill_workload},
-    say, say_point,
-    suite::Extent,
+    print_point, print_progress,
+    suite::RunSize,
 };
 
 /// The shipped network of eight members. Its first five nodes are voters, and the others are
@@ -39,8 +39,8 @@ const QUIET_WITHIN: Duration = Duration::from_secs(120);
 pub(crate) async fn measure(quick: bool) -> anyhow::Result<Members> {
     let mut sizes = Vec::new();
     for members in SIZES {
-        say(format_args!("{members} members"))?;
-        sizes.push(measure_size(members, 1.5 * Extent::new(quick).seconds).await?);
+        print_progress(format_args!("{members} members"))?;
+        sizes.push(measure_size(members, 1.5 * RunSize::new(quick).seconds).await?);
     }
     Ok(Members { sizes })
 }
@@ -62,7 +62,7 @@ async fn measure_size(members: usize, seconds: f64) -> anyhow::Result<Size> {
     let batches = load(&bench, &workload(8, 500, At::Spread)).await?;
     let ledger_bytes = ledger_bytes(&mut bench).await?.saturating_sub(empty_bytes);
     let voters = voters(&text);
-    let records = bench.stock.made();
+    let records = bench.dataset.generated();
     Ok(Size { members, voters, one, singles, batches, records, ledger_bytes })
 }
 
@@ -85,14 +85,14 @@ fn voters(network_file: &str) -> usize {
 /// Measures a workload and the traffic that it causes. Fails unless every transaction is committed.
 async fn load(bench: &Bench, workload: &Workload) -> anyhow::Result<Load> {
     let before = traffic(bench).await?;
-    let made = bench.stock.made();
+    let generated = bench.dataset.generated();
     let point = bench.measure(workload).await?;
-    say_point(&point)?;
+    print_point(&point)?;
     let done = point.done.first().context("no transaction was submitted")?.clone();
     ensure!(done.failed.is_empty(), "failed to commit transactions: {:?}", done.failed);
     let after = traffic(bench).await?;
     // Both this count and the traffic counters include the warm-up.
-    let transactions = (bench.stock.made() - made) as f64;
+    let transactions = (bench.dataset.generated() - generated) as f64;
     let traffic = after.iter().zip(before).map(|(after, before)| Traffic {
         sent: (after.sent - before.sent) / transactions,
         received: (after.received - before.received) / transactions,

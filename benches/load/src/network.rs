@@ -12,11 +12,11 @@ use precinto_cluster_tests::{Network, VOTERS, audit, network_configs};
 use tokio::time::Instant;
 
 use crate::{
+    dataset::Dataset,
     drive::drive,
     machine,
     pace::Pace,
     process::{self, Usage},
-    stock::Stock,
 };
 
 /// Duration of the load before each measurement, which opens connections and fills caches.
@@ -41,7 +41,7 @@ pub(crate) struct Bench {
     pub(crate) network: Network,
     /// The nodes that are started, loaded and measured.
     pub(crate) nodes: Vec<u64>,
-    pub(crate) stock: Arc<Stock>,
+    pub(crate) dataset: Arc<Dataset>,
 }
 
 impl Bench {
@@ -75,23 +75,23 @@ impl Bench {
         for &id in &nodes {
             network.connected(id, &nodes).await;
         }
-        let stock = Arc::new(Stock::new(&network).await);
-        Bench { network, nodes, stock }
+        let dataset = Arc::new(Dataset::new(&network).await);
+        Bench { network, nodes, dataset }
     }
 
     /// Commits certifications until the ledger has at least `records`. Returns the commits per
     /// second.
     pub(crate) async fn fill(&self, records: u64) -> anyhow::Result<f64> {
-        let missing = records.saturating_sub(self.stock.made());
+        let missing = records.saturating_sub(self.dataset.generated());
         let batch = FILL_BATCH.min(missing.max(1));
         let workload = Workload { batch: batch as usize, ..fill_workload() };
-        let nodes = self.asked(At::Spread, VOTERS[0]);
+        let nodes = self.targets(At::Spread, VOTERS[0]);
         let requests = missing.div_ceil(batch);
         let began = Instant::now();
         let mut done = 0;
         for sent in (0..requests).step_by(FILL_ROUND as usize) {
             let pace = Pace::requests(FILL_ROUND.min(requests - sent));
-            let tally = drive(&workload, &self.stock, &nodes, pace).await?;
+            let tally = drive(&workload, &self.dataset, &nodes, pace).await?;
             if !tally.failed().is_empty() {
                 bail!("the network was not filled: {:?}", tally.failed());
             }
@@ -100,23 +100,23 @@ impl Bench {
         let per_second = done as f64 / began.elapsed().as_secs_f64();
         // Wait for all nodes, because any node may be queried for any record.
         audit::assert_agreement(&self.network, &self.nodes).await;
-        self.stock.all_is_known();
+        self.dataset.mark_all_committed();
         Ok(per_second)
     }
 
     /// Measures a workload.
     pub(crate) async fn measure(&self, workload: &Workload) -> anyhow::Result<Point> {
-        let records = self.stock.made();
+        let records = self.dataset.generated();
         let sync = machine::sync_time(self.network.root())?;
         let leader = self.network.leader_among(&self.nodes).await;
-        let nodes = self.asked(workload.at, leader);
-        drive(workload, &self.stock, &nodes, pace(workload, WARM_UP)).await?;
+        let nodes = self.targets(workload.at, leader);
+        drive(workload, &self.dataset, &nodes, pace(workload, WARM_UP)).await?;
 
         let before = self.usages()?;
         let own = Usage::of(std::process::id())?;
         let began = Instant::now();
         let time = Duration::from_secs_f64(workload.seconds);
-        let tally = drive(workload, &self.stock, &nodes, pace(workload, time)).await?;
+        let tally = drive(workload, &self.dataset, &nodes, pace(workload, time)).await?;
         let seconds = began.elapsed().as_secs_f64();
         let (own, _) = Usage::of(std::process::id())?.since(&own);
         let done = tally.done().max(1) as f64;
@@ -143,7 +143,7 @@ impl Bench {
     }
 
     /// Returns the ids and clients of the nodes that receive requests.
-    pub(crate) fn asked(&self, at: At, leader: u64) -> Vec<(u64, Client)> {
+    pub(crate) fn targets(&self, at: At, leader: u64) -> Vec<(u64, Client)> {
         let ids = self.nodes.iter().copied().filter(|id| match at {
             At::Leader => *id == leader,
             At::Follower => *id == follower(leader),

@@ -27,8 +27,8 @@ use crate::{
     drive::distribution,
     network::{Bench, fill_workload},
     pace::{Pace, Turn},
+    print_progress,
     request::{self, code},
-    say,
     wire::Connection,
 };
 
@@ -67,7 +67,7 @@ pub(crate) async fn measure(quick: bool) -> anyhow::Result<Overload> {
         rows.push(row(batch, clients, time).await?);
     }
     let overload = Overload { rows };
-    say(format_args!("{}", overload.table()))?;
+    print_progress(format_args!("{}", overload.table()))?;
     Ok(overload)
 }
 
@@ -80,7 +80,10 @@ async fn row(batch: usize, clients: usize, time: Duration) -> anyhow::Result<Ove
     let requests = sign(&bench, batch, count(estimate)).await?;
     let peak = send_all(&bench, requests, clients, time, || Pace::closed(time)).await?.rate();
     ensure!(peak > 0.0, "the closed loop committed nothing with {batch} transactions per request");
-    say(format_args!("{batch} per request: peak {peak:.0}/s, offering {:.0}/s", FACTOR * peak))?;
+    print_progress(format_args!(
+        "{batch} per request: peak {peak:.0}/s, offering {:.0}/s",
+        FACTOR * peak
+    ))?;
     drop(bench);
 
     let (bench, _) = warm_network(batch, clients).await?;
@@ -102,9 +105,9 @@ async fn warm_network(batch: usize, clients: usize) -> anyhow::Result<(Bench, f6
 /// Signs `count` requests for each voter, in the order of [`VOTERS`].
 async fn sign(bench: &Bench, batch: usize, count: usize) -> anyhow::Result<Vec<Vec<Request>>> {
     let tasks = VOTERS.map(|voter| {
-        let stock = bench.stock.clone();
+        let dataset = bench.dataset.clone();
         spawn_blocking(move || {
-            let request = || (0..batch).map(|_| stock.certification(voter)).collect::<Request>();
+            let request = || (0..batch).map(|_| dataset.certification(voter)).collect::<Request>();
             std::iter::repeat_with(request).take(count).collect::<Vec<Request>>()
         })
     });
@@ -180,14 +183,16 @@ async fn send_each(
             Turn::Now => Duration::ZERO,
             Turn::Due(at) => sent.saturating_duration_since(at),
         };
-        let mut response = Response { sent, lag, took: sent.elapsed(), fates: BTreeMap::new() };
+        let mut response = Response { sent, lag, took: sent.elapsed(), counts: BTreeMap::new() };
         match results {
             Ok(results) => {
                 for result in results {
-                    *response.fates.entry(Fate::of(result)).or_default() += 1;
+                    *response.counts.entry(TransactionResult::of(result)).or_default() += 1;
                 }
             }
-            Err(error) => response.fates = [(Fate::of(Err(error)), request.len() as u64)].into(),
+            Err(error) => {
+                response.counts = [(TransactionResult::of(Err(error)), request.len() as u64)].into()
+            }
         }
         responses.push(response);
     }
@@ -196,7 +201,7 @@ async fn send_each(
 
 /// The result of one transaction.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Fate {
+enum TransactionResult {
     Committed,
     Refused {
         code: String,
@@ -207,16 +212,16 @@ enum Fate {
     Unfinished(String),
 }
 
-impl Fate {
-    fn of(result: Result<TransactionAnswer, ClientError>) -> Fate {
+impl TransactionResult {
+    fn of(result: Result<TransactionAnswer, ClientError>) -> TransactionResult {
         match result {
-            Ok(answer) if answer.status == Status::Committed => Fate::Committed,
-            Ok(answer) => Fate::Unfinished(answer.status.to_string()),
+            Ok(answer) if answer.status == Status::Committed => TransactionResult::Committed,
+            Ok(answer) => TransactionResult::Unfinished(answer.status.to_string()),
             Err(ClientError::Problem(problem)) => {
                 let retry_after = problem.retryable && problem.retry_after.is_some();
-                Fate::Refused { code: problem.code, retry_after }
+                TransactionResult::Refused { code: problem.code, retry_after }
             }
-            Err(error) => Fate::Unfinished(code(&error).to_owned()),
+            Err(error) => TransactionResult::Unfinished(code(&error).to_owned()),
         }
     }
 }
@@ -228,7 +233,7 @@ struct Response {
     lag: Duration,
     took: Duration,
     /// Number of transactions with each result.
-    fates: BTreeMap<Fate, u64>,
+    counts: BTreeMap<TransactionResult, u64>,
 }
 
 /// All responses of one run.
@@ -245,13 +250,14 @@ impl Log {
         let from = self.began + (self.ended - self.began).mul_f64(RAMP);
         let within = |it: &&Response| (from..self.ended).contains(&(it.sent + it.took));
         let responses = self.responses.iter().filter(within);
-        let committed: u64 = responses.filter_map(|it| it.fates.get(&Fate::Committed)).sum();
+        let committed: u64 =
+            responses.filter_map(|it| it.counts.get(&TransactionResult::Committed)).sum();
         if committed == 0 { 0.0 } else { committed as f64 / (self.ended - from).as_secs_f64() }
     }
 
     fn summary(&self, batch: usize, peak_per_second: f64, time: Duration) -> OverloadRun {
-        let latency = |of: fn(&Fate) -> bool| {
-            let responses = self.responses.iter().filter(|it| it.fates.keys().any(of));
+        let latency = |of: fn(&TransactionResult) -> bool| {
+            let responses = self.responses.iter().filter(|it| it.counts.keys().any(of));
             distribution(responses.map(|it| it.took))
         };
         let mut run = OverloadRun {
@@ -260,20 +266,20 @@ impl Log {
             offered_per_second: (self.responses.len() * batch) as f64 / time.as_secs_f64(),
             lag: distribution(self.responses.iter().map(|it| it.lag)),
             committed_per_second: self.rate(),
-            commit_latency: latency(|fate| matches!(fate, Fate::Committed)),
+            commit_latency: latency(|result| matches!(result, TransactionResult::Committed)),
             refused: BTreeMap::new(),
             with_retry_after: 0,
-            refusal_latency: latency(|fate| matches!(fate, Fate::Refused { .. })),
+            refusal_latency: latency(|result| matches!(result, TransactionResult::Refused { .. })),
             unfinished: BTreeMap::new(),
         };
-        for (fate, &count) in self.responses.iter().flat_map(|it| &it.fates) {
-            match fate {
-                Fate::Committed => {}
-                Fate::Refused { code, retry_after } => {
+        for (result, &count) in self.responses.iter().flat_map(|it| &it.counts) {
+            match result {
+                TransactionResult::Committed => {}
+                TransactionResult::Refused { code, retry_after } => {
                     *run.refused.entry(code.clone()).or_default() += count;
                     run.with_retry_after += if *retry_after { count } else { 0 };
                 }
-                Fate::Unfinished(cause) => {
+                TransactionResult::Unfinished(cause) => {
                     *run.unfinished.entry(cause.clone()).or_default() += count;
                 }
             }
@@ -290,20 +296,21 @@ mod tests {
     fn the_rate_excludes_ramp_and_drain_and_refusals_are_counted_by_code() {
         let began = Instant::now();
         let time = Duration::from_secs(10);
-        let response = |took_s, fate| Response {
+        let response = |took_s, result| Response {
             sent: began,
             lag: Duration::ZERO,
             took: Duration::from_secs(took_s),
-            fates: [(fate, 80)].into(),
+            counts: [(result, 80)].into(),
         };
-        let refused = |retry_after| Fate::Refused { code: "overloaded".into(), retry_after };
+        let refused =
+            |retry_after| TransactionResult::Refused { code: "overloaded".into(), retry_after };
         let responses = vec![
-            response(1, Fate::Committed),
-            response(5, Fate::Committed),
-            response(11, Fate::Committed),
+            response(1, TransactionResult::Committed),
+            response(5, TransactionResult::Committed),
+            response(11, TransactionResult::Committed),
             response(1, refused(true)),
             response(1, refused(false)),
-            response(5, Fate::Unfinished("pending".into())),
+            response(5, TransactionResult::Unfinished("pending".into())),
         ];
         let run = Log { began, ended: began + time, responses }.summary(80, 20.0, time);
         assert!((run.committed_per_second - 10.0).abs() < 1e-6, "{run:?}");

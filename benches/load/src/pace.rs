@@ -12,7 +12,7 @@ use std::{
 use tokio::sync::Semaphore;
 
 /// Longest single sleep of the pacer thread, so that it exits soon after the clients are gone.
-const NAP: Duration = Duration::from_millis(100);
+const MAX_SLEEP: Duration = Duration::from_millis(100);
 
 /// A client's permission to send one request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -105,7 +105,7 @@ impl Slots {
                 if Arc::strong_count(&self) == 1 {
                     return;
                 }
-                thread::sleep(wait.min(NAP).max(tick));
+                thread::sleep(wait.min(MAX_SLEEP).max(tick));
             }
             self.free.add_permits(1);
         }

@@ -12,7 +12,7 @@ use precinto_client::{
 };
 use tokio::time::sleep;
 
-use crate::stock::Record;
+use crate::dataset::Record;
 
 /// Time for which a node waits for a commit before it responds.
 const WAIT: Duration = Duration::from_secs(5);
@@ -57,7 +57,7 @@ pub(crate) fn code(error: &ClientError) -> &str {
 }
 
 /// Sends one query about a record.
-pub(crate) async fn ask(client: &Client, kind: Kind, record: &Record) -> Outcome {
+pub(crate) async fn query(client: &Client, kind: Kind, record: &Record) -> Outcome {
     let Record { member, number } = record;
     let status = |consistency| client.aeo_number(member, number, consistency);
     let answer = match kind {
@@ -85,10 +85,10 @@ pub(crate) async fn submit(client: &Client, mut open: Vec<Vec<u8>>, endorse: boo
             Ok(answers) => {
                 let sent = std::mem::take(&mut open);
                 for (transaction, answer) in sent.into_iter().zip(answers) {
-                    match fate(answer) {
-                        Fate::Committed => outcome.done += 1,
-                        Fate::Failed(code) => outcome.fail(&code, 1),
-                        Fate::Open => open.push(transaction),
+                    match classify(answer) {
+                        TransactionResult::Committed => outcome.done += 1,
+                        TransactionResult::Failed(code) => outcome.fail(&code, 1),
+                        TransactionResult::Open => open.push(transaction),
                     }
                 }
             }
@@ -110,22 +110,22 @@ pub(crate) async fn submit(client: &Client, mut open: Vec<Vec<u8>>, endorse: boo
 }
 
 /// A transaction's state after one submission.
-enum Fate {
+enum TransactionResult {
     Committed,
     Failed(String),
     /// Not final, so the transaction must be resubmitted.
     Open,
 }
 
-fn fate(answer: Result<TransactionAnswer, ClientError>) -> Fate {
+fn classify(answer: Result<TransactionAnswer, ClientError>) -> TransactionResult {
     match answer {
-        Ok(answer) if answer.status == Status::Committed => Fate::Committed,
+        Ok(answer) if answer.status == Status::Committed => TransactionResult::Committed,
         Ok(answer) if answer.status.is_final() => {
-            Fate::Failed(answer.code.unwrap_or_else(|| answer.status.to_string()))
+            TransactionResult::Failed(answer.code.unwrap_or_else(|| answer.status.to_string()))
         }
-        Ok(_) => Fate::Open,
-        Err(error) if error.retryable() => Fate::Open,
-        Err(error) => Fate::Failed(code(&error).to_owned()),
+        Ok(_) => TransactionResult::Open,
+        Err(error) if error.retryable() => TransactionResult::Open,
+        Err(error) => TransactionResult::Failed(code(&error).to_owned()),
     }
 }
 

@@ -15,8 +15,8 @@ use serde_json::value::RawValue;
 use tokio::time::sleep;
 
 use crate::{
+    print_progress,
     process::{self, Usage},
-    say,
 };
 
 /// The measured node, and its partner.
@@ -103,7 +103,7 @@ pub(crate) async fn of_kept(directory: &Path) -> anyhow::Result<Restart> {
     process::idle(partner).await?;
     stop(&mut network, NODES[0]).await?;
     let restart = measure(&mut network, &Probe { each, reference, declaration }).await?;
-    say(format_args!("{restart:.1?}"))?;
+    print_progress(format_args!("{restart:.1?}"))?;
     for node in NODES {
         stop(&mut network, node).await?;
     }

@@ -14,9 +14,8 @@ use precinto_cluster_tests::{Network, network_configs};
 use serde_json::Value;
 
 use crate::{
-    analytics, exchange, lists, process,
+    analytics, exchange, lists, print_progress, process,
     restart::{self, NODES, Probe, has_all, until},
-    say,
 };
 
 /// The members and nodes. The contracts and parameters are those of the development network.
@@ -48,7 +47,7 @@ api = "127.0.0.1:8702"
 pub(crate) async fn measure(results: usize, keep: Option<&Path>) -> anyhow::Result<Scale> {
     ensure!(!keep.is_some_and(Path::exists), "the directory of --keep exists already");
     let scale = Scale { runs: [run(results / 20, None).await?, run(results / 2, keep).await?] };
-    say(format_args!("{}", scale.table()))?;
+    print_progress(format_args!("{}", scale.table()))?;
     Ok(scale)
 }
 
@@ -82,14 +81,14 @@ async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     run.filing_s =
         until("all results are delivered", began, async || has_all(&client, each).await).await?;
     (run.export_s, _) = process::watch(lists::command(&network, &lists::EXPORT, None)).await?;
-    say(format_args!("{run:.1?}"))?;
+    print_progress(format_args!("{run:.1?}"))?;
     (run.training_s, run.training_bytes) =
         process::watch(analytics::train_command(&network, node)).await?;
 
     let mut backup = network.program().command(["node", "backup"]);
     backup.arg(&directory).arg("--to").arg(network.root().join("backup"));
     run.backup_s = lists::seconds(backup).await?;
-    say(format_args!("{run:.1?}"))?;
+    print_progress(format_args!("{run:.1?}"))?;
 
     let activate = ["--account", "supervisor", "model", "activate", "risk/1"];
     lists::seconds(lists::command(&network, &activate, None)).await?;
@@ -99,7 +98,7 @@ async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     run.disk_bytes = process::bytes_below(&directory);
     run.restart = restart::measure(&mut network, &probe).await?;
     run.peak_bytes = run.peak_bytes.max(run.restart.peak_bytes);
-    say(format_args!("{run:.1?}"))?;
+    print_progress(format_args!("{run:.1?}"))?;
     let is_same = probe.scores(&client).await? == scores;
     ensure!(is_same, "the rates count other results than before the restart");
     if let Some(keep) = keep {

@@ -13,7 +13,7 @@ use crate::{
     failover, lists,
     network::{Bench, fill_workload},
     pace::Pace,
-    say_point,
+    print_point,
 };
 
 /// The policy that requires a second member's signature on each certification.
@@ -21,7 +21,7 @@ const TWO_MEMBERS: &str = "owner.officer and 1 of others";
 
 /// The size and duration of a benchmark run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Extent {
+pub(crate) struct RunSize {
     /// Whether the run is only a smoke test.
     quick: bool,
     /// Duration of each workload in one round.
@@ -36,13 +36,13 @@ pub(crate) struct Extent {
     suspensions: usize,
 }
 
-impl Extent {
+impl RunSize {
     /// Returns the settings for a smoke test or for a full run.
-    pub(crate) fn new(quick: bool) -> Extent {
+    pub(crate) fn new(quick: bool) -> RunSize {
         let (seconds, rounds) = if quick { (1.5, 1) } else { (3.0, 3) };
         let (records, rows, filed, suspensions) =
             if quick { (1_000, 500, 500, 10) } else { (10_000, 10_000, 10_000, 200) };
-        Extent { quick, seconds, rounds, records, rows, filed, suspensions }
+        RunSize { quick, seconds, rounds, records, rows, filed, suspensions }
     }
 
     /// Returns a closed loop of single requests.
@@ -62,17 +62,17 @@ impl Extent {
 
     fn open(self, kind: Kind, per_second: f64, at: At) -> Workload {
         let arrival = Arrival::Open { per_second };
-        Workload { arrival, ..self.closed(kind, MOST_CLIENTS, at) }
+        Workload { arrival, ..self.closed(kind, MAX_CLIENTS, at) }
     }
 }
 
 /// Maximum number of concurrent requests in an open loop.
-const MOST_CLIENTS: usize = 512;
+const MAX_CLIENTS: usize = 512;
 
 /// Returns the workloads. A smoke test runs a subset.
-fn workloads(extent: Extent) -> Vec<Workload> {
-    let closed = |kind, clients, at| extent.closed(kind, clients, at);
-    let open = |kind, rate, at| extent.open(kind, rate, at);
+fn workloads(run_size: RunSize) -> Vec<Workload> {
+    let closed = |kind, clients, at| run_size.closed(kind, clients, at);
+    let open = |kind, rate, at| run_size.open(kind, rate, at);
     let batch = |clients, batch, at| Workload { batch, ..closed(Kind::Certify, clients, at) };
     let mixed = |text: &str, workload| Workload {
         mix: text.parse().expect("the mixes below are well-formed"),
@@ -87,7 +87,7 @@ fn workloads(extent: Extent) -> Vec<Workload> {
         closed(Kind::Status, 64, At::Follower),
         mixed(reading, closed(Kind::Status, 64, At::Spread)),
     ];
-    if extent.quick {
+    if run_size.quick {
         return all;
     }
     all.extend([
@@ -107,22 +107,30 @@ fn workloads(extent: Extent) -> Vec<Workload> {
 }
 
 /// Measures everything, each group on a network of its own.
-pub(crate) async fn measure(extent: Extent) -> anyhow::Result<NetworkRun> {
+pub(crate) async fn measure(run_size: RunSize) -> anyhow::Result<NetworkRun> {
     let mut bench = Bench::start(None).await?;
     let fresh_rss_bytes = bench.rss_bytes()?;
-    bench.fill(extent.records).await?;
-    let workloads: Vec<_> = workloads(extent).into_iter().map(|it| (&bench, it)).collect();
-    let points = alternate(&workloads, extent.rounds).await?;
+    bench.fill(run_size.records).await?;
+    let workloads: Vec<_> = workloads(run_size).into_iter().map(|it| (&bench, it)).collect();
+    let points = alternate(&workloads, run_size.rounds).await?;
     let failover = failover::measure(&mut bench).await?;
-    let news = lists::news(&bench, extent.suspensions).await?;
+    let news = lists::news(&bench, run_size.suspensions).await?;
     drop(bench);
 
     let bench = Bench::start(None).await?;
-    let lists = lists::measure(&bench, extent.rows).await?;
-    let records = lists::records(&bench, extent.filed).await?;
+    let lists = lists::measure(&bench, run_size.rows).await?;
+    let records = lists::records(&bench, run_size.filed).await?;
     drop(bench);
 
-    Ok(NetworkRun { quick: extent.quick, fresh_rss_bytes, points, failover, lists, records, news })
+    Ok(NetworkRun {
+        quick: run_size.quick,
+        fresh_rss_bytes,
+        points,
+        failover,
+        lists,
+        records,
+        news,
+    })
 }
 
 /// Measures each workload once in every round, so that a change of the machine's speed affects all
@@ -132,7 +140,7 @@ async fn alternate(workloads: &[(&Bench, Workload)], rounds: usize) -> anyhow::R
     for _ in 0..rounds {
         for ((bench, workload), Rounds(points)) in workloads.iter().zip(&mut all) {
             let point = bench.measure(workload).await?;
-            say_point(&point)?;
+            print_point(&point)?;
             points.push(point);
         }
     }
@@ -145,9 +153,9 @@ pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
     let bench = Bench::start(Some(TWO_MEMBERS)).await?;
     let batch = records.clamp(1, 100);
     let workload = Workload { endorse: true, batch: batch as usize, ..fill_workload() };
-    let nodes = bench.asked(At::Spread, VOTERS[0]);
+    let nodes = bench.targets(At::Spread, VOTERS[0]);
     let pace = Pace::requests(records.div_ceil(batch));
-    let failed = drive(&workload, &bench.stock, &nodes, pace).await?.failed();
+    let failed = drive(&workload, &bench.dataset, &nodes, pace).await?.failed();
     ensure!(failed.is_empty(), "the network was not filled: {failed:?}");
     // No record is missing now, so this only waits until every node has them all.
     bench.fill(records).await?;
@@ -156,14 +164,14 @@ pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
 
 /// Measures batches, concurrent single requests and a lone client, each with one signature and with
 /// two, on two networks.
-pub(crate) async fn endorsement(extent: Extent) -> anyhow::Result<Endorsement> {
+pub(crate) async fn endorsement(run_size: RunSize) -> anyhow::Result<Endorsement> {
     let one = Bench::start(None).await?;
-    let two = with_endorsement(extent.records / 2).await?;
-    one.fill(extent.records / 2).await?;
+    let two = with_endorsement(run_size.records / 2).await?;
+    one.fill(run_size.records / 2).await?;
     let mut workloads = Vec::new();
     for (clients, batch, at) in [(4, 100, At::Spread), (256, 1, At::Spread), (1, 1, At::Leader)] {
-        let plain = Workload { batch, ..extent.closed(Kind::Certify, clients, at) };
+        let plain = Workload { batch, ..run_size.closed(Kind::Certify, clients, at) };
         workloads.extend([(&one, plain.clone()), (&two, Workload { endorse: true, ..plain })]);
     }
-    Ok(Endorsement { workloads: alternate(&workloads, extent.rounds).await? })
+    Ok(Endorsement { workloads: alternate(&workloads, run_size.rounds).await? })
 }

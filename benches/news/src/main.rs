@@ -15,7 +15,7 @@ use std::{
 use anyhow::{Context, bail};
 use clap::Parser;
 use futures::{StreamExt, future::try_join_all};
-use precinto_bench_report::results::{Latency, News};
+use precinto_bench_report::results::{Latency, Propagation};
 use precinto_client::{
     Client, Consistency, EventFilter, EventStream,
     types::{CertifyRequest, ChangeRequest},
@@ -61,8 +61,8 @@ async fn main() -> anyhow::Result<()> {
     for (id, url) in (1..).zip(&args.nodes) {
         watchers.push(Watcher::new(client(&args.dir, id, url, "auditor")?, officer.height));
     }
-    let mut seen = Vec::new();
-    let mut told = Vec::new();
+    let mut query_times = Vec::new();
+    let mut event_times = Vec::new();
     for round in 0..args.count {
         let number = officer.certify(round).await?;
         let sent = Instant::now();
@@ -70,16 +70,16 @@ async fn main() -> anyhow::Result<()> {
         let (suspended, news) = tokio::join!(officer.suspend(&number), try_join_all(news));
         suspended?;
         for (by_query, by_event) in news? {
-            seen.push(by_query);
-            told.push(by_event);
+            query_times.push(by_query);
+            event_times.push(by_event);
         }
     }
     let nodes = args.nodes.len();
-    let news = News {
+    let news = Propagation {
         suspensions: args.count,
         nodes,
-        in_answers: report("in answers", nodes, seen)?,
-        in_events: report("in event streams", nodes, told)?,
+        in_answers: report("in answers", nodes, query_times)?,
+        in_events: report("in event streams", nodes, event_times)?,
     };
     if let Some(out) = &args.out {
         std::fs::write(out, serde_json::to_vec_pretty(&news)?)
@@ -191,8 +191,8 @@ impl Watcher {
         number: &str,
         sent: Instant,
     ) -> anyhow::Result<(Duration, Duration)> {
-        let by_query = timeout(PATIENCE, answered(&self.client, member, number, sent));
-        let by_event = timeout(PATIENCE, told(&mut self.events, number, sent));
+        let by_query = timeout(PATIENCE, await_status(&self.client, member, number, sent));
+        let by_event = timeout(PATIENCE, await_event(&mut self.events, number, sent));
         let (by_query, by_event) = tokio::join!(by_query, by_event);
         let client = &self.client;
         let by_query = by_query.with_context(|| format!("{client:?} does not answer so"))??;
@@ -202,7 +202,7 @@ impl Watcher {
 }
 
 /// Repeats a query until the status is "suspended", and returns the time since `sent`.
-async fn answered(
+async fn await_status(
     client: &Client,
     member: &str,
     number: &str,
@@ -220,7 +220,11 @@ async fn answered(
 }
 
 /// Waits for the event.
-async fn told(events: &mut EventStream, number: &str, sent: Instant) -> anyhow::Result<Duration> {
+async fn await_event(
+    events: &mut EventStream,
+    number: &str,
+    sent: Instant,
+) -> anyhow::Result<Duration> {
     loop {
         let event = events.next().await.context("the event stream ended")??;
         if event.transition.is_some_and(|it| it.authorization.number == number) {

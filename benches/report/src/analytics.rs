@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     results::Latency,
     tables::Table,
-    targets::{verdict, whole},
+    targets::{thousands, verdict},
 };
 
 /// Student's t for a 95 % interval of the mean of five values.
@@ -125,7 +125,7 @@ impl Analytics {
         let [idle, busy] = &self.commit;
         let growth = all.seconds / tenth.seconds;
         let megabytes = all.peak_bytes as f64 / 1e6;
-        let [few, many] = [tenth, all].map(|it| whole(it.results as f64));
+        let [few, many] = [tenth, all].map(|it| thousands(it.results as f64));
         table([
             (
                 format!("{many} results from the vault to a registered model"),
@@ -154,12 +154,12 @@ impl Analytics {
             ),
             (
                 "batches without reasons".into(),
-                format!("{} a second", whole(self.batch_per_s)),
+                format!("{} a second", thousands(self.batch_per_s)),
                 Some(("20,000 a second", self.batch_per_s >= 20_000.0)),
             ),
             (
                 "batches with reasons".into(),
-                format!("{} a second", whole(self.explained_per_s)),
+                format!("{} a second", thousands(self.explained_per_s)),
                 None,
             ),
             (

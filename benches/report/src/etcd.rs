@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     results::{Latency, SyncTime},
-    targets::whole,
+    targets::thousands,
 };
 
 /// The results of `precinto-load etcd`.
@@ -51,7 +51,7 @@ impl Etcd {
                 table,
                 "| {} | {} | {:.1} | {:.1} | {:.0} | {:.0} | {:.0} |",
                 row.clients,
-                whole(row.per_second),
+                thousands(row.per_second),
                 row.latency.p50,
                 row.latency.p99,
                 row.cpu_us.iter().copied().fold(0.0, f64::max),

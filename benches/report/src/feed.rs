@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     results::Latency,
     tables::Table,
-    targets::{verdict, whole},
+    targets::{thousands, verdict},
 };
 
 /// The results of `precinto-load feed`.
@@ -41,7 +41,7 @@ impl Feed {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
         let [authorizations, results] =
-            [self.authorizations, self.results].map(|it| whole(it as f64));
+            [self.authorizations, self.results].map(|it| thousands(it as f64));
         let title = format!("{authorizations} authorizations, {results} control results");
         let mut table = Table::new(&[title.as_str(), "measured", "target"]);
         for (copy, register) in self.copies.iter().zip(["not loaded", "loaded"]) {

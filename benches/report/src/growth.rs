@@ -4,7 +4,7 @@ use crate::{
     points,
     results::{GrowthRun, NetworkRun},
     tables::{MISSING, Table},
-    targets::{TARGET_LINE, verdict, whole},
+    targets::{TARGET_LINE, thousands, verdict},
 };
 
 /// Records of the run to which the targets of size apply.
@@ -37,7 +37,7 @@ const ROWS: [Row; 8] = [
 pub(crate) fn table(runs: &[GrowthRun]) -> String {
     let Some(first) = runs.first() else { return MISSING.into() };
     let mut heads = vec!["records".to_owned()];
-    heads.extend(runs.iter().map(|run| whole(run.records as f64)));
+    heads.extend(runs.iter().map(|run| thousands(run.records as f64)));
     heads.push("target".to_owned());
     let mut table = Table::new(&heads);
     let mut row = |name: &str, cell: &dyn Fn(&GrowthRun) -> String, target: String| {
@@ -46,11 +46,11 @@ pub(crate) fn table(runs: &[GrowthRun]) -> String {
     let largest = runs.iter().find(|run| run.records == LARGEST);
     for (name, figure, decimals, limit) in ROWS {
         let cell = move |run: &GrowthRun| match decimals {
-            0 => whole(figure(run)),
+            0 => thousands(figure(run)),
             _ => format!("{:.decimals$}", figure(run)),
         };
         let target = limit.map(|limit| {
-            let target = format!("at most {} at a million", whole(limit));
+            let target = format!("at most {} at a million", thousands(limit));
             match largest {
                 Some(run) => verdict(&target, figure(run) <= limit),
                 None => format!("{target}: {MISSING}"),
@@ -58,10 +58,10 @@ pub(crate) fn table(runs: &[GrowthRun]) -> String {
         });
         row(name, &cell, target.unwrap_or_default());
     }
-    row("filled, records/s", &|run| whole(run.fill_per_second), String::new());
+    row("filled, records/s", &|run| thousands(run.fill_per_second), String::new());
     let fast = runs.iter().all(|run| run.audited_per_second >= 5.0 * run.fill_per_second);
     let target = verdict("5 times the fill rate", fast);
-    row("audited, records/s", &|run| whole(run.audited_per_second), target);
+    row("audited, records/s", &|run| thousands(run.audited_per_second), target);
     for (index, point) in first.points.iter().enumerate() {
         let cell = move |run: &GrowthRun| {
             let done = run.points.get(index).and_then(|it| it.done.first());

@@ -4,18 +4,18 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 
-use crate::targets::whole;
+use crate::targets::thousands;
 
 /// The results of `precinto-load import`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Imports {
     /// Each command, with its runs on a tenth of the rows and on all.
-    pub commands: Vec<(String, [Checked; 2])>,
+    pub commands: Vec<(String, [DryRun; 2])>,
 }
 
 /// One dry run.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Checked {
+pub struct DryRun {
     /// Rows of the table.
     pub rows: usize,
     /// Duration of the command.
@@ -36,7 +36,7 @@ impl Imports {
             let megabytes = all.peak_bytes as f64 / 1e6;
             let verdict =
                 if growth <= 12.0 && megabytes < 500.0 { "reached" } else { "**not reached**" };
-            let rows = whole(all.rows as f64);
+            let rows = thousands(all.rows as f64);
             let seconds = all.seconds;
             writeln!(table, "| `{command}` | {rows} | {seconds:.1} | {megabytes:.0} | {growth:.1} times | {verdict} |")
                 .expect("writing to a string succeeds");

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::targets::{TARGET_LINE, verdict, whole};
+use crate::targets::{TARGET_LINE, thousands, verdict};
 
 /// Target: the follower's memory as a multiple of its peers'.
 const MAX_FACTOR: f64 = 1.5;
@@ -29,9 +29,9 @@ impl Lag {
         format!(
             "With {} authorizations at {} a second, the follower was up to {} transactions behind. Its memory peaked at {} MB, \
              against {} MB: {factor:.2} times.\n{TARGET_LINE}{}.",
-            whole(self.records as f64),
-            whole(self.per_second),
-            whole(self.most_behind as f64),
+            thousands(self.records as f64),
+            thousands(self.per_second),
+            thousands(self.most_behind as f64),
             self.follower_bytes / 1_000_000,
             self.peer_bytes / 1_000_000,
             verdict(&format!("at most {MAX_FACTOR}"), factor <= MAX_FACTOR),

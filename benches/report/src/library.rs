@@ -4,18 +4,18 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 
-use crate::targets::whole;
+use crate::targets::thousands;
 
 /// The results of `sdk/python/tests/measure_library.py`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TrainingSets {
     /// Each kind of build, with its runs on a tenth of the images and on all.
-    pub builds: Vec<(String, [Built; 2])>,
+    pub builds: Vec<(String, [BuildRun; 2])>,
 }
 
 /// One run of `python -m precinto.library build`.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Built {
+pub struct BuildRun {
     /// Number of images in the set.
     pub images: usize,
     /// Duration of the command.
@@ -36,7 +36,7 @@ impl TrainingSets {
             let megabytes = all.peak_bytes as f64 / 1e6;
             let verdict =
                 if growth <= 12.0 && megabytes < 500.0 { "reached" } else { "**not reached**" };
-            let images = whole(all.images as f64);
+            let images = thousands(all.images as f64);
             let seconds = all.seconds;
             writeln!(table, "| {what} | {images} | {seconds:.1} | {megabytes:.0} | {growth:.1} times | {verdict} |")
                 .expect("writing to a string succeeds");

@@ -5,8 +5,8 @@ use std::fmt::Write;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    results::Done,
-    targets::{mark, whole},
+    results::RequestResults,
+    targets::{mark, thousands},
 };
 
 /// Target: the median commit takes at most this many milliseconds beyond its round trips.
@@ -29,11 +29,11 @@ pub struct LinkRun {
     /// Rate of each node's access link in each direction.
     pub mbit_per_second: u64,
     /// Single transactions submitted at the leader.
-    pub at_leader: Done,
+    pub at_leader: RequestResults,
     /// Single transactions submitted at a follower.
-    pub at_follower: Done,
+    pub at_follower: RequestResults,
     /// Batches submitted at all voters.
-    pub batches: Done,
+    pub batches: RequestResults,
     /// Duration of the import command. `None` if not all records were committed.
     pub import_s: Option<f64>,
     /// Time from the start of the import until both partners had all records. `None` after a
@@ -54,13 +54,14 @@ impl SlowLinks {
              | elections (in the import) |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
             self.queue_ms
         );
-        let latency = |done: &Done| format!("{:.0} / {:.0}", done.latency.p50, done.latency.p99);
+        let latency =
+            |done: &RequestResults| format!("{:.0} / {:.0}", done.latency.p50, done.latency.p99);
         let seconds =
             |time: Option<f64>| time.map_or_else(|| "**failed**".into(), |it| format!("{it:.1}"));
         for row in &self.rows {
             let loads = [&row.at_leader, &row.at_follower, &row.batches];
             let failed: u64 = loads.iter().flat_map(|done| done.failed.values()).sum();
-            let is_fast = |done: &Done, round_trips: u64| {
+            let is_fast = |done: &RequestResults, round_trips: u64| {
                 done.latency.p50 <= (round_trips * row.round_trip_ms) as f64 + MAX_OVERHEAD_MS
             };
             let target = mark(is_fast(&row.at_leader, 1) && is_fast(&row.at_follower, 2));
@@ -72,7 +73,7 @@ impl SlowLinks {
                 row.mbit_per_second,
                 latency(&row.at_leader),
                 latency(&row.at_follower),
-                whole(row.batches.per_second),
+                thousands(row.batches.per_second),
                 seconds(row.import_s),
                 seconds(row.delivered_s),
                 row.elections,

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    results::{Done, NodeCost},
-    targets::whole,
+    results::{NodeCost, RequestResults},
+    targets::thousands,
 };
 
 /// The results of `precinto-load members`.
@@ -37,7 +37,7 @@ pub struct Size {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Load {
     /// Rate and latency.
-    pub done: Done,
+    pub done: RequestResults,
     /// CPU time and traffic of each node, per transaction.
     pub nodes: Vec<(NodeCost, Traffic)>,
 }
@@ -63,11 +63,11 @@ impl Load {
     }
 
     fn speed(&self) -> String {
-        format!("{}/s, {} ms", whole(self.done.per_second), self.latency())
+        format!("{}/s, {} ms", thousands(self.done.per_second), self.latency())
     }
 
     fn cpu(&self) -> String {
-        let us = |leader| whole(self.largest(leader, |cost, _| cost.cpu_us));
+        let us = |leader| thousands(self.largest(leader, |cost, _| cost.cpu_us));
         format!("{} / {}", us(true), us(false))
     }
 
@@ -100,7 +100,7 @@ impl Members {
             self.row(&format!("leader: {traffic}"), |it| it.singles.traffic(true)),
             self.row(&format!("busiest follower: {traffic}"), |it| it.singles.traffic(false)),
             self.row("ledger on disk: GB per million (records measured)", |it| {
-                format!("{} ({})", disk(it), whole(it.records as f64))
+                format!("{} ({})", disk(it), thousands(it.records as f64))
             }),
         ]
         .concat()

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     results::Latency,
     tables::{Table, failed, percentiles},
-    targets::{mark, whole},
+    targets::{mark, thousands},
 };
 
 /// Scheduled load, as a multiple of the peak.
@@ -100,9 +100,9 @@ impl Overload {
         ]);
         for run in &self.rows {
             let short = if run.was_offered() { "" } else { "; **the generator fell behind**" };
-            let offered = whole(run.offered_per_second);
+            let offered = thousands(run.offered_per_second);
             let factor = run.offered_factor();
-            let committed = whole(run.committed_per_second);
+            let committed = thousands(run.committed_per_second);
             let percent = run.share() * 1e2;
             table.row([
                 run.batch.to_string(),

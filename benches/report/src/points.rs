@@ -3,17 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
-    results::{Arrival, At, Done, Keys, Kind, Latency, Machine, Mix, NetworkRun, Point, Workload},
+    results::{
+        Arrival, At, Keys, Kind, Latency, Machine, Mix, NetworkRun, Point, RequestResults, Workload,
+    },
     rounds::{Rounds, spread, total_rate, verdict_of},
     tables::{MISSING, Table, failed, ms, percentiles},
-    targets::whole,
+    targets::thousands,
 };
 
 /// Returns the name of a workload: its requests, and its clients or its schedule.
 pub(crate) fn name(workload: &Workload) -> String {
     let variant = if workload.keys == Keys::Zipf { ", Zipf" } else { "" };
     let load = match (workload.arrival, workload.batch) {
-        (Arrival::Open { per_second }, _) => format!("open, {} a second", whole(per_second)),
+        (Arrival::Open { per_second }, _) => format!("open, {} a second", thousands(per_second)),
         (Arrival::Closed, 1) => workload.clients.to_string(),
         (Arrival::Closed, batch) => format!("{} x {batch}", workload.clients),
     };
@@ -29,7 +31,7 @@ fn at(workload: &Workload) -> &'static str {
 }
 
 /// Returns the failed requests, to follow a rate; an empty string if there were none.
-fn failures<'a>(all: impl Iterator<Item = &'a Done>) -> String {
+fn failures<'a>(all: impl Iterator<Item = &'a RequestResults>) -> String {
     let mut sums: BTreeMap<String, u64> = BTreeMap::new();
     for (code, count) in all.flat_map(|done| &done.failed) {
         *sums.entry(code.clone()).or_default() += count;
@@ -38,15 +40,15 @@ fn failures<'a>(all: impl Iterator<Item = &'a Done>) -> String {
 }
 
 /// Returns the rate with the median and the 99th percentile, for a single cell.
-pub(crate) fn summary(done: &Done) -> String {
+pub(crate) fn summary(done: &RequestResults) -> String {
     let failures = failures(std::iter::once(done));
-    format!("{}/s{failures}, {} ms", whole(done.per_second), percentiles(done.latency))
+    format!("{}/s{failures}, {} ms", thousands(done.per_second), percentiles(done.latency))
 }
 
 /// Returns the median rate with its range, followed by the failed requests of all rounds.
 pub(crate) fn rates(rounds: &Rounds) -> String {
     let failures = failures(rounds.0.iter().flat_map(|point| &point.done));
-    spread(rounds.0.iter().map(total_rate), whole) + &failures
+    spread(rounds.0.iter().map(total_rate), thousands) + &failures
 }
 
 /// Returns the processor time of the busiest node for each operation, in microseconds.
@@ -61,12 +63,13 @@ pub(crate) fn latencies(rounds: &Rounds, of: fn(Latency) -> f64) -> String {
 }
 
 /// Returns the verdict on a workload of one kind, or an empty string if the workload has no target.
-fn target(workload: &Workload, rounds: &[&Done]) -> String {
+fn target(workload: &Workload, rounds: &[&RequestResults]) -> String {
     if workload.arrival != Arrival::Closed || workload.keys != Keys::Uniform {
         return String::new();
     }
     let Workload { mix, clients, batch, at, .. } = workload;
-    let (target, is_met): (_, fn(&Done) -> bool) = match (mix.kind(0), clients, batch, at) {
+    let (target, is_met): (_, fn(&RequestResults) -> bool) = match (mix.kind(0), clients, batch, at)
+    {
         (Kind::Certify, 1, 1, _) => {
             ("under 5 / 30 ms", |it| it.latency.p50 < 5.0 && it.latency.p99 < 30.0)
         }
@@ -95,7 +98,7 @@ fn table<'a>(workloads: impl Iterator<Item = &'a Rounds>) -> String {
     let mut table = Table::new(&heads);
     for rounds in workloads {
         let point = rounds.median();
-        let done: Vec<&Done> = rounds.0.iter().flat_map(|point| &point.done).collect();
+        let done: Vec<&RequestResults> = rounds.0.iter().flat_map(|point| &point.done).collect();
         table.row([
             name(&point.workload),
             at(&point.workload).to_owned(),
@@ -188,9 +191,15 @@ mod tests {
         }
     }
 
-    fn done(per_second: f64, p99: f64) -> Done {
+    fn done(per_second: f64, p99: f64) -> RequestResults {
         let latency = Latency { p50: 4.0, p99, ..Latency::default() };
-        Done { kind: Kind::Certify, done: 1, per_second, failed: BTreeMap::new(), latency }
+        RequestResults {
+            kind: Kind::Certify,
+            done: 1,
+            per_second,
+            failed: BTreeMap::new(),
+            latency,
+        }
     }
 
     #[test]
@@ -206,7 +215,8 @@ mod tests {
 
     #[test]
     fn a_failed_request_is_shown_and_misses_the_target() {
-        let done = Done { failed: [("overloaded".to_owned(), 7)].into(), ..done(4_000.0, 9.0) };
+        let done =
+            RequestResults { failed: [("overloaded".to_owned(), 7)].into(), ..done(4_000.0, 9.0) };
         assert_eq!(failures([&done, &done].into_iter()), " (**failed**: 14 overloaded)");
         assert_eq!(target(&certify(4, 100), &[&done]), "3,000 a second: **not reached**");
     }

@@ -242,7 +242,7 @@ pub struct Latency {
 
 /// The results of one kind of request.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Done {
+pub struct RequestResults {
     /// The kind.
     pub kind: Kind,
     /// Number of committed transactions or successful queries.
@@ -282,7 +282,7 @@ pub struct Point {
     /// Actual duration, including the wait for the last responses.
     pub seconds: f64,
     /// The results of each kind of request.
-    pub done: Vec<Done>,
+    pub done: Vec<RequestResults>,
     /// The resource use of each node.
     pub nodes: Vec<NodeCost>,
     /// The generator's own CPU time per finished operation, including signing.
@@ -293,7 +293,7 @@ pub struct Point {
 
 impl Point {
     /// Returns the results of one kind of request.
-    pub fn done(&self, kind: Kind) -> Option<&Done> {
+    pub fn done(&self, kind: Kind) -> Option<&RequestResults> {
         self.done.iter().find(|done| done.kind == kind)
     }
 }
@@ -346,7 +346,7 @@ pub struct Exchange {
 
 /// The propagation latency of suspensions, from the request to each node.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct News {
+pub struct Propagation {
     /// Number of suspensions.
     pub suspensions: usize,
     /// Nodes that were watched.
@@ -373,7 +373,7 @@ pub struct NetworkRun {
     /// Bulk import of control results that are not shared.
     pub records: Lists,
     /// Propagation latency.
-    pub news: News,
+    pub news: Propagation,
 }
 
 /// Bytes on a node's disk.
@@ -387,7 +387,7 @@ pub struct DiskUse {
 
 /// The first part of a [`GrowthRun`], which can be measured separately.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Filled {
+pub struct FillResult {
     /// Number of records.
     pub records: u64,
     /// Committed transactions per second during the fill.

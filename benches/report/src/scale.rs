@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     tables::Table,
-    targets::{verdict, whole},
+    targets::{thousands, verdict},
 };
 
 /// Target: the time for ten times the results, as a multiple.
@@ -61,16 +61,17 @@ pub struct Restart {
 impl Scale {
     /// Returns the results as a Markdown table.
     pub fn table(&self) -> String {
-        let [small, large] = self.runs.each_ref().map(|it| whole(it.results as f64));
+        let [small, large] = self.runs.each_ref().map(|it| thousands(it.results as f64));
         let mut table = Table::new(&["control results", &small, &large, "times", "target"]);
         let mut row =
             |what: &str, figure: fn(&ScaleRun) -> f64, limit: Option<f64>, is_time: bool| {
                 let [small, large] = self.runs.each_ref().map(figure);
-                let limit = limit.map(|it| verdict(&format!("under {}", whole(it)), large < it));
+                let limit =
+                    limit.map(|it| verdict(&format!("under {}", thousands(it)), large < it));
                 let growth = is_time.then(|| {
                     verdict(&format!("at most {MAX_GROWTH} times"), large <= MAX_GROWTH * small)
                 });
-                let shown = |it: f64| if it < 100.0 { format!("{it:.1}") } else { whole(it) };
+                let shown = |it: f64| if it < 100.0 { format!("{it:.1}") } else { thousands(it) };
                 let targets: Vec<_> = limit.into_iter().chain(growth).collect();
                 let times = format!("{:.1}", large / small);
                 table.row([what.to_owned(), shown(small), shown(large), times, targets.join("; ")]);

@@ -19,7 +19,7 @@ use crate::{
     results::{Exchange, Failover, GrowthRun, Latency, Machine, NetworkRun},
     scale::Scale,
     steps::{self, Step},
-    targets::{TARGET_LINE, verdict, whole},
+    targets::{TARGET_LINE, thousands, verdict},
 };
 
 /// Placeholder for a result that was not measured.
@@ -197,13 +197,13 @@ fn failover(run: &Failover) -> String {
 
 /// Returns the duration of `count` operations, and their rate.
 fn duration(count: usize, seconds: f64) -> String {
-    format!("{seconds:.1} s, {} a second", whole(count as f64 / seconds))
+    format!("{seconds:.1} s, {} a second", thousands(count as f64 / seconds))
 }
 
 /// Returns the verdict on the rate of `count` operations in `seconds`. `target` is a count and its
 /// seconds.
 fn rate_verdict(count: usize, seconds: f64, target: (f64, f64)) -> String {
-    let name = format!("the rate of {} in {} s", whole(target.0), target.1);
+    let name = format!("the rate of {} in {} s", thousands(target.0), target.1);
     verdict(&name, count as f64 / seconds >= target.0 / target.1)
 }
 
@@ -220,7 +220,7 @@ fn lists(run: &NetworkRun) -> String {
         ("control results", &run.records, (100_000.0, 120.0)),
     ] {
         table.row([
-            format!("{} {name}", whole(it.rows as f64)),
+            format!("{} {name}", thousands(it.rows as f64)),
             duration(it.rows, it.first_import_s),
             duration(it.rows, it.second_import_s),
             duration(it.rows, it.export_s),
@@ -232,7 +232,7 @@ fn lists(run: &NetworkRun) -> String {
 
 fn exchange(run: &Exchange) -> String {
     let Exchange { records, latency, filed_s, copied_s, caught_up_s } = *run;
-    let count = whole(records as f64);
+    let count = thousands(records as f64);
     let mut table = Table::new(&["what", "measured", "target"]);
     table.row([
         "one record, from its filing until three partners have verified copies".to_owned(),

@@ -30,7 +30,7 @@ pub(crate) fn verdict(target: &str, reached: bool) -> String {
 }
 
 /// Formats a number as an integer, with commas as thousands separators.
-pub fn whole(value: f64) -> String {
+pub fn thousands(value: f64) -> String {
     let digits = format!("{value:.0}");
     let mut text = String::new();
     for (index, digit) in digits.chars().enumerate() {
@@ -57,7 +57,7 @@ mod tests {
     #[test]
     fn thousands_are_set_off() {
         assert_eq!(
-            [0.0, 999.0, 1_000.0, 1_234_567.4].map(whole),
+            [0.0, 999.0, 1_000.0, 1_234_567.4].map(thousands),
             ["0", "999", "1,000", "1,234,567"]
         );
     }

@@ -9,7 +9,7 @@ use precinto_protocol::{
     aeo::{AeoType, CONTRACT, SupplyChainRole, benefit::BenefitQuery, query::FindQuery},
     cbor,
 };
-use precinto_steps::{MRA, Network, Node, PROBE, step, theme};
+use precinto_steps::{MRA, Network, Node, PROBE, bench_group, step};
 
 /// Certifications on the ledger.
 const RECORDS: u64 = 2_000;
@@ -43,7 +43,7 @@ fn contracts(criterion: &mut Criterion) {
         ("aeo: find an operator", "60 us", query(CONTRACT, "find", cbor::encode(&find))),
         ("aeo: is a benefit due", "80 us", query(CONTRACT, "benefit", cbor::encode(&benefit))),
     ];
-    let mut group = theme(criterion, "contracts");
+    let mut group = bench_group(criterion, "contracts");
     for (name, budget, query) in asked {
         queries.query(query.clone(), &state, at).expect(name);
         group.bench_function(step(name, budget), |b| {

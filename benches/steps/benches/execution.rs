@@ -3,7 +3,7 @@
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use precinto_core::StatePort;
 use precinto_execution::{Admission, KeyCache, Ledger, PreparedBlock};
-use precinto_steps::{BLOCK_TRANSACTIONS, MemoryView, Network, Node, step, theme};
+use precinto_steps::{BLOCK_TRANSACTIONS, MemoryView, Network, Node, bench_group, step};
 
 fn admission(criterion: &mut Criterion) {
     let mut network = Network::new();
@@ -11,7 +11,7 @@ fn admission(criterion: &mut Criterion) {
     let state = StatePort(node.ledger.view());
     let channel = network.origin().channel;
     let time_ms = network.time_ms();
-    let mut group = theme(criterion, "execution");
+    let mut group = bench_group(criterion, "execution");
     group.throughput(Throughput::Elements(BLOCK_TRANSACTIONS as u64));
     group.bench_function(step("admit 100 transactions", "7000 us"), |b| {
         b.iter_batched(
@@ -35,7 +35,7 @@ fn execution(criterion: &mut Criterion) {
     let (mut ledger, genesis) = ledger.expect("a sound genesis");
     let mut view = MemoryView::default();
     view.apply(genesis.writes);
-    let mut group = theme(criterion, "execution");
+    let mut group = bench_group(criterion, "execution");
     group.throughput(Throughput::Elements(BLOCK_TRANSACTIONS as u64));
     group.bench_function(step("execute a block of 100 certifications", "5000 us"), |b| {
         b.iter_batched(

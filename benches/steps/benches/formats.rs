@@ -9,7 +9,7 @@ use precinto_protocol::{
     hash::Hash,
     transaction::Transaction,
 };
-use precinto_steps::{BLOCK_TRANSACTIONS, Network, step, theme};
+use precinto_steps::{BLOCK_TRANSACTIONS, Network, bench_group, step};
 
 fn formats(criterion: &mut Criterion) {
     let mut network = Network::new();
@@ -18,7 +18,7 @@ fn formats(criterion: &mut Criterion) {
     let items: Vec<_> = (0..BLOCK_TRANSACTIONS).map(|_| network.certify()).collect();
     let block = network.block_of(items.clone());
     let bytes = block.encode();
-    let mut group = theme(criterion, "formats");
+    let mut group = bench_group(criterion, "formats");
     group.bench_function(step("decode a transaction, canonical", "4 us"), |b| {
         b.iter(|| Transaction::decode(black_box(&item)));
     });
@@ -62,7 +62,7 @@ fn records(criterion: &mut Criterion) {
     };
     let record = read(&document);
     let secret = Secret::new([7; 32]);
-    let mut group = theme(criterion, "records");
+    let mut group = bench_group(criterion, "records");
     group.bench_function(step("read a control result of 60 fields", "40 us"), |b| {
         b.iter(|| read(black_box(&document)));
     });

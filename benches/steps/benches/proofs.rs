@@ -17,7 +17,7 @@ use precinto_protocol::{
     state::{Entry, StateKey, Trie},
     transaction::TransactionId,
 };
-use precinto_steps::{Network, Node, step, theme};
+use precinto_steps::{Network, Node, bench_group, step};
 
 /// Certifications on the ledger.
 const RECORDS: u64 = 100_000;
@@ -50,7 +50,7 @@ fn proofs(criterion: &mut Criterion) {
         outcomes.map(|it| Question::Transaction(TransactionId(it.id))).collect();
     transactions.sort_unstable();
     let trust = Trust::in_genesis(&network.genesis);
-    let mut group = theme(criterion, "proofs");
+    let mut group = bench_group(criterion, "proofs");
     for (what, budget, questions) in [
         ("an operator", "100 us", vec![Question::Records(key)]),
         ("a transaction", "250 us", transactions),
@@ -86,7 +86,7 @@ const ENTRY: [u8; 200] = [7; 200];
 
 /// Measures how proofs grow with the ledger. The ledgers are synthetic, and hold only hashes.
 fn sizes(criterion: &mut Criterion) {
-    let mut group = theme(criterion, "proofs");
+    let mut group = bench_group(criterion, "proofs");
     for (records, name) in LEDGERS {
         let (bundle, trust) = one_of(records);
         let name = format!("verify one authorization of {name}, {} bytes", bundle.len());

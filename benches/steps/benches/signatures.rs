@@ -5,7 +5,7 @@ use std::hint::black_box;
 use criterion::{Criterion, criterion_group, criterion_main};
 use precinto_execution::{KeyCache, precheck};
 use precinto_protocol::keys::{PublicKey, SigningKey};
-use precinto_steps::{Network, step, theme};
+use precinto_steps::{Network, bench_group, step};
 
 /// A message of the size of a typical signed statement.
 const MESSAGE: [u8; 360] = [7; 360];
@@ -18,7 +18,7 @@ fn signatures(criterion: &mut Criterion) {
     let keys = KeyCache::new();
     let id = key.key_id();
     keys.resolve(&id, &bytes);
-    let mut group = theme(criterion, "signatures");
+    let mut group = bench_group(criterion, "signatures");
     group.bench_function(step("verify, strict", "60 us"), |b| {
         b.iter(|| public.verify(black_box(&MESSAGE), &signature));
     });

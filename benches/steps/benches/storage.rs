@@ -3,7 +3,7 @@
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use precinto_core::apply::prepare;
 use precinto_execution::precheck;
-use precinto_steps::{BLOCK_TRANSACTIONS, Network, Node, committed, step, theme};
+use precinto_steps::{BLOCK_TRANSACTIONS, Network, Node, bench_group, committed, step};
 use precinto_storage::{LogBatch, LogEntry, snapshot};
 
 /// Certifications on the ledger that a snapshot is made of.
@@ -13,7 +13,7 @@ fn blocks(criterion: &mut Criterion) {
     let mut network = Network::new();
     let mut node = Node::new(&network);
     let keys = network.tools.keys.clone();
-    let mut group = theme(criterion, "storage");
+    let mut group = bench_group(criterion, "storage");
     group.throughput(Throughput::Elements(BLOCK_TRANSACTIONS as u64));
     group.bench_function(step("execute and commit a block of 100", "8000 us"), |b| {
         b.iter_batched(
@@ -34,7 +34,7 @@ fn raft_log(criterion: &mut Criterion) {
     let mut network = Network::new();
     let node = Node::new(&network);
     let payload = network.block(BLOCK_TRANSACTIONS).encode();
-    let mut group = theme(criterion, "storage");
+    let mut group = bench_group(criterion, "storage");
     group.throughput(Throughput::Bytes(payload.len() as u64));
     for (name, budget, sync) in [
         ("write a raft entry of 100, synced", "1100 us", true),
@@ -64,7 +64,7 @@ fn snapshots(criterion: &mut Criterion) {
         });
         built.map(|_| bytes).expect("a snapshot")
     };
-    let mut group = theme(criterion, "storage");
+    let mut group = bench_group(criterion, "storage");
     group.throughput(Throughput::Bytes(build()));
     group.bench_function(step("snapshot of 10,000 records", "50 ms"), |b| b.iter(build));
     group.finish();

@@ -9,7 +9,7 @@ use precinto_protocol::{
     receipt::{Evidence, Receipt},
     state::{Entry, StateKey, Trie},
 };
-use precinto_steps::{step, theme};
+use precinto_steps::{bench_group, step};
 
 /// Number of keys that one update changes, which corresponds to 200 certifications.
 const CHANGED: u64 = 1_000;
@@ -24,7 +24,7 @@ fn key(number: u64) -> StateKey {
 }
 
 fn tree(criterion: &mut Criterion) {
-    let mut group = theme(criterion, "state tree");
+    let mut group = bench_group(criterion, "state tree");
     group.throughput(Throughput::Elements(CHANGED));
     for (keys, name) in
         [(100_000, "change 1,000 of 10^5 keys"), (1_000_000, "change 1,000 of 10^6 keys")]
@@ -54,7 +54,7 @@ fn tree(criterion: &mut Criterion) {
 }
 
 fn log(criterion: &mut Criterion) {
-    let mut group = theme(criterion, "log");
+    let mut group = bench_group(criterion, "log");
     let leaf = [7; 400];
     let mut frontier = Frontier::new();
     group.bench_function(step("append a leaf of 400 bytes", "0.5 us"), |b| {

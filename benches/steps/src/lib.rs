@@ -29,7 +29,7 @@ const SAMPLES: usize = 20;
 const MEASURED: Duration = Duration::from_secs(1);
 
 /// Returns a criterion group with short measurement times.
-pub fn theme<'c>(criterion: &'c mut Criterion, name: &str) -> BenchmarkGroup<'c, WallTime> {
+pub fn bench_group<'c>(criterion: &'c mut Criterion, name: &str) -> BenchmarkGroup<'c, WallTime> {
     let mut group = criterion.benchmark_group(name);
     group.sample_size(SAMPLES).measurement_time(MEASURED).warm_up_time(MEASURED / 2);
     group

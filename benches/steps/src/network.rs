@@ -52,7 +52,7 @@ pub struct Network {
     /// The contract runtime and key cache for execution.
     pub tools: Tools,
     key: SigningKey,
-    made: u64,
+    generated: u64,
     tip: Tip,
     _modules: TempDir,
 }
@@ -81,14 +81,14 @@ impl Network {
         let engine = Arc::new(Engine::new().expect("an engine"));
         let cache = ModuleCache::open(engine, modules.path()).expect("a cache of modules");
         let tools = Tools {
-            runtime: Arc::new(Runtime::new(cache, Box::new(Built))),
+            runtime: Arc::new(Runtime::new(cache, Box::new(BuiltContracts))),
             keys: Arc::new(KeyCache::new()),
             build: precinto_execution::one_by_one,
         };
         let key = SigningKey::from_seed(&[1; 32]);
         let genesis = genesis(&key, contracts.to_vec());
         let tip = Tip { index: 0, content: Hash::ZERO, time_ms: CREATED_MS };
-        Network { genesis, tools, key, made: 0, tip, _modules: modules }
+        Network { genesis, tools, key, generated: 0, tip, _modules: modules }
     }
 
     /// The node's key, which signs transactions and blocks.
@@ -112,8 +112,8 @@ impl Network {
     }
 
     /// Returns the number of certifications generated so far.
-    pub fn made(&self) -> u64 {
-        self.made
+    pub fn generated(&self) -> u64 {
+        self.generated
     }
 
     /// The lookup tag of the operator that certification `number` is about.
@@ -123,8 +123,8 @@ impl Network {
 
     /// A signed and encoded certification of an operator that nobody certified before.
     pub fn certify(&mut self) -> Vec<u8> {
-        let number = self.made;
-        self.made += 1;
+        let number = self.generated;
+        self.generated += 1;
         let today = Date::of_ms(CREATED_MS);
         let args = Certify {
             operator: Network::operator(number),
@@ -180,9 +180,9 @@ impl Network {
 }
 
 /// Loads contract modules from the build directory.
-struct Built;
+struct BuiltContracts;
 
-impl CodeSource for Built {
+impl CodeSource for BuiltContracts {
     fn code(&self, hash: &Hash) -> Result<Option<Vec<u8>>, String> {
         let modules = CONTRACTS.map(|(name, _)| module(name));
         Ok(modules.into_iter().find(|module| sha256(&[module]) == *hash))

@@ -52,7 +52,7 @@ impl Node {
     /// If storage fails.
     pub fn with_records(network: &mut Network, records: u64) -> Node {
         let mut node = Node::new(network);
-        while network.made() < records {
+        while network.generated() < records {
             let block = network.block(10 * BLOCK_TRANSACTIONS);
             node.apply(network, &block);
         }

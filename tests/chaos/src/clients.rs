@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_checkers::linear::RegisterCall;
 use precinto_client::{
     Client, Consistency, NewCall,
@@ -22,14 +22,14 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-use crate::{dice::Dice, told::Book};
+use crate::{history::History, rng::Rng};
 
 /// Number of registers in a round. It is small, so that clients contend for each register.
 const KEYS: usize = 8;
 
 /// Maximum number of writes to a register. The contract lets an authorization change 128 times,
 /// which bounds the cost of reading its history.
-const MOST_WRITES: u64 = 120;
+const MAX_WRITES: u64 = 120;
 
 /// Number of clients that try to certify the same operator.
 const RIVALS: u64 = 4;
@@ -39,7 +39,7 @@ const CLIENTS: usize = 6;
 
 /// Time after which a client tries another node. Nodes wait one second less for a commit, so that
 /// the client gets a status instead of a timeout.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// Time for which a client retries one transaction. After that, the transaction's status is
@@ -53,25 +53,25 @@ const SETTLED_WITHIN: Duration = precinto_cluster_tests::PATIENCE;
 const PAUSE: Duration = Duration::from_millis(30);
 
 /// Longest pause between two operations of a client. It keeps the network busy but not saturated.
-const THINKING_MS: u64 = 60;
+const MAX_THINK_TIME_MS: u64 = 60;
 
 /// Pause between two local reads.
-const LOOK_EVERY: Duration = Duration::from_millis(25);
+const LOCAL_READ_EVERY: Duration = Duration::from_millis(25);
 
 /// The connections, signing key and history that clients use in all rounds.
 #[derive(Clone)]
-pub struct Desk {
+pub struct ClientContext {
     /// The nodes, by their numbers.
     pub nodes: BTreeMap<u64, Client>,
     /// The signer of all transactions.
     pub author: Arc<Author>,
     /// The responses that clients received in all rounds.
-    pub book: Arc<Book>,
+    pub history: Arc<History>,
 }
 
 /// The state that the clients of one round share.
-pub struct Office {
-    desk: Desk,
+pub struct Workload {
+    context: ClientContext,
     round: u64,
     registers: Vec<Register>,
     claims: AtomicU64,
@@ -106,78 +106,78 @@ enum Purpose {
 /// The tasks of the running clients.
 pub struct Clients(Vec<JoinHandle<()>>);
 
-impl Office {
+impl Workload {
     /// Certifies the operators that serve as the round's registers. The nodes must be healthy.
-    pub async fn open(desk: Desk, round: u64, dice: &mut Dice) -> Arc<Office> {
+    pub async fn open(context: ClientContext, round: u64, rng: &mut Rng) -> Arc<Workload> {
         let register = |key| Register {
-            operator: desk.author.operator(&format!("R{round}N{key}")),
+            operator: context.author.operator(&format!("R{round}N{key}")),
             writes: AtomicU64::new(0),
         };
-        let office = Office {
+        let workload = Workload {
             registers: (0..KEYS).map(register).collect(),
-            desk,
+            context,
             round,
             claims: AtomicU64::new(0),
             claimed: Mutex::default(),
             stop: AtomicBool::new(false),
             open: Mutex::default(),
         };
-        for Register { operator, .. } in &office.registers {
-            let transaction = office.sign(office.desk.author.certification(operator));
-            let status = office.submit(&transaction, dice, SETTLED_WITHIN).await;
+        for Register { operator, .. } in &workload.registers {
+            let transaction = workload.sign(workload.context.author.certification(operator));
+            let status = workload.submit(&transaction, rng, SETTLED_WITHIN).await;
             assert_eq!(status, Some(Status::Committed), "{}", operator.identifier);
         }
-        Arc::new(office)
+        Arc::new(workload)
     }
 
     fn sign(&self, call: NewCall) -> Transaction {
-        self.desk.author.signer.sign(call)
+        self.context.author.signer.sign(call)
     }
 
     /// Starts the clients.
-    pub fn send_clients(self: &Arc<Self>, dice: &mut Dice) -> Clients {
+    pub fn start_clients(self: &Arc<Self>, rng: &mut Rng) -> Clients {
         self.stop.store(false, Ordering::Relaxed);
-        let work = |_| tokio::spawn(self.clone().work(dice.fork()));
+        let work = |_| tokio::spawn(self.clone().work(rng.fork()));
         let mut clients: Vec<_> = (0..CLIENTS).map(work).collect();
-        clients.push(tokio::spawn(self.clone().look()));
+        clients.push(tokio::spawn(self.clone().read_locally()));
         Clients(clients)
     }
 
-    async fn work(self: Arc<Self>, mut dice: Dice) {
+    async fn work(self: Arc<Self>, mut rng: Rng) {
         while !self.stop.load(Ordering::Relaxed) {
-            match dice.within(0..=99) {
-                0..55 => self.write(&mut dice).await,
-                55..95 => self.read(&mut dice).await,
-                _ => self.claim(&mut dice).await,
+            match rng.within(0..=99) {
+                0..55 => self.write(&mut rng).await,
+                55..95 => self.read(&mut rng).await,
+                _ => self.claim(&mut rng).await,
             }
-            sleep(dice.millis(0..=THINKING_MS)).await;
+            sleep(rng.millis(0..=MAX_THINK_TIME_MS)).await;
         }
     }
 
     /// Writes a new, unique value to a random register.
-    async fn write(&self, dice: &mut Dice) {
-        let key = any_key(dice);
+    async fn write(&self, rng: &mut Rng) {
+        let key = any_key(rng);
         let Register { operator, writes } = &self.registers[key];
         let number = writes.fetch_add(1, Ordering::Relaxed) + 1;
-        if number <= MOST_WRITES {
-            let call = self.desk.author.amendment(operator, record(number));
-            self.put(call, Purpose::Set(key, number), dice).await;
+        if number <= MAX_WRITES {
+            let call = self.context.author.amendment(operator, record(number));
+            self.put(call, Purpose::Set(key, number), rng).await;
         }
     }
 
     /// Certifies an operator in competition with other clients. Exactly one client must succeed.
-    async fn claim(&self, dice: &mut Dice) {
+    async fn claim(&self, rng: &mut Rng) {
         let claim = self.claims.fetch_add(1, Ordering::Relaxed) / RIVALS;
-        let operator = self.desk.author.operator(&format!("C{}N{claim}", self.round));
-        self.put(self.desk.author.certification(&operator), Purpose::Claim(claim), dice).await;
+        let operator = self.context.author.operator(&format!("C{}N{claim}", self.round));
+        self.put(self.context.author.certification(&operator), Purpose::Claim(claim), rng).await;
     }
 
-    async fn put(&self, call: NewCall, purpose: Purpose, dice: &mut Dice) {
+    async fn put(&self, call: NewCall, purpose: Purpose, rng: &mut Rng) {
         let transaction = self.sign(call);
-        let write = Write { transaction, purpose, invoked: self.desk.book.now() };
-        match self.submit(&write.transaction, dice, PATIENCE).await {
+        let write = Write { transaction, purpose, invoked: self.context.history.now() };
+        match self.submit(&write.transaction, rng, PATIENCE).await {
             Some(status) => self.close(&write, status),
-            None => held(&self.open).push(write),
+            None => self.open.lock().push(write),
         }
     }
 
@@ -187,9 +187,13 @@ impl Office {
             Purpose::Set(key, number) => {
                 let id = write.transaction.id();
                 assert_eq!(status, Status::Committed, "nothing speaks against {id}");
-                self.desk.book.done(key, write.invoked, RegisterCall::Write(Some(number)));
+                self.context.history.record_operation(
+                    key,
+                    write.invoked,
+                    RegisterCall::Write(Some(number)),
+                );
             }
-            Purpose::Claim(claim) => held(&self.claimed).entry(claim).or_default().push(status),
+            Purpose::Claim(claim) => self.claimed.lock().entry(claim).or_default().push(status),
         }
     }
 
@@ -198,18 +202,18 @@ impl Office {
     async fn submit(
         &self,
         transaction: &Transaction,
-        dice: &mut Dice,
+        rng: &mut Rng,
         within: Duration,
     ) -> Option<Status> {
         let deadline = Instant::now() + within;
         while Instant::now() < deadline {
-            let (node, client) = self.any_node(dice);
-            let question = self.desk.book.ask(node);
+            let (node, client) = self.any_node(rng);
+            let request = self.context.history.begin_request(node);
             let answer =
-                timeout(ANSWER_WITHIN, client.submit(transaction, Some(COMMIT_WITHIN))).await;
+                timeout(RESPONSE_TIMEOUT, client.submit(transaction, Some(COMMIT_WITHIN))).await;
             match answer {
                 Ok(Ok(answer)) => {
-                    self.desk.book.status(question, &answer);
+                    self.context.history.status(request, &answer);
                     if answer.status.is_final() {
                         return Some(answer.status);
                     }
@@ -225,49 +229,53 @@ impl Office {
     }
 
     /// Runs a linearizable read of a random register.
-    async fn read(&self, dice: &mut Dice) {
-        let key = any_key(dice);
-        let invoked = self.desk.book.now();
-        let (node, _) = self.any_node(dice);
-        let Some(answer) = self.ask(node, key, Consistency::Linearizable).await else { return };
-        self.desk.book.done(key, invoked, RegisterCall::Read(number(&answer)));
+    async fn read(&self, rng: &mut Rng) {
+        let key = any_key(rng);
+        let invoked = self.context.history.now();
+        let (node, _) = self.any_node(rng);
+        let Some(answer) = self.query(node, key, Consistency::Linearizable).await else { return };
+        self.context.history.record_operation(key, invoked, RegisterCall::Read(number(&answer)));
     }
 
     /// Runs a linearizable read of every register, retrying until each read succeeds.
-    pub async fn read_all(&self, dice: &mut Dice) {
+    pub async fn read_all(&self, rng: &mut Rng) {
         let deadline = Instant::now() + SETTLED_WITHIN;
         for key in 0..KEYS {
-            let invoked = self.desk.book.now();
-            let (node, _) = self.any_node(dice);
+            let invoked = self.context.history.now();
+            let (node, _) = self.any_node(rng);
             let answer = loop {
-                match self.ask(node, key, Consistency::Linearizable).await {
+                match self.query(node, key, Consistency::Linearizable).await {
                     Some(answer) => break answer,
                     None => assert!(Instant::now() < deadline, "node {node} cannot read afresh"),
                 }
                 sleep(PAUSE).await;
             };
-            self.desk.book.done(key, invoked, RegisterCall::Read(number(&answer)));
+            self.context.history.record_operation(
+                key,
+                invoked,
+                RegisterCall::Read(number(&answer)),
+            );
         }
     }
 
     /// Runs local reads, which may be stale, on each node in turn.
-    async fn look(self: Arc<Self>) {
+    async fn read_locally(self: Arc<Self>) {
         while !self.stop.load(Ordering::Relaxed) {
-            for &node in self.desk.nodes.keys() {
-                let question = self.desk.book.ask(node);
-                if let Some(answer) = self.ask(node, 0, Consistency::Local).await {
-                    self.desk.book.local_read(question, answer.as_of.state.height);
+            for &node in self.context.nodes.keys() {
+                let request = self.context.history.begin_request(node);
+                if let Some(answer) = self.query(node, 0, Consistency::Local).await {
+                    self.context.history.local_read(request, answer.as_of.state.height);
                 }
-                sleep(LOOK_EVERY).await;
+                sleep(LOCAL_READ_EVERY).await;
             }
         }
     }
 
-    async fn ask(&self, node: u64, key: usize, consistency: Consistency) -> Option<NumberAnswer> {
-        let member = &self.desk.author.member;
+    async fn query(&self, node: u64, key: usize, consistency: Consistency) -> Option<NumberAnswer> {
+        let member = &self.context.author.member;
         let number = self.registers[key].operator.number();
-        let asked = self.desk.nodes[&node].aeo_number(member, &number, consistency);
-        match timeout(ANSWER_WITHIN, asked).await.ok()? {
+        let query = self.context.nodes[&node].aeo_number(member, &number, consistency);
+        match timeout(RESPONSE_TIMEOUT, query).await.ok()? {
             Ok(answer) => Some(answer),
             Err(error) => {
                 // A restarted node may not have executed the certification yet.
@@ -279,39 +287,35 @@ impl Office {
         }
     }
 
-    fn any_node(&self, dice: &mut Dice) -> (u64, &Client) {
-        let nodes: Vec<u64> = self.desk.nodes.keys().copied().collect();
-        let node = dice.pick(&nodes);
-        (node, &self.desk.nodes[&node])
+    fn any_node(&self, rng: &mut Rng) -> (u64, &Client) {
+        let nodes: Vec<u64> = self.context.nodes.keys().copied().collect();
+        let node = rng.pick(&nodes);
+        (node, &self.context.nodes[&node])
     }
 
     /// Stops the clients, and waits for the final status of every open transaction.
-    pub async fn settle(&self, clients: Clients, dice: &mut Dice) {
+    pub async fn settle(&self, clients: Clients, rng: &mut Rng) {
         self.stop.store(true, Ordering::Relaxed);
         for client in clients.0 {
             client.await.expect("a client failed; its panic is above");
         }
-        let open = std::mem::take(&mut *held(&self.open));
+        let open = std::mem::take(&mut *self.open.lock());
         for write in open {
-            let status = self.submit(&write.transaction, dice, SETTLED_WITHIN).await;
+            let status = self.submit(&write.transaction, rng, SETTLED_WITHIN).await;
             let status = status.unwrap_or_else(|| {
                 panic!("{} has no final status {SETTLED_WITHIN:?} on", write.transaction.id())
             });
             self.close(&write, status);
         }
-        for (claim, all) in &*held(&self.claimed) {
+        for (claim, all) in &*self.claimed.lock() {
             let granted = all.iter().filter(|status| **status == Status::Committed).count();
             assert_eq!(granted, 1, "claim {claim}: one of {all:?}");
         }
     }
 }
 
-fn any_key(dice: &mut Dice) -> usize {
-    dice.within(0..=KEYS as u64 - 1) as usize
-}
-
-fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
+fn any_key(rng: &mut Rng) -> usize {
+    rng.within(0..=KEYS as u64 - 1) as usize
 }
 
 /// Encodes a register's value as the hash of a private record, which an authorization's terms can

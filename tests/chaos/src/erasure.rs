@@ -14,8 +14,8 @@ use tokio::{
 };
 
 use crate::{
-    dice::Dice,
-    pool::{self, ANSWER_WITHIN, COMMIT_WITHIN, OWNER, PARTNERS, PAUSE, TYPE},
+    pool::{self, COMMIT_WITHIN, OWNER, PARTNERS, PAUSE, RESPONSE_TIMEOUT, TYPE},
+    rng::Rng,
 };
 
 /// Number of findings erased in each round, and also the number of bits flipped.
@@ -66,7 +66,7 @@ impl Erasures {
                 loop {
                     let withdrawal =
                         chief.withdraw_record(TYPE, &id, "rights", Some(COMMIT_WITHIN));
-                    match timeout(ANSWER_WITHIN, withdrawal).await {
+                    match timeout(RESPONSE_TIMEOUT, withdrawal).await {
                         Ok(Ok(it))
                             if it
                                 .transaction
@@ -108,7 +108,7 @@ impl Erasures {
 
 /// Flips bits in the database of a stopped node's vault, one at a time. `fsck` must report each
 /// flip that makes a record unreadable.
-pub(crate) fn flip_bits(network: &Network, node: u64, dice: &mut Dice) {
+pub(crate) fn flip_bits(network: &Network, node: u64, rng: &mut Rng) {
     let directory = network.node(node).directory();
     let holds_data =
         |name: &str| name.ends_with(".log") || name.ends_with(".sst") || name.contains("MANIFEST");
@@ -117,8 +117,8 @@ pub(crate) fn flip_bits(network: &Network, node: u64, dice: &mut Dice) {
     let held = || count_rows(directory);
     let before = held().expect("the vault is whole");
     for _ in 0..COUNT {
-        let file = &files[dice.within(0..=files.len() as u64 - 1) as usize];
-        let bit = dice.within(0..=u32::MAX.into()) as usize;
+        let file = &files[rng.within(0..=files.len() as u64 - 1) as usize];
+        let bit = rng.within(0..=u32::MAX.into()) as usize;
         flip_bit(file, bit);
         let fsck = network.program().command(["--json", "fsck"]).arg(directory).output();
         let report: Value =

@@ -7,7 +7,7 @@ use precinto_client::{Client, types::BlockDetail};
 use precinto_cluster_tests::{Network, audit};
 use precinto_protocol::transaction::TransactionId;
 
-use crate::told;
+use crate::history;
 
 /// All transactions that were executed up to `height`.
 #[derive(Default)]
@@ -19,7 +19,7 @@ pub(crate) struct Ledger {
 impl Ledger {
     /// Waits until all nodes have the same height, reads their new blocks, and asserts that the
     /// blocks are equal. A node that installed a snapshot may lack some blocks.
-    pub(crate) async fn read_on(&mut self, network: &Network) {
+    pub(crate) async fn read_new_blocks(&mut self, network: &Network) {
         let ids = network.ids();
         let height = audit::assert_agreement(network, &ids).await;
         let mut known: BTreeMap<u64, BlockDetail> = BTreeMap::new();
@@ -63,7 +63,7 @@ async fn blocks(client: &Client, from: u64, to: u64) -> Vec<BlockDetail> {
 fn executions(block: &BlockDetail) -> impl Iterator<Item = (TransactionId, Execution)> {
     let height = block.block.height;
     block.transactions.iter().map(move |item| {
-        let rejected = told::rejected(item.status, item.code.as_deref());
+        let rejected = history::rejected(item.status, item.code.as_deref());
         (item.id, Execution { height, index: Some(item.index), rejected })
     })
 }

@@ -4,12 +4,12 @@
 //! # Mental model
 //! A [`Trial`] is one network of three voters and a learner. Each node is a process in its own
 //! network namespace, and each voter has its own disk. A round generates [`faults`] from the seed
-//! and injects them ([`site`]), while [`clients`] write, read and record their responses
-//! ([`told`]). Then all faults are removed, and the network must recover: all nodes become ready,
-//! clients are served, and every transaction gets a final status. The ledger must be the same on
-//! all nodes and agree with the recorded responses, each register's history must be linearizable,
-//! and the stopped nodes' storage must be intact. The nodes then restart for the next round.
-//! [`slow`] is a fixed scenario without random faults: a bulk import over slow links.
+//! and injects them ([`testbed`]), while [`clients`] write, read and record their responses
+//! ([`history`]). Then all faults are removed, and the network must recover: all nodes become
+//! ready, clients are served, and every transaction gets a final status. The ledger must be the
+//! same on all nodes and agree with the recorded responses, each register's history must be
+//! linearizable, and the stopped nodes' storage must be intact. The nodes then restart for the next
+//! round. [`slow`] is a fixed scenario without random faults: a bulk import over slow links.
 //!
 //! # Invariants
 //! * The seed and the machine's capabilities determine the faults, their timing and each client's
@@ -25,22 +25,22 @@
 #![deny(unsafe_code)]
 
 pub mod clients;
-pub mod dice;
 mod erasure;
 pub mod faults;
-pub mod inside;
+pub mod history;
 mod ledger;
 pub mod links;
+pub mod namespaces;
 mod pool;
-pub mod site;
+pub mod rng;
 pub mod slow;
-pub mod told;
+pub mod testbed;
 mod trial;
 
 pub use trial::Trial;
 
 /// Prints a progress line.
 #[expect(clippy::print_stdout, reason = "a program that is watched")]
-pub fn say(line: impl std::fmt::Display) {
+pub fn print_progress(line: impl std::fmt::Display) {
     println!("chaos: {line}");
 }

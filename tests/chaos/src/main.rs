@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::Parser;
-use precinto_chaos::{Trial, inside, say, site::Means, slow};
+use precinto_chaos::{Trial, namespaces, print_progress, slow, testbed::Capabilities};
 use precinto_cluster_tests::Program;
 
 /// Maximum number of rounds on one network. More rounds would fill the small disks, and reproducing
@@ -42,15 +42,15 @@ fn main() -> ExitCode {
     if let Some(binary) = &options.binary
         && let Err(error) = Program::choose(binary)
     {
-        say(format_args!("cannot use {}: {error}", binary.display()));
+        print_progress(format_args!("cannot use {}: {error}", binary.display()));
         return ExitCode::FAILURE;
     }
     let runtime = tokio::runtime::Runtime::new().expect("threads can be started");
     let _in_runtime = runtime.enter();
-    let (means, reason) = match inside::enter() {
+    let (capabilities, reason) = match namespaces::enter() {
         Ok(found) => found,
         Err(error) => {
-            say(format_args!("cannot start itself in namespaces: {error}"));
+            print_progress(format_args!("cannot start itself in namespaces: {error}"));
             return ExitCode::FAILURE;
         }
     };
@@ -59,13 +59,13 @@ fn main() -> ExitCode {
         precinto_cluster_tests::skip(test, &format!("namespaces are not allowed ({reason})"));
     }
     if options.slow_link {
-        if let Some(links) = &means.links {
+        if let Some(links) = &capabilities.links {
             runtime.block_on(slow::check(links));
         }
         return ExitCode::SUCCESS;
     }
     let seed = *options.seed.get_or_insert_with(clock_seed);
-    runtime.block_on(run(&options, seed, &means));
+    runtime.block_on(run(&options, seed, &capabilities));
     ExitCode::SUCCESS
 }
 
@@ -73,12 +73,12 @@ fn clock_seed() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }
 
-async fn run(options: &Options, seed: u64, means: &Means) {
+async fn run(options: &Options, seed: u64, capabilities: &Capabilities) {
     let length = Duration::from_secs(options.seconds);
     let mut left = options.rounds;
     for seed in seed.. {
         let rounds = left.min(ROUNDS_PER_NETWORK);
-        let mut trial = Trial::begin(seed, means.clone(), length).await;
+        let mut trial = Trial::begin(seed, capabilities.clone(), length).await;
         for _ in 0..rounds {
             trial.round().await;
         }
@@ -87,5 +87,5 @@ async fn run(options: &Options, seed: u64, means: &Means) {
             break;
         }
     }
-    say(format_args!("{} rounds from seed {seed} on: everything held", options.rounds));
+    print_progress(format_args!("{} rounds from seed {seed} on: everything held", options.rounds));
 }

@@ -29,10 +29,10 @@ const FINDING: &str =
 /// The node at which the findings are filed.
 pub(crate) const OWNER: u64 = 1;
 pub(crate) const PARTNERS: [u64; 2] = [2, 4];
-const STRANGER: u64 = 3;
+const NON_PARTNER: u64 = 3;
 
 /// Time limit for a node's response.
-pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// Pause between findings, and before a retry.
@@ -87,7 +87,7 @@ impl Pool {
         let all = RecordFilter::default();
         let all = (&all, &Default::default());
         let found =
-            network.client(STRANGER).find_records_with(TYPE, all, None, None, Some(1)).await;
+            network.client(NON_PARTNER).find_records_with(TYPE, all, None, None, Some(1)).await;
         assert!(found.expect("all nodes are well").records.is_empty(), "a stranger has a finding");
         filed
     }
@@ -104,7 +104,7 @@ pub(crate) fn finding(reference: &str) -> Box<RawValue> {
 pub(crate) async fn file(client: &Client, document: &RawValue) -> bool {
     let documents = [document.to_owned()];
     let filing = client.file_records(TYPE, &documents, BatchMode::Strict, Some(COMMIT_WITHIN));
-    let Ok(Ok(mut answer)) = timeout(ANSWER_WITHIN, filing).await else { return false };
+    let Ok(Ok(mut answer)) = timeout(RESPONSE_TIMEOUT, filing).await else { return false };
     match answer.results.pop() {
         Some(Filing { outcome, transaction, .. }) => {
             outcome == "unchanged" || transaction.is_some_and(|it| it.status == Status::Committed)

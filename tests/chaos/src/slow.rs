@@ -10,9 +10,9 @@ use tokio::{
 };
 
 use crate::{
-    links::{self, Fate, Links, Rule, SlowLink},
+    links::{self, Effect, Links, Rule, SlowLink},
     pool::{PAUSE, TYPE},
-    say,
+    print_progress,
 };
 
 /// Number of records in the import.
@@ -61,7 +61,7 @@ pub async fn check(links: &Links) {
     assert_eq!(elections, 0, "elections during the import ({link})");
     let committed = committed.unwrap_or_else(|output| panic!("the import failed: {output}"));
     let delivered = delivered.expect("both partners receive all records");
-    say(format_args!(
+    print_progress(format_args!(
         "{link}: {RECORDS} records committed in {committed:.1?} and delivered in {delivered:.1?}, \
          without an election"
     ));
@@ -73,7 +73,11 @@ pub async fn network(links: &Links, link: SlowLink) -> Network {
     for id in VOTERS {
         network.run_within(id, links.command(id));
     }
-    links.set(vec![Rule { from: VOTERS.to_vec(), to: VOTERS.to_vec(), fate: Fate::Slow(link) }]);
+    links.set(vec![Rule {
+        from: VOTERS.to_vec(),
+        to: VOTERS.to_vec(),
+        effect: Effect::Slow(link),
+    }]);
     network
 }
 

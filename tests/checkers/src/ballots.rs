@@ -43,7 +43,7 @@ pub struct Decided {
     pub parameters: BTreeMap<String, u64>,
 }
 
-struct Motion {
+struct TrackedProposal {
     terms: Propose,
     ballots: BTreeMap<MemberId, bool>,
     /// The quorums of its actions, and of the proposals that it cancels.
@@ -55,14 +55,14 @@ struct Motion {
 /// The proposals, their ballots, and the configuration that they justify.
 pub struct BallotChecker {
     decided: Decided,
-    motions: BTreeMap<ProposalId, Motion>,
+    proposals: BTreeMap<ProposalId, TrackedProposal>,
 }
 
 impl BallotChecker {
     /// Starts at the genesis.
     pub fn new(genesis: &Genesis) -> BallotChecker {
         let decided = Decided::of(&Configuration::of_genesis(genesis));
-        BallotChecker { decided, motions: BTreeMap::new() }
+        BallotChecker { decided, proposals: BTreeMap::new() }
     }
 
     /// Returns the configuration that the calls so far justify.
@@ -83,19 +83,20 @@ impl BallotChecker {
                 let mut quorums: Vec<String> =
                     terms.actions.iter().flat_map(quorums).map(Into::into).collect();
                 for target in cancelled(&terms.actions) {
-                    quorums.extend_from_slice(&self.motion(target)?.quorums);
+                    quorums.extend_from_slice(&self.tracked(target)?.quorums);
                 }
-                let motion = Motion { terms, quorums, ballots: BTreeMap::new(), closed: false };
-                self.motions.insert(self.motions.len() as u64 + 1, motion);
+                let tracked =
+                    TrackedProposal { terms, quorums, ballots: BTreeMap::new(), closed: false };
+                self.proposals.insert(self.proposals.len() as u64 + 1, tracked);
             }
             "vote" => {
                 let Vote { proposal, approve } = cbor::decode(args).map_err(malformed)?;
-                let earlier = self.motion(proposal)?.ballots.insert(member.into(), approve);
+                let earlier = self.tracked(proposal)?.ballots.insert(member.into(), approve);
                 ensure(earlier.is_none(), CHECKER, || {
                     format!("{member} voted twice on proposal {proposal}")
                 })?;
             }
-            "withdraw" => self.motion(cbor::decode(args).map_err(malformed)?)?.closed = true,
+            "withdraw" => self.tracked(cbor::decode(args).map_err(malformed)?)?.closed = true,
             // A member replaces its own node without ballots. The successor inherits the voter
             // slot.
             "replace-node" => {
@@ -128,15 +129,15 @@ impl BallotChecker {
         time_ms: u64,
         height: u64,
     ) -> Result<Vec<Action>, Violation> {
-        let motion = self.motion(id)?;
+        let tracked = self.tracked(id)?;
         let Propose { actions, expires_ms, not_before_ms, not_before_height, .. } =
-            motion.terms.clone();
+            tracked.terms.clone();
         let in_time = (not_before_ms..expires_ms).contains(&time_ms) && not_before_height <= height;
-        ensure(in_time && !motion.closed, CHECKER, || {
+        ensure(in_time && !tracked.closed, CHECKER, || {
             format!("proposal {id} is enacted at {time_ms} ms, but is closed, expired or not due")
         })?;
-        motion.closed = true;
-        let ballots = &self.motions[&id].ballots;
+        tracked.closed = true;
+        let ballots = &self.proposals[&id].ballots;
         let members = &self.decided.members;
         let votes =
             |member: &&MemberId| !actions.contains(&Action::RemoveMember((*member).clone()));
@@ -152,13 +153,13 @@ impl BallotChecker {
             _ => true,
         };
         let enough = 2 * yes > members.len() as u64
-            && self.motions[&id].quorums.iter().all(reaches)
+            && self.proposals[&id].quorums.iter().all(reaches)
             && actions.iter().all(consents);
         ensure(enough, CHECKER, || {
             format!("proposal {id} is enacted with the ballots {ballots:?} of {members:?}")
         })?;
         for target in cancelled(&actions) {
-            let was_closed = std::mem::replace(&mut self.motion(target)?.closed, true);
+            let was_closed = std::mem::replace(&mut self.tracked(target)?.closed, true);
             ensure(!was_closed, CHECKER, || {
                 format!("proposal {id} cancels the closed proposal {target}")
             })?;
@@ -188,9 +189,9 @@ impl BallotChecker {
         })
     }
 
-    fn motion(&mut self, id: ProposalId) -> Result<&mut Motion, Violation> {
+    fn tracked(&mut self, id: ProposalId) -> Result<&mut TrackedProposal, Violation> {
         let unknown = || Violation::new(CHECKER, format!("proposal {id} was never made"));
-        self.motions.get_mut(&id).ok_or_else(unknown)
+        self.proposals.get_mut(&id).ok_or_else(unknown)
     }
 }
 

@@ -58,7 +58,7 @@ impl CheckpointChecker {
     ///
     /// # Errors
     /// A checkpoint has a size at which no block ends, or has another root.
-    pub fn of_one_log(&self, blocks: impl IntoIterator<Item = (u64, Hash)>) -> Verdict {
+    pub fn expect_one_log(&self, blocks: impl IntoIterator<Item = (u64, Hash)>) -> Verdict {
         let log: BTreeMap<u64, Hash> = blocks.into_iter().collect();
         self.released.iter().try_for_each(|(size, (node, root))| {
             let known = log.get(size);
@@ -101,7 +101,7 @@ mod tests {
         let checker = signed();
         assert_eq!(checker.restarted(1, 20), Ok(()));
         assert_eq!(checker.restarted(3, 0), Ok(()));
-        assert_eq!(checker.of_one_log([(5, B), (10, A), (20, B), (30, A)]), Ok(()));
+        assert_eq!(checker.expect_one_log([(5, B), (10, A), (20, B), (30, A)]), Ok(()));
         assert_eq!(checker.sizes(), 2);
     }
 
@@ -114,7 +114,7 @@ mod tests {
 
     #[test]
     fn a_signature_beside_the_log_is_found() {
-        assert!(signed().of_one_log([(10, A), (20, A)]).is_err());
-        assert!(signed().of_one_log([(10, A), (19, B)]).is_err());
+        assert!(signed().expect_one_log([(10, A), (20, A)]).is_err());
+        assert!(signed().expect_one_log([(10, A), (19, B)]).is_err());
     }
 }

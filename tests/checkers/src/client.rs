@@ -10,7 +10,7 @@ const CHECKER: &str = "client";
 
 /// A transaction's status, as a node reported it to a client.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Told {
+pub enum ReportedStatus {
     /// The node has never seen the transaction.
     Unknown,
     /// Accepted, not yet final.
@@ -21,9 +21,9 @@ pub enum Told {
     Expired,
 }
 
-impl Told {
+impl ReportedStatus {
     fn is_final(&self) -> bool {
-        matches!(self, Told::Executed(_) | Told::Expired)
+        matches!(self, ReportedStatus::Executed(_) | ReportedStatus::Expired)
     }
 }
 
@@ -50,9 +50,9 @@ impl Execution {
 #[derive(Default)]
 pub struct ClientChecker {
     /// The first final status of each transaction, with the node that reported it.
-    finals: BTreeMap<TransactionId, (NodeId, Told)>,
+    finals: BTreeMap<TransactionId, (NodeId, ReportedStatus)>,
     /// The final statuses that each node has reported since its last start.
-    told_by: BTreeMap<NodeId, BTreeMap<TransactionId, Told>>,
+    reported_by: BTreeMap<NodeId, BTreeMap<TransactionId, ReportedStatus>>,
     /// The height of each node's latest local read since its last start.
     heights: BTreeMap<NodeId, u64>,
 }
@@ -69,22 +69,27 @@ impl ClientChecker {
     /// The status contradicts an earlier final status from any node, or retracts a final status
     /// that this node reported since it started. Another node, or a restarted one, may be some
     /// blocks behind.
-    pub fn status(&mut self, node: NodeId, id: TransactionId, told: &Told) -> Verdict {
-        let told_by = self.told_by.entry(node).or_default();
-        if !told.is_final() {
-            let before = told_by.get(&id);
+    pub fn status(
+        &mut self,
+        node: NodeId,
+        id: TransactionId,
+        reported: &ReportedStatus,
+    ) -> Verdict {
+        let reported_by = self.reported_by.entry(node).or_default();
+        if !reported.is_final() {
+            let before = reported_by.get(&id);
             return ensure(before.is_none(), CHECKER, || {
-                format!("node {node} told {id} to be {told:?} after {before:?}")
+                format!("node {node} told {id} to be {reported:?} after {before:?}")
             });
         }
-        told_by.insert(id, told.clone());
-        let (other, known) = self.finals.entry(id).or_insert_with(|| (node, told.clone()));
-        let agrees = match (&*known, told) {
-            (Told::Executed(a), Told::Executed(b)) => a.agrees(b),
+        reported_by.insert(id, reported.clone());
+        let (other, known) = self.finals.entry(id).or_insert_with(|| (node, reported.clone()));
+        let agrees = match (&*known, reported) {
+            (ReportedStatus::Executed(a), ReportedStatus::Executed(b)) => a.agrees(b),
             (a, b) => a == b,
         };
         ensure(agrees, CHECKER, || {
-            format!("{id}: node {other} told {known:?}, node {node} tells {told:?}")
+            format!("{id}: node {other} told {known:?}, node {node} tells {reported:?}")
         })
     }
 
@@ -102,14 +107,14 @@ impl ClientChecker {
     /// Records a node's restart. The node must execute its unsynced blocks again, and until then
     /// may not know their outcomes. It must never report a different outcome.
     pub fn restarted(&mut self, node: NodeId) {
-        self.told_by.remove(&node);
+        self.reported_by.remove(&node);
         self.heights.remove(&node);
     }
 
     /// Records that a snapshot replaced a node's ledger. The node may now report earlier
     /// transactions as unknown, but the height of its reads must still not decrease.
     pub fn installed(&mut self, node: NodeId) {
-        self.told_by.remove(&node);
+        self.reported_by.remove(&node);
     }
 
     /// Compares the responses with `executed`, the complete list of executed transactions in order.
@@ -128,14 +133,18 @@ impl ClientChecker {
                 return Err(Violation::new(CHECKER, what));
             }
         }
-        self.finals.iter().try_for_each(|(id, (node, told))| {
+        self.finals.iter().try_for_each(|(id, (node, reported))| {
             let executed = ledger.get(id);
-            let kept = match told {
-                Told::Executed(told) => executed.is_some_and(|execution| execution.agrees(told)),
+            let kept = match reported {
+                ReportedStatus::Executed(reported) => {
+                    executed.is_some_and(|execution| execution.agrees(reported))
+                }
                 _ => executed.is_none(),
             };
             ensure(kept, CHECKER, || {
-                format!("node {node} told {id} to be {told:?}, in the ledger it is {executed:?}")
+                format!(
+                    "node {node} told {id} to be {reported:?}, in the ledger it is {executed:?}"
+                )
             })
         })
     }
@@ -162,25 +171,25 @@ mod tests {
         Execution { rejected: Some("on-purpose".to_owned()), ..at(height) }
     }
 
-    fn told(statuses: &[(NodeId, Told)]) -> Result<ClientChecker, Violation> {
+    fn reported(statuses: &[(NodeId, ReportedStatus)]) -> Result<ClientChecker, Violation> {
         let mut checker = ClientChecker::new();
-        statuses.iter().try_for_each(|(node, told)| checker.status(*node, ID, told))?;
+        statuses.iter().try_for_each(|(node, reported)| checker.status(*node, ID, reported))?;
         Ok(checker)
     }
 
     #[test]
     fn statuses_may_rise_and_another_node_may_be_behind() {
         let history = [
-            (1, Told::Unknown),
-            (1, Told::Pending),
-            (1, Told::Unknown),
-            (1, Told::Executed(at(3))),
-            (2, Told::Pending),
-            (2, Told::Executed(Execution { index: None, ..at(3) })),
+            (1, ReportedStatus::Unknown),
+            (1, ReportedStatus::Pending),
+            (1, ReportedStatus::Unknown),
+            (1, ReportedStatus::Executed(at(3))),
+            (2, ReportedStatus::Pending),
+            (2, ReportedStatus::Executed(Execution { index: None, ..at(3) })),
         ];
-        let mut checker = told(&history).expect("a good history");
+        let mut checker = reported(&history).expect("a good history");
         checker.restarted(1);
-        checker.status(1, ID, &Told::Unknown).expect("it has to catch up");
+        checker.status(1, ID, &ReportedStatus::Unknown).expect("it has to catch up");
         assert_eq!(checker.ledger([(ID, at(3))]), Ok(()));
         assert_eq!(checker.acknowledged(), 1);
     }
@@ -188,16 +197,16 @@ mod tests {
     #[test]
     fn a_contradiction_is_found_across_nodes_and_restarts() {
         let finals = [
-            Told::Executed(at(3)),
-            Told::Executed(at(4)),
-            Told::Executed(rejected(3)),
-            Told::Expired,
+            ReportedStatus::Executed(at(3)),
+            ReportedStatus::Executed(at(4)),
+            ReportedStatus::Executed(rejected(3)),
+            ReportedStatus::Expired,
         ];
         for (a, first) in finals.iter().enumerate() {
             for (b, second) in finals.iter().enumerate() {
                 let history = [(1, first.clone()), (2, second.clone())];
-                assert_eq!(told(&history).is_ok(), a == b, "{history:?}");
-                let mut checker = told(&history[..1]).expect("the first");
+                assert_eq!(reported(&history).is_ok(), a == b, "{history:?}");
+                let mut checker = reported(&history[..1]).expect("the first");
                 checker.restarted(1);
                 assert_eq!(checker.status(1, ID, second).is_ok(), a == b, "{history:?}");
             }
@@ -206,30 +215,30 @@ mod tests {
 
     #[test]
     fn a_node_that_takes_a_status_back_is_found() {
-        for less in [Told::Unknown, Told::Pending] {
-            assert!(told(&[(1, Told::Executed(at(3))), (1, less.clone())]).is_err());
-            assert!(told(&[(1, Told::Expired), (1, less)]).is_err());
+        for less in [ReportedStatus::Unknown, ReportedStatus::Pending] {
+            assert!(reported(&[(1, ReportedStatus::Executed(at(3))), (1, less.clone())]).is_err());
+            assert!(reported(&[(1, ReportedStatus::Expired), (1, less)]).is_err());
         }
     }
 
     #[test]
     fn after_a_snapshot_a_node_may_know_less_but_not_otherwise_nor_of_earlier() {
-        let mut checker = told(&[(1, Told::Executed(at(3)))]).expect("one status");
+        let mut checker = reported(&[(1, ReportedStatus::Executed(at(3)))]).expect("one status");
         checker.local_read(1, 5).expect("the first answer");
         checker.installed(1);
-        checker.status(1, ID, &Told::Unknown).expect("it does not hold the outcome");
-        assert!(checker.status(1, ID, &Told::Expired).is_err());
+        checker.status(1, ID, &ReportedStatus::Unknown).expect("it does not hold the outcome");
+        assert!(checker.status(1, ID, &ReportedStatus::Expired).is_err());
         assert!(checker.local_read(1, 4).is_err());
     }
 
     #[test]
     fn what_was_acknowledged_must_be_in_the_ledger_as_told() {
-        let checker = told(&[(1, Told::Executed(at(3)))]).expect("one status");
+        let checker = reported(&[(1, ReportedStatus::Executed(at(3)))]).expect("one status");
         assert!(checker.ledger([]).is_err(), "lost");
         assert!(checker.ledger([(ID, at(4))]).is_err(), "elsewhere");
         assert!(checker.ledger([(ID, rejected(3))]).is_err(), "otherwise");
         assert!(checker.ledger([(ID, at(3)), (ID, at(5))]).is_err(), "twice");
-        let expired = told(&[(1, Told::Expired)]).expect("one status");
+        let expired = reported(&[(1, ReportedStatus::Expired)]).expect("one status");
         assert_eq!(expired.ledger([]), Ok(()));
         assert!(expired.ledger([(ID, at(3))]).is_err(), "executed though expired");
     }

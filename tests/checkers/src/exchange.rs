@@ -47,7 +47,7 @@ pub struct Held {
 
 /// The agreements and records on the ledger after a block.
 #[derive(Clone, Default)]
-struct Register {
+struct LedgerState {
     agreements: BTreeMap<String, Agreement>,
     records: BTreeMap<(MemberId, RecordId), Version<ControlFacts>>,
 }
@@ -57,25 +57,25 @@ struct Register {
 #[derive(Default)]
 pub struct ExchangeChecker {
     /// The ledger's agreements and records after each block that changed them, by height.
-    registers: BTreeMap<u64, Register>,
+    states: BTreeMap<u64, LedgerState>,
     /// The time at which each height was first executed.
     executed: BTreeMap<u64, u64>,
     /// Commitments of which no node has the document.
-    never_valid: Vec<Hash>,
+    mismatched: Vec<Hash>,
 }
 
-impl Register {
+impl LedgerState {
     /// Returns the part of `owner`'s records that `holder` may have. The most generous agreement
     /// counts, among those that both have signed and neither has suspended or left.
     fn extent(&self, owner: &str, holder: &str) -> Extent {
         if owner == holder {
             return Extent::Whole;
         }
-        let stands = |it: &Party| {
+        let is_active = |it: &Party| {
             it.signed_ms.is_some() && it.suspended_ms.is_none() && it.left_ms.is_none()
         };
         let binds = |it: &Agreement, member: &str| {
-            it.parties.iter().any(|party| party.member == member && stands(party))
+            it.parties.iter().any(|party| party.member == member && is_active(party))
         };
         let in_force = |it: &&Agreement| binds(it, owner) && binds(it, holder);
         let shares = self.agreements.values().filter(in_force).flat_map(|it| &it.terms.shares);
@@ -102,39 +102,39 @@ impl ExchangeChecker {
             return Ok(());
         }
         self.executed.insert(height, now);
-        let unread = |error: CborError| {
+        let undecodable = |error: CborError| {
             Violation::new(CHECKER, format!("an event of block {height}: {error}"))
         };
-        let newest = self.registers.last_key_value().map(|(_, newest)| newest.clone());
-        let mut register = newest.unwrap_or_default();
+        let newest = self.states.last_key_value().map(|(_, newest)| newest.clone());
+        let mut state = newest.unwrap_or_default();
         let mut changed = false;
         for Event { contract, payload, .. } in events {
             if contract == agreements::CONTRACT {
-                let agreement: Agreement = cbor::decode(payload).map_err(unread)?;
-                register.agreements.insert(agreement.id.clone(), agreement);
+                let agreement: Agreement = cbor::decode(payload).map_err(undecodable)?;
+                state.agreements.insert(agreement.id.clone(), agreement);
             } else if contract == control::CONTRACT {
-                let version: Version<ControlFacts> = cbor::decode(payload).map_err(unread)?;
-                register.records.insert((version.member.clone(), version.id), version);
+                let version: Version<ControlFacts> = cbor::decode(payload).map_err(undecodable)?;
+                state.records.insert((version.member.clone(), version.id), version);
             } else {
                 continue;
             }
             changed = true;
         }
         if changed {
-            self.registers.insert(height, register);
+            self.states.insert(height, state);
         }
         Ok(())
     }
 
     /// A recovery discards the blocks after `height`.
     pub fn cut(&mut self, height: u64) {
-        self.registers.split_off(&(height + 1));
+        self.states.split_off(&(height + 1));
         self.executed.split_off(&(height + 1));
     }
 
     /// Records that an owner notarized a commitment that does not match its stored document.
-    pub fn never_valid(&mut self, commitment: Hash) {
-        self.never_valid.push(commitment);
+    pub fn mismatched(&mut self, commitment: Hash) {
+        self.mismatched.push(commitment);
     }
 
     /// Checks a delivery by one of the owner's nodes, whose ledger is at `height`.
@@ -142,12 +142,12 @@ impl ExchangeChecker {
     /// # Errors
     /// No agreement allows the delivery at that height, or the node lacks a block that another node
     /// executed more than a second ago.
-    pub fn given(&self, held: &Held, height: u64, now: u64) -> Verdict {
+    pub fn delivered(&self, held: &Held, height: u64, now: u64) -> Verdict {
         let next = self.executed.range(height + 1..).next();
         ensure(next.is_none_or(|(_, first)| first + MAX_AGE >= now), CHECKER, || {
             format!("{held:?} is given at {now} by the agreements of height {height}: {next:?}")
         })?;
-        self.agreed(held, height, held.extent)
+        self.expect_allowed(held, height, held.extent)
     }
 
     /// Checks that one of the holder's nodes, whose ledger is at `height`, may accept a record. The
@@ -155,20 +155,22 @@ impl ExchangeChecker {
     ///
     /// # Errors
     /// No agreement allows the copy at that height, or the document is not the notarized one.
-    pub fn taken(&self, held: &Held, height: u64) -> Verdict {
-        ensure(!self.never_valid.contains(&held.commitment), CHECKER, || {
+    pub fn accepted(&self, held: &Held, height: u64) -> Verdict {
+        ensure(!self.mismatched.contains(&held.commitment), CHECKER, || {
             format!("{held:?} is taken, and is another document than was notarized")
         })?;
-        self.agreed(held, height, Extent::Part)
+        self.expect_allowed(held, height, Extent::Part)
     }
 
-    fn agreed(&self, held: &Held, height: u64, extent: Extent) -> Verdict {
-        let register = self.registers.range(..=height).next_back().map(|(_, register)| register);
-        let allowed = register.map_or(Extent::Nothing, |it| {
+    fn expect_allowed(&self, held: &Held, height: u64, extent: Extent) -> Verdict {
+        let state = self.states.range(..=height).next_back().map(|(_, state)| state);
+        let allowed = state.map_or(Extent::Nothing, |it| {
             let version = it.records.get(&(held.owner.clone(), held.id));
-            let stands =
+            let is_active =
                 |it: &&Version<_>| it.commitment == held.commitment && it.withdrawn.is_none();
-            version.filter(stands).map_or(Extent::Nothing, |_| it.extent(&held.owner, &held.holder))
+            version
+                .filter(is_active)
+                .map_or(Extent::Nothing, |_| it.extent(&held.owner, &held.holder))
         });
         ensure(extent <= allowed, CHECKER, || {
             format!("{held:?} travels at height {height}, where {allowed:?} is agreed")
@@ -176,17 +178,17 @@ impl ExchangeChecker {
     }
 
     /// Returns the copies that a member must eventually hold, including its own records.
-    pub fn owed<'a>(&'a self, holder: &'a str) -> impl Iterator<Item = Held> + 'a {
-        let newest = self.registers.last_key_value().map(|(_, register)| register);
-        newest.into_iter().flat_map(move |register| {
-            let standing = register.records.values().filter(|it| it.withdrawn.is_none());
-            let valid = standing.filter(move |it| !self.never_valid.contains(&it.commitment));
+    pub fn required_copies<'a>(&'a self, holder: &'a str) -> impl Iterator<Item = Held> + 'a {
+        let newest = self.states.last_key_value().map(|(_, state)| state);
+        newest.into_iter().flat_map(move |state| {
+            let current = state.records.values().filter(|it| it.withdrawn.is_none());
+            let valid = current.filter(move |it| !self.mismatched.contains(&it.commitment));
             let held = move |it: &Version<ControlFacts>| Held {
                 owner: it.member.clone(),
                 holder: holder.into(),
                 id: it.id,
                 commitment: it.commitment,
-                extent: register.extent(&it.member, holder),
+                extent: state.extent(&it.member, holder),
             };
             valid.map(held).filter(|held| held.extent > Extent::Nothing)
         })
@@ -280,19 +282,22 @@ mod tests {
         let checker = checker(&[record(1), agreement(&[], |_| {}), suspended]);
         let whole = held("br", 1, Extent::Whole);
         let now = 3 * MAX_AGE;
-        assert_eq!(checker.given(&whole, 2, now), Ok(()));
-        assert_eq!(checker.taken(&whole, 2), Ok(()));
+        assert_eq!(checker.delivered(&whole, 2, now), Ok(()));
+        assert_eq!(checker.accepted(&whole, 2), Ok(()));
         for height in [1, 3] {
             assert!(
-                checker.given(&whole, height, now).is_err()
-                    && checker.taken(&whole, height).is_err()
+                checker.delivered(&whole, height, now).is_err()
+                    && checker.accepted(&whole, height).is_err()
             );
         }
-        assert!(checker.given(&held("cl", 1, Extent::Part), 2, now).is_err(), "no party");
-        assert!(checker.given(&held("br", 2, Extent::Part), 2, now).is_err(), "no such version");
-        assert_eq!(checker.given(&held("uy", 1, Extent::Whole), 3, now), Ok(()), "its own");
-        assert_eq!(checker.owed("br").count(), 0);
-        assert_eq!(checker.owed("uy").count(), 1);
+        assert!(checker.delivered(&held("cl", 1, Extent::Part), 2, now).is_err(), "no party");
+        assert!(
+            checker.delivered(&held("br", 2, Extent::Part), 2, now).is_err(),
+            "no such version"
+        );
+        assert_eq!(checker.delivered(&held("uy", 1, Extent::Whole), 3, now), Ok(()), "its own");
+        assert_eq!(checker.required_copies("br").count(), 0);
+        assert_eq!(checker.required_copies("uy").count(), 1);
     }
 
     #[test]
@@ -300,19 +305,22 @@ mod tests {
         let suspended = agreement(&[], |party| party.left_ms = Some(2));
         let checker = checker(&[record(1), agreement(&[], |_| {}), suspended]);
         let whole = held("br", 1, Extent::Whole);
-        assert_eq!(checker.given(&whole, 2, 4 * MAX_AGE), Ok(()));
-        assert!(checker.given(&whole, 2, 4 * MAX_AGE + 1).is_err());
+        assert_eq!(checker.delivered(&whole, 2, 4 * MAX_AGE), Ok(()));
+        assert!(checker.delivered(&whole, 2, 4 * MAX_AGE + 1).is_err());
     }
 
     #[test]
     fn withheld_fields_stay_and_only_the_newest_valid_version_is_owed() {
         let mut checker = checker(&[record(1), agreement(&["/a"], |_| {}), record(2)]);
-        assert!(checker.given(&held("br", 2, Extent::Whole), 3, 0).is_err());
-        assert_eq!(checker.given(&held("br", 2, Extent::Part), 3, 0), Ok(()));
-        assert!(checker.taken(&held("br", 1, Extent::Part), 3).is_err(), "superseded");
-        assert_eq!(checker.owed("br").collect::<Vec<_>>(), [held("br", 2, Extent::Part)]);
-        checker.never_valid(Hash([2; 32]));
-        assert!(checker.taken(&held("br", 2, Extent::Part), 3).is_err());
-        assert_eq!(checker.owed("br").count(), 0);
+        assert!(checker.delivered(&held("br", 2, Extent::Whole), 3, 0).is_err());
+        assert_eq!(checker.delivered(&held("br", 2, Extent::Part), 3, 0), Ok(()));
+        assert!(checker.accepted(&held("br", 1, Extent::Part), 3).is_err(), "superseded");
+        assert_eq!(
+            checker.required_copies("br").collect::<Vec<_>>(),
+            [held("br", 2, Extent::Part)]
+        );
+        checker.mismatched(Hash([2; 32]));
+        assert!(checker.accepted(&held("br", 2, Extent::Part), 3).is_err());
+        assert_eq!(checker.required_copies("br").count(), 0);
     }
 }

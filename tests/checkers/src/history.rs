@@ -8,7 +8,7 @@ use precinto_protocol::{
     identity::NodeId,
 };
 
-use crate::{Verdict, ensure, ledger::BlockSeen};
+use crate::{Verdict, ensure, ledger::ObservedBlock};
 
 const CHECKER: &str = "history";
 
@@ -41,7 +41,11 @@ impl HistoryChecker {
 ///
 /// # Errors
 /// A block is missing, or differs from the executed one.
-pub fn expect_whole(node: NodeId, served: &[ExecutedBlock], executed: &[BlockSeen]) -> Verdict {
+pub fn expect_complete(
+    node: NodeId,
+    served: &[ExecutedBlock],
+    executed: &[ObservedBlock],
+) -> Verdict {
     ensure(served.len() == executed.len(), CHECKER, || {
         format!("node {node} serves {} of {} blocks from height 1 on", served.len(), executed.len())
     })?;
@@ -64,13 +68,13 @@ mod tests {
 
     use super::*;
 
-    fn block(height: u64) -> (ExecutedBlock, BlockSeen) {
+    fn block(height: u64) -> (ExecutedBlock, ObservedBlock) {
         let origin = Origin { channel: Hash::ZERO, epoch: 0 };
         let state_root = Hash::ZERO;
         let place = BlockPlace { origin, term: 1, raft_index: height, previous: Hash::ZERO };
         let content = BlockContent::new(height, vec![vec![1]]);
         let block = Block::sign(&content, place, &SigningKey::from_seed(&[1; 32]));
-        let seen = BlockSeen {
+        let seen = ObservedBlock {
             height,
             raft_index: height,
             content: block.header.content,
@@ -85,11 +89,11 @@ mod tests {
     #[test]
     fn a_missing_or_different_block_is_found() {
         let (mut served, executed): (Vec<_>, Vec<_>) = (1..=3).map(block).unzip();
-        assert_eq!(expect_whole(1, &served, &executed), Ok(()));
-        assert!(expect_whole(1, &served[..2], &executed).is_err());
-        assert!(expect_whole(1, &served[1..], &executed[..2]).is_err());
+        assert_eq!(expect_complete(1, &served, &executed), Ok(()));
+        assert!(expect_complete(1, &served[..2], &executed).is_err());
+        assert!(expect_complete(1, &served[1..], &executed[..2]).is_err());
         served[1].state_root = Hash([1; 32]);
-        assert!(expect_whole(1, &served, &executed).is_err());
+        assert!(expect_complete(1, &served, &executed).is_err());
     }
 
     #[test]

@@ -10,7 +10,7 @@ const CHECKER: &str = "ledger";
 
 /// A summary of one block, as a node stores it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct BlockSeen {
+pub struct ObservedBlock {
     /// Blocks before this one; 0 is the genesis.
     pub height: u64,
     /// Index of its Raft entry; 0 for the genesis.
@@ -31,7 +31,7 @@ pub struct BlockSeen {
 #[derive(Default)]
 pub struct LedgerChecker {
     /// The blocks by height from 0, each with the first node that executed it.
-    blocks: Vec<(NodeId, BlockSeen)>,
+    blocks: Vec<(NodeId, ObservedBlock)>,
     /// The state's digest by height, with the first node that reported it.
     snapshots: BTreeMap<u64, (NodeId, Hash)>,
     /// The height of each node.
@@ -45,12 +45,12 @@ impl LedgerChecker {
     }
 
     /// The highest block of any node; `None` before the genesis.
-    pub fn last(&self) -> Option<&BlockSeen> {
+    pub fn last(&self) -> Option<&ObservedBlock> {
         self.blocks.last().map(|(_, block)| block)
     }
 
     /// Returns all blocks, from the genesis on.
-    pub fn blocks(&self) -> impl Iterator<Item = BlockSeen> {
+    pub fn blocks(&self) -> impl Iterator<Item = ObservedBlock> {
         self.blocks.iter().map(|(_, block)| *block)
     }
 
@@ -58,7 +58,7 @@ impl LedgerChecker {
     ///
     /// # Errors
     /// Another node has a different block at that height, or no node has executed that height.
-    pub fn opened(&mut self, node: NodeId, block: &BlockSeen) -> Verdict {
+    pub fn opened(&mut self, node: NodeId, block: &ObservedBlock) -> Verdict {
         self.heights.insert(node, block.height);
         let new = block.height > 0 && block.height >= self.blocks.len() as u64;
         ensure(!new, CHECKER, || format!("node {node} opens at {block:?}, where nobody was"))?;
@@ -71,7 +71,7 @@ impl LedgerChecker {
     /// # Errors
     /// A height is skipped or repeated, the block's time does not increase or exceeds `latest_ms`,
     /// or another node has a different block or root.
-    pub fn executed(&mut self, node: NodeId, block: &BlockSeen, latest_ms: u64) -> Verdict {
+    pub fn executed(&mut self, node: NodeId, block: &ObservedBlock, latest_ms: u64) -> Verdict {
         let height = self.heights.get(&node).map_or(0, |height| height + 1);
         ensure(block.height == height, CHECKER, || {
             format!("node {node} executed height {} after {height} blocks", block.height)
@@ -87,13 +87,13 @@ impl LedgerChecker {
     ///
     /// # Errors
     /// The block does not follow the one before it.
-    pub fn recovered(&mut self, block: &BlockSeen) -> Verdict {
+    pub fn recovered(&mut self, block: &ObservedBlock) -> Verdict {
         self.blocks.truncate(block.height as usize);
         self.snapshots.split_off(&block.height);
         self.compare(0, block)
     }
 
-    fn compare(&mut self, node: NodeId, block: &BlockSeen) -> Verdict {
+    fn compare(&mut self, node: NodeId, block: &ObservedBlock) -> Verdict {
         let index = block.height as usize;
         if let Some((other, known)) = self.blocks.get(index) {
             return ensure(known == block, CHECKER, || {
@@ -125,7 +125,7 @@ impl LedgerChecker {
     ///
     /// # Errors
     /// The replayed blocks differ from the nodes' blocks.
-    pub fn replayed(&self, blocks: impl IntoIterator<Item = BlockSeen>) -> Verdict {
+    pub fn replayed(&self, blocks: impl IntoIterator<Item = ObservedBlock>) -> Verdict {
         let mut heights = 0;
         for (block, (node, known)) in blocks.into_iter().zip(&self.blocks) {
             ensure(block == *known, CHECKER, || {
@@ -171,9 +171,9 @@ mod tests {
 
     use super::*;
 
-    fn block(height: u64) -> BlockSeen {
+    fn block(height: u64) -> ObservedBlock {
         let hash = |what: &str| tagged(what, &[&height.to_be_bytes()]);
-        BlockSeen {
+        ObservedBlock {
             height,
             raft_index: 2 * height,
             content: hash("content"),
@@ -214,7 +214,7 @@ mod tests {
 
     #[test]
     fn whatever_differs_in_a_block_is_found() {
-        let changes: [fn(&mut BlockSeen); 6] = [
+        let changes: [fn(&mut ObservedBlock); 6] = [
             |block| block.content = Hash::ZERO,
             |block| block.state_root = Hash::ZERO,
             |block| block.log_root = Hash::ZERO,
@@ -243,7 +243,7 @@ mod tests {
 
     #[test]
     fn a_block_must_follow_the_one_before() {
-        let changes: [fn(&mut BlockSeen); 3] = [
+        let changes: [fn(&mut ObservedBlock); 3] = [
             |block| block.time_ms = 1_002,
             |block| block.raft_index = 4,
             |block| block.log_size = 7,

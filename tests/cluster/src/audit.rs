@@ -15,28 +15,39 @@ use crate::{
 };
 
 /// The height and the roots of a node's ledger.
-type End = (u64, u64, Hash, Hash);
+#[derive(Debug, PartialEq)]
+struct LedgerHead {
+    height: u64,
+    log_size: u64,
+    log_root: Hash,
+    state_root: Hash,
+}
 
 /// Waits until these nodes have the same height, asserts that they have the same roots, and returns
 /// the height.
 pub async fn assert_agreement(network: &Network, ids: &[u64]) -> u64 {
     let what = format!("nodes {ids:?} arrive at one height");
-    let ends = eventually(&what, PATIENCE, async || {
-        let mut ends: Vec<(u64, End)> = Vec::new();
+    let heads = eventually(&what, PATIENCE, async || {
+        let mut heads: Vec<(u64, LedgerHead)> = Vec::new();
         for &id in ids {
             let status = network.client(id).status().await.ok()?;
             assert_eq!(status.halted, None, "node {id} halted");
-            let height = status.as_of.height;
-            ends.push((id, (height, status.log_size, status.log_root, status.state_root)));
+            let head = LedgerHead {
+                height: status.as_of.height,
+                log_size: status.log_size,
+                log_root: status.log_root,
+                state_root: status.state_root,
+            };
+            heads.push((id, head));
         }
-        let same_height = ends.windows(2).all(|pair| pair[0].1.0 == pair[1].1.0);
-        same_height.then_some(ends)
+        let same_height = heads.windows(2).all(|pair| pair[0].1.height == pair[1].1.height);
+        same_height.then_some(heads)
     })
     .await;
-    for (id, end) in &ends {
-        assert_eq!(*end, ends[0].1, "nodes {id} and {} disagree: {ends:?}", ends[0].0);
+    for (id, head) in &heads {
+        assert_eq!(*head, heads[0].1, "nodes {id} and {} disagree: {heads:?}", heads[0].0);
     }
-    ends[0].1.0
+    heads[0].1.height
 }
 
 /// Asserts that these nodes have the same blocks, and that every acknowledged transaction is

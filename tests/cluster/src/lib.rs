@@ -42,7 +42,7 @@ pub use agreement::terms;
 pub use author::{Author, Operator, in_days, now_ms};
 pub use files::files_with;
 pub use load::{Acknowledged, Load, longest_pause};
-pub use metrics::Figures;
+pub use metrics::Metrics;
 pub use network::{LEARNER, MAX_NETWORKS, NODES, Network, VOTERS};
 pub use node::{Node, can_make_small_disks};
 pub use program::{Program, built, contracts, network_configs};

@@ -53,7 +53,7 @@ pub struct Acknowledged {
 }
 
 /// Writers that submit one transaction after the other, each until it is committed. They run at
-/// full speed during [`Load::goes_on`] and shortly after, and slowly at other times.
+/// full speed during [`Load::await_commits`] and shortly after, and slowly at other times.
 #[derive(Debug)]
 pub struct Load {
     stop: Arc<AtomicBool>,
@@ -79,7 +79,7 @@ impl Load {
     }
 
     /// Waits until `more` further transactions are acknowledged.
-    pub async fn goes_on(&mut self, more: usize) {
+    pub async fn await_commits(&mut self, more: usize) {
         let enough = *self.acknowledged.borrow() + more;
         self.wanted.store(enough + OVERRUN, Ordering::Relaxed);
         let reached = self.acknowledged.wait_for(|count| *count >= enough);

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The metrics of one node at one moment.
 #[derive(Debug)]
-pub struct Figures {
+pub struct Metrics {
     families: BTreeSet<String>,
     values: BTreeMap<String, f64>,
 }
 
-impl Figures {
+impl Metrics {
     /// Parses the Prometheus text format.
-    pub(crate) fn parse(text: &str) -> Figures {
+    pub(crate) fn parse(text: &str) -> Metrics {
         let families = text.lines().filter_map(|line| {
             line.strip_prefix("# TYPE ")?.split_whitespace().next().map(str::to_owned)
         });
@@ -20,7 +20,7 @@ impl Figures {
             let (name, value) = line.rsplit_once(' ')?;
             Some((name.to_owned(), value.parse().ok()?))
         });
-        Figures { families: families.collect(), values: values.collect() }
+        Metrics { families: families.collect(), values: values.collect() }
     }
 
     /// Names without labels, and without the suffixes of histograms.

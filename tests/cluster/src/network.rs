@@ -43,7 +43,7 @@ static SLOTS: Semaphore = Semaphore::const_new(MAX_NETWORKS);
 
 /// A reporting period so long that it never ends. By default, nodes notarize their access reports
 /// every full hour, which would disturb tests that count blocks or transactions.
-const NO_READINGS: (&str, u64) = ("reading-period-ms", 1_000_000_000_000_000);
+const NO_ACCESS_REPORTS: (&str, u64) = ("reading-period-ms", 1_000_000_000_000_000);
 
 /// Time limit for nodes to start, elect a leader and respond. The first start compiles the
 /// contracts, which can take four nodes on a busy machine more than a minute.
@@ -163,9 +163,10 @@ impl Network {
         let config = network_configs().join(name).with_extension("toml");
         let config = std::fs::read_to_string(config).expect("a network that ships");
         let file = root.join("network.toml");
-        let mut config = placed(&config, &address);
+        let mut config = with_addresses(&config, &address);
         // The file ends with the table of parameters.
-        let default = Some(&NO_READINGS).filter(|it| parameters.iter().all(|set| set.0 != it.0));
+        let default =
+            Some(&NO_ACCESS_REPORTS).filter(|it| parameters.iter().all(|set| set.0 != it.0));
         for (name, value) in parameters.iter().chain(default) {
             config += &format!("{name} = {value}\n");
         }
@@ -423,7 +424,7 @@ impl Network {
 }
 
 /// A network file with the nodes at these addresses instead of `127.0.0.1`.
-fn placed(config: &str, address: impl Fn(u64) -> Ipv4Addr) -> String {
+fn with_addresses(config: &str, address: impl Fn(u64) -> Ipv4Addr) -> String {
     let mut node = VOTERS[0];
     let mut text = String::new();
     for line in config.lines() {

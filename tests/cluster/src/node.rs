@@ -11,7 +11,7 @@ use precinto_client::Client;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
-    metrics::Figures,
+    metrics::Metrics,
     program::{Program, SHARED_MODULES},
     wait::{PATIENCE, eventually},
 };
@@ -108,9 +108,9 @@ impl Node {
     }
 
     /// Fetches the node's current metrics.
-    pub async fn metrics(&self) -> Figures {
+    pub async fn metrics(&self) -> Metrics {
         let answer = reqwest::get(format!("{}/metrics", self.url)).await.expect("the node answers");
-        Figures::parse(&answer.text().await.expect("metrics are text"))
+        Metrics::parse(&answer.text().await.expect("metrics are text"))
     }
 
     fn log_file(&self) -> PathBuf {

@@ -8,61 +8,61 @@ use precinto_protocol::{
 };
 
 use crate::{
+    environment::{Environment, Step},
     node::Process,
-    stage::{Stage, Step},
 };
 
 /// Number of intervals into which the audited transactions divide the history.
 const INTERVALS: usize = 4;
 
 /// Whether some block was only on nodes that are gone. `nodes` are the active ones.
-pub(crate) fn is_history_lost(nodes: &[&Process], stage: &Stage) -> Step<bool> {
+pub(crate) fn is_history_lost(nodes: &[&Process], env: &Environment) -> Step<bool> {
     let ledgers = nodes.iter().map(|it| Ok((it.host.node, it.heights()?))).collect::<Step<_>>()?;
-    Ok(nodes.len() < stage.watch.nodes().len() && stage.watch.held.is_lost(&ledgers))
+    Ok(nodes.len() < env.checkers.nodes().len() && env.checkers.held.is_lost(&ledgers))
 }
 
 /// Checks the active `nodes`, and counts each check and each exemption.
-pub(crate) fn audit(nodes: &[&Process], stage: &mut Stage) -> Step {
-    let first = check_history(nodes, stage)?;
+pub(crate) fn audit(nodes: &[&Process], env: &mut Environment) -> Step {
+    let first = check_history(nodes, env)?;
     if nodes[0].is_unsealable()? {
-        stage.count("exempt: runs with a stuck seal and no root keys among the signers");
+        env.count("exempt: runs with a stuck seal and no root keys among the signers");
         // A node may refuse a proof, but must not issue an outdated one.
-        return nodes.iter().try_for_each(|node| node.check_lagging_proof(stage));
+        return nodes.iter().try_for_each(|node| node.check_lagging_proof(env));
     }
     let seals: Vec<Seal> = dated_seals(&nodes[0].view())?.into_iter().map(|it| it.seal).collect();
-    count_root_seals(&seals, stage);
-    let transactions = sample(first, stage);
+    count_root_seals(&seals, env);
+    let transactions = sample(first, env);
     for id in &transactions {
-        check_receipts(*id, nodes, &seals, stage)?;
+        check_receipts(*id, nodes, &seals, env)?;
     }
     for node in nodes {
-        if !node.check_proof(&transactions, stage)? {
+        if !node.check_proof(&transactions, env)? {
             let what = format!("node {} has no current proof", node.host.node);
             return Err(Violation::new(proofs::CHECKER, what).into());
         }
-        stage.count("checked: final proofs");
+        env.count("checked: final proofs");
     }
     Ok(())
 }
 
 /// Returns the height from which all nodes have the blocks.
-fn check_history(nodes: &[&Process], stage: &mut Stage) -> Step<u64> {
-    if is_history_lost(nodes, stage)? {
-        stage.count("exempt: runs that lost every holder of a block");
+fn check_history(nodes: &[&Process], env: &mut Environment) -> Step<u64> {
+    if is_history_lost(nodes, env)? {
+        env.count("exempt: runs that lost every holder of a block");
         return nodes.iter().try_fold(1, |first, it| Ok(u64::max(first, *it.heights()?.start())));
     }
-    let executed: Vec<_> = stage.watch.ledger.blocks().skip(1).collect();
+    let executed: Vec<_> = env.checkers.ledger.blocks().skip(1).collect();
     for node in nodes {
-        history::expect_whole(node.host.node, &node.blocks(1, usize::MAX)?, &executed)?;
-        stage.count("checked: whole histories");
+        history::expect_complete(node.host.node, &node.blocks(1, usize::MAX)?, &executed)?;
+        env.count("checked: whole histories");
     }
     Ok(1)
 }
 
 /// Returns committed transactions from the height `first` on: the oldest, the newest, and some in
 /// between.
-fn sample(first: u64, stage: &Stage) -> Vec<TransactionId> {
-    let executions = stage.watch.model.executions();
+fn sample(first: u64, env: &Environment) -> Vec<TransactionId> {
+    let executions = env.checkers.model.executions();
     let all: Vec<_> =
         executions.filter(|it| it.1.rejected.is_none() && it.1.height >= first).collect();
     let at = |step: usize| all.get(all.len().saturating_sub(1) * step / INTERVALS).map(|it| it.0);
@@ -76,7 +76,7 @@ fn check_receipts(
     id: TransactionId,
     nodes: &[&Process],
     seals: &[Seal],
-    stage: &mut Stage,
+    env: &mut Environment,
 ) -> Step {
     let replies: Vec<_> = nodes.iter().map(|it| it.receipt(id)).collect::<Step<_>>()?;
     let mut replies = replies.into_iter().flatten();
@@ -85,8 +85,8 @@ fn check_receipts(
     all.receipts.extend(replies.flat_map(|it| it.receipts));
     let file = SealedStatement::new(all, seals.to_vec()).encode();
     let active = nodes.iter().map(|it| it.host.node).collect();
-    receipts::expect_valid(id, &stage.channel.trust, &file, &active)?;
-    stage.count(match seals {
+    receipts::expect_valid(id, &env.channel.trust, &file, &active)?;
+    env.count(match seals {
         [] => "checked: receipts of the first signers",
         _ => "checked: receipts of later signers",
     });
@@ -95,12 +95,12 @@ fn check_receipts(
 
 /// Counts the seals with a root key's cosignature, except those with which a recovery began an
 /// epoch.
-fn count_root_seals(seals: &[Seal], stage: &mut Stage) {
+fn count_root_seals(seals: &[Seal], env: &mut Environment) {
     let mut epoch = 0;
     for Seal { head, .. } in seals {
         let by_root = head.cosignatures.iter().any(|it| it.node >= FIRST_ROOT_SIGNER);
         if by_root && head.block.epoch == epoch {
-            stage.count("seals completed by root keys");
+            env.count("seals completed by root keys");
         }
         epoch = head.block.epoch;
     }

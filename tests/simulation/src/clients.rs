@@ -2,7 +2,7 @@
 //! node after a timeout, and records the responses for the checkers.
 
 use minicbor::bytes::ByteVec;
-use precinto_checkers::linear::{GrowingCall, Interval, RegisterCall};
+use precinto_checkers::linear::{AppendLogCall, Interval, RegisterCall};
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, Enrol, Revoke, key_possession},
@@ -14,14 +14,14 @@ use precinto_protocol::{
 
 use crate::{
     channel::{END_MS, KeyUse, PROBE, key, member_id},
-    event::{Answer, Ask, ClientStep, Event, Request, Say},
-    history::Told,
+    environment::Environment,
+    event::{ClientStep, Event, Request, RequestBody, Response, ResponseBody},
+    history::ReportedStatus,
     parameters::{MS, SECOND},
-    stage::Stage,
 };
 
 /// Number of requests after which a client abandons a transaction during the fault phase.
-const PATIENCE: u64 = 40;
+const MAX_ATTEMPTS: u64 = 40;
 
 /// Number of calls that each client makes after the fault phase: a write, then a read.
 const LAST_CALLS: u64 = 2;
@@ -30,29 +30,29 @@ const LAST_CALLS: u64 = 2;
 const FLOOD_BYTES: usize = 30_000;
 
 /// Returns a step that matches no client, for requests whose response is ignored.
-pub(crate) fn nobody() -> ClientStep {
+pub(crate) fn no_client() -> ClientStep {
     ClientStep { client: usize::MAX, call: 0, attempt: 0 }
 }
 
 /// Signs a call of a contract's method. If `hasty`, the call expires within three seconds.
 pub(crate) fn call(
-    stage: &mut Stage,
+    env: &mut Environment,
     (contract, method, args): (&str, &str, Vec<u8>),
     author: &SigningKey,
     hasty: bool,
 ) -> Transaction {
-    let lifetime_ms = if hasty { stage.random.between(50, 3_000) } else { 120_000 };
+    let lifetime_ms = if hasty { env.random.between(50, 3_000) } else { 120_000 };
     let mut nonce = [0; 16];
-    nonce[..8].copy_from_slice(&stage.random.next().to_be_bytes());
-    let active = stage.watch.registry.configuration.contract(contract);
+    nonce[..8].copy_from_slice(&env.random.next().to_be_bytes());
+    let active = env.checkers.registry.configuration.contract(contract);
     let call = Call {
-        channel: stage.channel.origin.channel,
+        channel: env.channel.origin.channel,
         contract: contract.into(),
         contract_version: active.map_or(1, |it| it.version),
         method: method.into(),
         args,
         nonce,
-        expires_ms: stage.wall_ms() + lifetime_ms,
+        expires_ms: env.wall_ms() + lifetime_ms,
         on_behalf: None,
     };
     Transaction::new(Statement::sign(call, author))
@@ -60,9 +60,9 @@ pub(crate) fn call(
 
 /// Draws the number of a key. Each epoch has its own keys, because a recovery may cut off
 /// acknowledged writes.
-fn key_number(stage: &mut Stage) -> u64 {
-    let keys = stage.parameters.keys;
-    keys * u64::from(stage.channel.origin.epoch) + stage.random.below(keys)
+fn key_number(env: &mut Environment) -> u64 {
+    let keys = env.parameters.keys;
+    keys * u64::from(env.channel.origin.epoch) + env.random.below(keys)
 }
 
 /// Corrupts a transaction's signature, which is encoded just before the final, empty list of
@@ -74,6 +74,13 @@ fn forged(transaction: &[u8]) -> Vec<u8> {
     forged
 }
 
+/// An officer, identified by the numbers from which the keys are derived.
+#[derive(Clone, Copy, Debug)]
+struct Officer {
+    member: u64,
+    number: u64,
+}
+
 /// The intended effect of a transaction.
 enum Purpose {
     /// Sets a key to this unique value.
@@ -83,11 +90,11 @@ enum Purpose {
     /// An effect that no client reads.
     Other,
     /// Enrols this officer.
-    Enrol(u64, u64),
+    Enrol(Officer),
 }
 
 /// A client's current operation.
-enum Doing {
+enum Operation {
     Transaction { id: TransactionId, bytes: Vec<u8>, purpose: Purpose, key: Vec<u8> },
     Read { method: &'static str, key: Vec<u8>, linearizable: bool },
 }
@@ -99,11 +106,11 @@ enum Phase {
     /// The client pauses before it requests the status.
     Waiting,
     /// The client awaits the status.
-    Asked,
+    AwaitingStatus,
 }
 
-struct UnderWay {
-    doing: Doing,
+struct CallInFlight {
+    operation: Operation,
     invoked: u64,
     node: NodeId,
     phase: Phase,
@@ -112,13 +119,13 @@ struct UnderWay {
     /// Whether a node refused a retry. The transaction may then have expired without any node
     /// knowing its final status.
     refused: bool,
-    asked: u64,
+    attempts: u64,
 }
 
 #[derive(Default)]
 struct Client {
     step: Option<ClientStep>,
-    under_way: Option<UnderWay>,
+    in_flight: Option<CallInFlight>,
     last_calls: u64,
 }
 
@@ -126,34 +133,34 @@ struct Client {
 pub(crate) struct Clients {
     clients: Vec<Client>,
     /// The officers that may sign.
-    officers: Vec<(u64, u64)>,
+    officers: Vec<Officer>,
     next_officer: u64,
     values: u64,
 }
 
 impl Clients {
     /// Creates the clients, and schedules their first calls at random times.
-    pub(crate) fn new(stage: &mut Stage) -> Clients {
-        let members = stage.parameters.members;
-        let count = stage.parameters.clients as usize;
+    pub(crate) fn new(env: &mut Environment) -> Clients {
+        let members = env.parameters.members;
+        let count = env.parameters.clients as usize;
         let mut clients = Clients {
             clients: (0..count).map(|_| Client::default()).collect(),
-            officers: (1..=members).map(|number| (number, number)).collect(),
+            officers: (1..=members).map(|number| Officer { member: number, number }).collect(),
             next_officer: members + 1,
             values: 0,
         };
         for client in 0..count {
-            clients.rest(client, stage);
+            clients.schedule_next_call(client, env);
         }
         clients
     }
 
     /// Describes the first unfinished client, or returns `None` if all have finished.
     pub(crate) fn waiting(&self) -> Option<String> {
-        let waits = |client: &&Client| client.under_way.is_some() || client.last_calls < LAST_CALLS;
+        let waits = |client: &&Client| client.in_flight.is_some() || client.last_calls < LAST_CALLS;
         let client = self.clients.iter().find(waits)?;
         let calls = client.last_calls;
-        Some(match &client.under_way {
+        Some(match &client.in_flight {
             None => format!("{:?} waits for its next call, {calls} last calls", client.step),
             Some(it) => {
                 format!("{:?} waits for node {} since {}", client.step, it.node, it.invoked)
@@ -162,119 +169,120 @@ impl Clients {
     }
 
     /// Ends all calls in flight as unanswered.
-    pub(crate) fn give_up(&mut self, stage: &mut Stage) {
+    pub(crate) fn give_up(&mut self, env: &mut Environment) {
         for client in 0..self.clients.len() {
-            self.finish(client, None, stage);
+            self.finish(client, None, env);
         }
     }
 
     /// Submits enough transactions to fill several blocks, and ignores the responses.
-    pub(crate) fn flood(&self, node: NodeId, stage: &mut Stage) {
-        let (_, officer) = *stage.random.pick(&self.officers).expect("one is left");
+    pub(crate) fn flood(&self, node: NodeId, env: &mut Environment) {
+        let officer = env.random.pick(&self.officers).expect("one is left").number;
         let author = key(KeyUse::Officer, officer);
         let args =
             cbor::encode(&(ByteVec::from(b"flood".to_vec()), ByteVec::from(vec![7; FLOOD_BYTES])));
-        for _ in 0..stage.random.between(10, 50) {
-            let transaction = call(stage, (PROBE, "set", args.clone()), &author, false);
-            let request = Request { step: nobody(), ask: Ask::Submit(transaction.encode()) };
-            stage.after(0, Event::Request(node, request));
+        for _ in 0..env.random.between(10, 50) {
+            let transaction = call(env, (PROBE, "set", args.clone()), &author, false);
+            let request =
+                Request { step: no_client(), body: RequestBody::Submit(transaction.encode()) };
+            env.after(0, Event::Request(node, request));
         }
     }
 
-    fn rest(&mut self, client: usize, stage: &mut Stage) {
+    fn schedule_next_call(&mut self, client: usize, env: &mut Environment) {
         let calls = self.clients[client].step.map_or(0, |step| step.call);
         let step = ClientStep { client, call: calls + 1, attempt: 0 };
         self.clients[client].step = Some(step);
-        let think = stage.random.around(stage.parameters.think);
-        stage.after(think.min(5 * SECOND), Event::Client(step));
+        let think = env.random.around(env.parameters.think);
+        env.after(think.min(5 * SECOND), Event::Client(step));
     }
 
     /// Starts the next attempt. The client acts again after `delay`, unless a response arrives
     /// first.
-    fn next_step(&mut self, client: usize, delay: u64, stage: &mut Stage) -> ClientStep {
+    fn next_step(&mut self, client: usize, delay: u64, env: &mut Environment) -> ClientStep {
         let step = self.clients[client].step.as_mut().expect("it began");
         step.attempt += 1;
-        stage.after(delay, Event::Client(*step));
+        env.after(delay, Event::Client(*step));
         *step
     }
 
     /// Handles a client's timer, unless the client has moved past `step`.
-    pub(crate) fn act(&mut self, step: ClientStep, nodes: &[NodeId], stage: &mut Stage) {
+    pub(crate) fn act(&mut self, step: ClientStep, nodes: &[NodeId], env: &mut Environment) {
         let client = step.client;
         if self.clients[client].step != Some(step) {
             return;
         }
-        let Some(under_way) = &mut self.clients[client].under_way else {
-            return self.begin(client, nodes, stage);
+        let Some(in_flight) = &mut self.clients[client].in_flight else {
+            return self.begin(client, nodes, env);
         };
-        let elsewhere = stage.random.pick(nodes).copied().unwrap_or(under_way.node);
-        match (&under_way.doing, under_way.phase) {
-            (Doing::Read { .. }, _) => self.finish(client, None, stage),
-            (Doing::Transaction { id, .. }, Phase::Waiting) => {
-                let node = if stage.random.chance(250) { elsewhere } else { under_way.node };
-                under_way.phase = Phase::Asked;
-                under_way.asked += 1;
+        let elsewhere = env.random.pick(nodes).copied().unwrap_or(in_flight.node);
+        match (&in_flight.operation, in_flight.phase) {
+            (Operation::Read { .. }, _) => self.finish(client, None, env),
+            (Operation::Transaction { id, .. }, Phase::Waiting) => {
+                let node = if env.random.chance(250) { elsewhere } else { in_flight.node };
+                in_flight.phase = Phase::AwaitingStatus;
+                in_flight.attempts += 1;
                 let id = *id;
-                if under_way.asked > PATIENCE && (!stage.calm || under_way.refused) {
-                    return self.finish(client, None, stage);
+                if in_flight.attempts > MAX_ATTEMPTS && (!env.is_healed || in_flight.refused) {
+                    return self.finish(client, None, env);
                 }
-                self.ask((client, node), Ask::Status(id), stage);
+                self.send_request((client, node), RequestBody::Status(id), env);
             }
-            (Doing::Transaction { .. }, Phase::Submitted | Phase::Asked) => {
-                self.submit(client, elsewhere, stage);
+            (Operation::Transaction { .. }, Phase::Submitted | Phase::AwaitingStatus) => {
+                self.submit(client, elsewhere, env);
             }
         }
     }
 
-    fn begin(&mut self, client: usize, nodes: &[NodeId], stage: &mut Stage) {
-        let Some(node) = stage.random.pick(nodes).copied() else {
-            return self.rest(client, stage);
+    fn begin(&mut self, client: usize, nodes: &[NodeId], env: &mut Environment) {
+        let Some(node) = env.random.pick(nodes).copied() else {
+            return self.schedule_next_call(client, env);
         };
         let last_calls = self.clients[client].last_calls;
-        let doing = match (stage.calm, last_calls) {
+        let operation = match (env.is_healed, last_calls) {
             (true, LAST_CALLS) => return,
-            (true, 0) => self.transaction(0, stage),
-            (true, _) => self.read(true, stage),
-            (false, _) => match stage.random.below(1_000) {
+            (true, 0) => self.transaction(0, env),
+            (true, _) => self.read(true, env),
+            (false, _) => match env.random.below(1_000) {
                 0..500 => {
-                    let kind = stage.random.below(1_000);
-                    self.transaction(kind, stage)
+                    let kind = env.random.below(1_000);
+                    self.transaction(kind, env)
                 }
-                500..850 => self.read(true, stage),
-                _ => self.read(false, stage),
+                500..850 => self.read(true, env),
+                _ => self.read(false, env),
             },
         };
-        if stage.calm {
+        if env.is_healed {
             self.clients[client].last_calls += 1;
         }
-        let read = match &doing {
-            Doing::Read { method, key, linearizable } => {
-                Some(Ask::Read { method, key: key.clone(), linearizable: *linearizable })
+        let read = match &operation {
+            Operation::Read { method, key, linearizable } => {
+                Some(RequestBody::Read { method, key: key.clone(), linearizable: *linearizable })
             }
-            Doing::Transaction { .. } => None,
+            Operation::Transaction { .. } => None,
         };
-        self.clients[client].under_way = Some(UnderWay {
-            doing,
-            invoked: stage.now,
+        self.clients[client].in_flight = Some(CallInFlight {
+            operation,
+            invoked: env.now,
             node,
             phase: Phase::Submitted,
             uncertain: false,
             refused: false,
-            asked: 0,
+            attempts: 0,
         });
         match read {
-            Some(ask) => self.ask((client, node), ask, stage),
-            None => self.submit(client, node, stage),
+            Some(body) => self.send_request((client, node), body, env),
+            None => self.submit(client, node, env),
         }
     }
 
     /// Generates a transaction. `kind`, from 0 to 999, selects the method.
-    fn transaction(&mut self, kind: u64, stage: &mut Stage) -> Doing {
-        let governance = stage.parameters.governance;
+    fn transaction(&mut self, kind: u64, env: &mut Environment) -> Operation {
+        let governance = env.parameters.governance;
         if kind >= 1_000 - governance {
-            return self.change_identities(stage);
+            return self.change_identities(env);
         }
-        let number = key_number(stage);
+        let number = key_number(env);
         let register = format!("r{number}").into_bytes();
         let (method, purpose, key) = match kind {
             0..550 => {
@@ -291,22 +299,22 @@ impl Clients {
             Purpose::Append => cbor::encode(&(bytes(&key), bytes(b"entry"))),
             _ => cbor::encode(&(bytes(&key),)),
         };
-        let (_, officer) = *stage.random.pick(&self.officers).expect("one is left");
+        let officer = env.random.pick(&self.officers).expect("one is left").number;
         // Other officers may belong to a removed member, or their enrolment may have been cut off.
-        let officer = if stage.calm && stage.parameters.is_governed() { 1 } else { officer };
-        let hasty = !stage.calm && stage.random.chance(stage.parameters.hasty);
+        let officer = if env.is_healed && env.parameters.is_governed() { 1 } else { officer };
+        let hasty = !env.is_healed && env.random.chance(env.parameters.hasty);
         let author = crate::channel::key(KeyUse::Officer, officer);
-        let transaction = call(stage, (PROBE, method, args), &author, hasty);
-        Doing::Transaction { id: transaction.id(), bytes: transaction.encode(), purpose, key }
+        let transaction = call(env, (PROBE, method, args), &author, hasty);
+        Operation::Transaction { id: transaction.id(), bytes: transaction.encode(), purpose, key }
     }
 
     /// Enrols or revokes an officer. A revoked officer sometimes continues to sign.
-    fn change_identities(&mut self, stage: &mut Stage) -> Doing {
-        let at = stage.random.below(self.officers.len() as u64) as usize;
-        let (member, officer) = self.officers[at];
-        let may_go = self.officers.len() > 2 && (officer != 1 || !stage.parameters.is_governed());
-        let (method, args, purpose) = if may_go && stage.random.chance(500) {
-            if stage.random.chance(700) {
+    fn change_identities(&mut self, env: &mut Environment) -> Operation {
+        let at = env.random.below(self.officers.len() as u64) as usize;
+        let Officer { member, number: officer } = self.officers[at];
+        let may_revoke = self.officers.len() > 2 && (officer != 1 || !env.parameters.is_governed());
+        let (method, args, purpose) = if may_revoke && env.random.chance(500) {
+            if env.random.chance(700) {
                 self.officers.remove(at);
             }
             let key_id = key(KeyUse::Officer, officer).key_id();
@@ -317,7 +325,7 @@ impl Clients {
             self.next_officer += 1;
             let officer = key(KeyUse::Officer, new);
             let public_key = officer.public().to_bytes();
-            let message = key_possession(&stage.channel.origin.channel, &id, &public_key);
+            let message = key_possession(&env.channel.origin.channel, &id, &public_key);
             let enrol = Enrol {
                 public_key,
                 roles: vec![Role::Officer],
@@ -325,153 +333,171 @@ impl Clients {
                 valid_until_ms: END_MS,
                 possession: officer.sign(message.as_bytes()),
             };
-            ("enrol", cbor::encode(&enrol), Purpose::Enrol(member, new))
+            ("enrol", cbor::encode(&enrol), Purpose::Enrol(Officer { member, number: new }))
         };
-        stage.count("identity changes asked");
+        env.count("identity changes asked");
         let admin = key(KeyUse::Admin, member);
-        let transaction = call(stage, (CONTRACT, method, args), &admin, false);
+        let transaction = call(env, (CONTRACT, method, args), &admin, false);
         let id = transaction.id();
         let bytes = transaction.encode();
-        Doing::Transaction { id, bytes, purpose, key: Vec::new() }
+        Operation::Transaction { id, bytes, purpose, key: Vec::new() }
     }
 
-    fn read(&mut self, linearizable: bool, stage: &mut Stage) -> Doing {
-        let number = key_number(stage);
-        let (method, key) = match stage.random.chance(600) {
+    fn read(&mut self, linearizable: bool, env: &mut Environment) -> Operation {
+        let number = key_number(env);
+        let (method, key) = match env.random.chance(600) {
             true => ("get", format!("r{number}")),
             false => ("len", format!("l{number}")),
         };
-        Doing::Read { method, key: key.into_bytes(), linearizable }
+        Operation::Read { method, key: key.into_bytes(), linearizable }
     }
 
     /// Submits the client's current transaction. Sometimes also sends a duplicate, or a copy with a
     /// forged signature, which must not use up the transaction's id.
-    fn submit(&mut self, client: usize, node: NodeId, stage: &mut Stage) {
-        let Some(under_way) = &mut self.clients[client].under_way else { return };
-        let Doing::Transaction { bytes, .. } = &under_way.doing else { return };
-        let ask = Ask::Submit(bytes.clone());
-        under_way.uncertain |= under_way.asked > 0;
-        under_way.asked += 1;
-        under_way.phase = Phase::Submitted;
-        if stage.random.chance(100) {
-            under_way.uncertain = true;
-            let request = Request { step: nobody(), ask: ask.clone() };
-            let delay = stage.random.around(MS);
-            stage.after(delay, Event::Request(under_way.node, request));
+    fn submit(&mut self, client: usize, node: NodeId, env: &mut Environment) {
+        let Some(in_flight) = &mut self.clients[client].in_flight else { return };
+        let Operation::Transaction { bytes, .. } = &in_flight.operation else { return };
+        let body = RequestBody::Submit(bytes.clone());
+        in_flight.uncertain |= in_flight.attempts > 0;
+        in_flight.attempts += 1;
+        in_flight.phase = Phase::Submitted;
+        if env.random.chance(100) {
+            in_flight.uncertain = true;
+            let request = Request { step: no_client(), body: body.clone() };
+            let delay = env.random.around(MS);
+            env.after(delay, Event::Request(in_flight.node, request));
         }
-        if stage.random.chance(50) {
-            let request = Request { step: nobody(), ask: Ask::Submit(forged(bytes)) };
-            stage.after(0, Event::Request(node, request));
-            stage.count("forged submissions");
+        if env.random.chance(50) {
+            let request = Request { step: no_client(), body: RequestBody::Submit(forged(bytes)) };
+            env.after(0, Event::Request(node, request));
+            env.count("forged submissions");
         }
-        under_way.node = node;
-        self.ask((client, node), ask, stage);
+        in_flight.node = node;
+        self.send_request((client, node), body, env);
     }
 
-    fn ask(&mut self, (client, node): (usize, NodeId), ask: Ask, stage: &mut Stage) {
-        let patience = stage.random.between(200 * MS, 2 * SECOND);
-        let step = self.next_step(client, patience, stage);
-        let delay = stage.random.around(500);
-        stage.after(delay, Event::Request(node, Request { step, ask }));
+    fn send_request(
+        &mut self,
+        (client, node): (usize, NodeId),
+        body: RequestBody,
+        env: &mut Environment,
+    ) {
+        let timeout = env.random.between(200 * MS, 2 * SECOND);
+        let step = self.next_step(client, timeout, env);
+        let delay = env.random.around(500);
+        env.after(delay, Event::Request(node, Request { step, body }));
     }
 
     /// Handles a node's response.
-    pub(crate) fn hear(&mut self, answer: Answer, stage: &mut Stage) {
-        let Answer { step, say } = answer;
+    pub(crate) fn on_response(&mut self, answer: Response, env: &mut Environment) {
+        let Response { step, body } = answer;
         let Some(client) = self.clients.get_mut(step.client) else { return };
-        let Some(under_way) = client.under_way.as_mut().filter(|_| client.step == Some(step))
+        let Some(in_flight) = client.in_flight.as_mut().filter(|_| client.step == Some(step))
         else {
             return;
         };
-        match say {
-            Say::Refused if !under_way.uncertain && under_way.asked <= 1 => {
-                stage.count("submissions refused");
-                client.under_way = None;
-                self.again_or_rest(step.client, stage);
+        match body {
+            ResponseBody::Refused if !in_flight.uncertain && in_flight.attempts <= 1 => {
+                env.count("submissions refused");
+                client.in_flight = None;
+                self.schedule_after_failure(step.client, env);
             }
-            Say::Status(told @ (Told::Executed(_) | Told::Expired), result) => {
-                self.finish(step.client, Some((told, result)), stage);
+            ResponseBody::Status(
+                reported @ (ReportedStatus::Executed(_) | ReportedStatus::Expired),
+                result,
+            ) => {
+                self.finish(step.client, Some((reported, result)), env);
             }
-            Say::Value(value) => self.finish_read(step.client, &value, stage),
-            Say::Unavailable if matches!(under_way.doing, Doing::Read { .. }) => {
-                self.finish(step.client, None, stage);
+            ResponseBody::Value(value) => self.finish_read(step.client, &value, env),
+            ResponseBody::Unavailable if matches!(in_flight.operation, Operation::Read { .. }) => {
+                self.finish(step.client, None, env);
             }
-            Say::Status(Told::Unknown, _) if stage.random.chance(500) => {
-                under_way.phase = Phase::Submitted;
-                self.next_step(step.client, 10 * MS, stage);
+            ResponseBody::Status(ReportedStatus::Unknown, _) if env.random.chance(500) => {
+                in_flight.phase = Phase::Submitted;
+                self.next_step(step.client, 10 * MS, env);
             }
-            Say::Accepted | Say::Refused | Say::Status(..) | Say::Unavailable => {
-                under_way.refused |= matches!(say, Say::Refused);
-                under_way.phase = Phase::Waiting;
-                let delay = stage.random.around(25 * MS).min(SECOND);
-                self.next_step(step.client, delay, stage);
+            ResponseBody::Accepted
+            | ResponseBody::Refused
+            | ResponseBody::Status(..)
+            | ResponseBody::Unavailable => {
+                in_flight.refused |= matches!(body, ResponseBody::Refused);
+                in_flight.phase = Phase::Waiting;
+                let delay = env.random.around(25 * MS).min(SECOND);
+                self.next_step(step.client, delay, env);
             }
         }
     }
 
     /// Schedules the next call after a failed one. After the fault phase, the failed call does not
     /// count towards [`LAST_CALLS`].
-    fn again_or_rest(&mut self, client: usize, stage: &mut Stage) {
-        if stage.calm {
+    fn schedule_after_failure(&mut self, client: usize, env: &mut Environment) {
+        if env.is_healed {
             let last_calls = &mut self.clients[client].last_calls;
             *last_calls = last_calls.saturating_sub(1);
         }
-        self.rest(client, stage);
+        self.schedule_next_call(client, env);
     }
 
-    fn finish_read(&mut self, client: usize, value: &[u8], stage: &mut Stage) {
-        let Some(under_way) = self.clients[client].under_way.take() else { return };
-        let UnderWay { doing: Doing::Read { method, key, linearizable }, invoked, .. } = under_way
+    fn finish_read(&mut self, client: usize, value: &[u8], env: &mut Environment) {
+        let Some(in_flight) = self.clients[client].in_flight.take() else { return };
+        let CallInFlight {
+            operation: Operation::Read { method, key, linearizable }, invoked, ..
+        } = in_flight
         else {
             return;
         };
-        let returned = Some(stage.now);
+        let returned = Some(env.now);
         if linearizable && method == "get" {
             let read: Option<ByteVec> = cbor::decode(value).unwrap_or_default();
             let call = RegisterCall::Read(read.map(Vec::from));
-            stage.watch.history.register(&key, Interval { invoked, returned, call });
+            env.checkers.history.register(&key, Interval { invoked, returned, call });
         } else if linearizable {
             let length: u64 = cbor::decode(value).unwrap_or_default();
-            let call = GrowingCall::Length(length);
-            stage.watch.history.log(&key, Interval { invoked, returned, call });
+            let call = AppendLogCall::Length(length);
+            env.checkers.history.log(&key, Interval { invoked, returned, call });
         }
-        self.rest(client, stage);
+        self.schedule_next_call(client, env);
     }
 
-    /// Ends the client's current call. `told` has the final status and result, if the client
+    /// Ends the client's current call. `reported` has the final status and result, if the client
     /// received them.
-    fn finish(&mut self, client: usize, told: Option<(Told, Vec<u8>)>, stage: &mut Stage) {
-        let Some(under_way) = self.clients[client].under_way.take() else { return };
-        let UnderWay { doing, invoked, .. } = under_way;
-        let Doing::Transaction { purpose, key, .. } = doing else {
-            return self.again_or_rest(client, stage);
+    fn finish(
+        &mut self,
+        client: usize,
+        reported: Option<(ReportedStatus, Vec<u8>)>,
+        env: &mut Environment,
+    ) {
+        let Some(in_flight) = self.clients[client].in_flight.take() else { return };
+        let CallInFlight { operation, invoked, .. } = in_flight;
+        let Operation::Transaction { purpose, key, .. } = operation else {
+            return self.schedule_after_failure(client, env);
         };
-        let committed = match &told {
+        let committed = match &reported {
             None => None,
-            Some((Told::Executed(execution), result)) if execution.rejected.is_none() => {
+            Some((ReportedStatus::Executed(execution), result)) if execution.rejected.is_none() => {
                 Some(cbor::decode::<u64>(result).ok())
             }
             Some(_) => {
-                stage.count("transactions that came to nothing");
-                return self.rest(client, stage);
+                env.count("transactions that came to nothing");
+                return self.schedule_next_call(client, env);
             }
         };
-        let returned = committed.map(|_| stage.now);
+        let returned = committed.map(|_| env.now);
         match purpose {
             Purpose::Set(value) => {
                 let call = RegisterCall::Write(Some(value));
-                stage.watch.history.register(&key, Interval { invoked, returned, call });
+                env.checkers.history.register(&key, Interval { invoked, returned, call });
             }
             Purpose::Append => {
-                let call = GrowingCall::Append(committed.flatten());
-                stage.watch.history.log(&key, Interval { invoked, returned, call });
+                let call = AppendLogCall::Append(committed.flatten());
+                env.checkers.history.log(&key, Interval { invoked, returned, call });
             }
-            Purpose::Enrol(member, officer) if committed.is_some() => {
-                self.officers.push((member, officer));
+            Purpose::Enrol(officer) if committed.is_some() => {
+                self.officers.push(officer);
             }
             Purpose::Enrol(..) | Purpose::Other => {}
         }
-        stage.count(if returned.is_some() { "transactions committed" } else { "given up" });
-        self.rest(client, stage);
+        env.count(if returned.is_some() { "transactions committed" } else { "given up" });
+        self.schedule_next_call(client, env);
     }
 }

@@ -38,10 +38,10 @@ impl Contacts {
     /// Returns the contacts that the local registry lacks, or lists as learners although peers
     /// report them as voters.
     pub(crate) fn ids(&self, registered: &[Node]) -> BTreeSet<NodeId> {
-        let is_news = |id: NodeId, role| match registered.iter().find(|it| it.id == id) {
+        let is_new = |id: NodeId, role| match registered.iter().find(|it| it.id == id) {
             Some(known) => known.role == NodeRole::Learner && role == NodeRole::Voter,
             None => true,
         };
-        self.0.iter().filter(|(id, role)| is_news(**id, **role)).map(|(id, _)| *id).collect()
+        self.0.iter().filter(|(id, role)| is_new(**id, **role)).map(|(id, _)| *id).collect()
     }
 }

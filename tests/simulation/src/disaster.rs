@@ -19,14 +19,14 @@ use precinto_protocol::{
 use precinto_storage::{ChannelDirectory, Ledger, RaftLog};
 
 use crate::{
+    admins::Admins,
     channel::{KeyUse, key},
-    council::Council,
+    environment::{Step, Stop},
     event::Event,
     machine::State,
     operator::member_number,
     parameters::MS,
-    stage::{Step, Stop},
-    world::World,
+    simulation::Simulation,
 };
 
 /// A stopped node's Raft log and ledger.
@@ -49,32 +49,32 @@ fn failed(node: NodeId, error: &RecoveryError) -> Stop {
     Violation::new("recovery", format!("node {node}: {error}")).into()
 }
 
-impl World {
+impl Simulation {
     /// Destroys a majority of the voters, stops the other nodes, and recovers the channel from
     /// them.
     ///
     /// # Errors
     /// The recovery fails, or a checker refuses its result.
     pub(crate) fn disaster(&mut self) -> Step {
-        let group = self.stage.watch.raft.group().clone();
+        let group = self.env.checkers.raft.group().clone();
         let mut voters: Vec<NodeId> = group.voters.iter().copied().collect();
         while voters.len() > group.voters.len() / 2 + 1 {
-            voters.remove(self.stage.random.below(voters.len() as u64) as usize);
+            voters.remove(self.env.random.below(voters.len() as u64) as usize);
         }
         let alive = |it: &NodeId| matches!(self.machines[it].state, State::Up | State::Down);
         let alive: Vec<NodeId> = self.machines.keys().copied().filter(alive).collect();
         // Every ledger lists the founding nodes, so a founding node can draft a recovery even if it
         // is far behind.
-        let founders = self.stage.channel.genesis.nodes.len() as u64;
+        let founders = self.env.channel.genesis.nodes.len() as u64;
         let drafts =
             |it: &NodeId| *it <= founders && !voters.contains(it) && !self.is_replaced(*it);
         if !alive.iter().any(drafts) {
-            self.stage.count("disasters that would have left no founder");
+            self.env.count("disasters that would have left no founder");
             return Ok(());
         }
         let mut stopped = BTreeMap::new();
         for node in alive {
-            let power = self.stage.random.chance(500);
+            let power = self.env.random.chance(500);
             self.kill(node, power, 0);
             let machine = self.machine(node);
             machine.volume.work_again();
@@ -83,9 +83,9 @@ impl World {
                 stopped.extend(self.open(node).map(|it| it.1.head().map(|_| (node, it)))?);
             }
         }
-        self.clients.give_up(&mut self.stage);
-        self.stage.forget_nodes();
-        self.council = Council::default();
+        self.clients.give_up(&mut self.env);
+        self.env.forget_nodes();
+        self.admins = Admins::default();
         self.recover(stopped)
     }
 
@@ -113,7 +113,7 @@ impl World {
                 Err(Halt::Failed(RecoveryError::Refused(objection)))
                     if node != drafter && objection.message.contains("not have the history") =>
                 {
-                    self.stage.count("recovery: survivors too far behind");
+                    self.env.count("recovery: survivors too far behind");
                     stopped.remove(&node);
                     file = self.draft(drafter, &stopped, configuration)?;
                 }
@@ -122,26 +122,24 @@ impl World {
             }
         }
         let logs = stopped.iter().map(|(node, (log, _))| (*node, log.clone())).collect();
-        self.stage.watch.end_epoch(cut, &reported, &logs)?;
+        self.env.checkers.end_epoch(cut, &reported, &logs)?;
 
         let mut survivors = BTreeMap::new();
         for node in stopped.into_keys() {
             survivors.insert(node, self.apply_with_crashes(node, &file.signed)?);
             self.machine(node).state = State::Down;
-            let delay = self.stage.random.around(200 * MS);
-            self.stage.after(delay, Event::Start(node));
+            let delay = self.env.random.around(200 * MS);
+            self.env.after(delay, Event::Start(node));
         }
         let RootAction::Recover(recovery) = &file.signed.statement.action else {
             unreachable!("a survivor drafts recoveries")
         };
-        let stage = &mut self.stage;
-        stage
-            .trace
-            .remark(stage.now, || format!("recovery at height {cut}: {:?}", recovery.survivors));
-        stage.watch.begin_epoch(&stage.channel.genesis, recovery, &survivors)?;
-        stage.channel.origin.epoch += 1;
-        stage.channel.recovery = Some(file.signed);
-        self.welcome();
+        let env = &mut self.env;
+        env.trace.remark(env.now, || format!("recovery at height {cut}: {:?}", recovery.survivors));
+        env.checkers.begin_epoch(&env.channel.genesis, recovery, &survivors)?;
+        env.channel.origin.epoch += 1;
+        env.channel.recovery = Some(file.signed);
+        self.start_new_nodes();
         Ok(())
     }
 
@@ -180,16 +178,16 @@ impl World {
     /// Applies the statement on a disk that fails at each write in turn, with a power failure after
     /// every attempt.
     fn apply_with_crashes(&mut self, node: NodeId, signed: &SignedStatement) -> Step<Storage> {
-        let mut writes = self.stage.random.below(3);
+        let mut writes = self.env.random.below(3);
         loop {
             let storage = self.open(node)?;
             self.machines[&node].volume.fail_writes_after(writes);
             let applied = self.apply(&storage, signed, false);
             drop(storage);
-            let World { machines, stage, .. } = self;
+            let Simulation { machines, env, .. } = self;
             let machine = machines.get_mut(&node).expect("machines are not taken away");
             machine.volume.work_again();
-            machine.lose_power(stage);
+            machine.lose_power(env);
             match applied {
                 Ok(()) => return self.open(node),
                 Err(Halt::Failed(
@@ -198,7 +196,7 @@ impl World {
                     return Err(failed(node, &error));
                 }
                 Err(Halt::Failed(error)) if writes > 1_000 => return Err(failed(node, &error)),
-                Err(_) => stage.count("recovery: crashes during apply"),
+                Err(_) => env.count("recovery: crashes during apply"),
             }
             writes += 1;
         }
@@ -217,12 +215,12 @@ impl World {
         (raft_log, ledger): &Storage,
         act: impl FnOnce(Survivor<'_>) -> T,
     ) -> T {
-        let channel = &self.stage.channel;
+        let channel = &self.env.channel;
         act(Survivor { raft_log, ledger, genesis: &channel.genesis, tools: &channel.tools() })
     }
 
     fn open(&self, node: NodeId) -> Step<Storage> {
         let directory = ChannelDirectory::in_memory(self.machines[&node].volume.clone());
-        Ok(directory.open(node, &self.stage.channel.origin.channel)?)
+        Ok(directory.open(node, &self.env.channel.origin.channel)?)
     }
 }

@@ -7,7 +7,7 @@ use precinto_protocol::{
     transaction::TransactionId,
 };
 
-use crate::{contacts::Contacts, faults::Ending, history::Told};
+use crate::{contacts::Contacts, faults::FaultEnd, history::ReportedStatus};
 
 /// An event that is scheduled at a virtual time.
 #[derive(Debug)]
@@ -15,11 +15,11 @@ pub(crate) enum Event {
     /// A message arrives at a node.
     Arrive(Packet),
     /// A process's timer fires. It is ignored if the process has ended.
-    Wake(NodeId, Life, Wake),
+    Timer(NodeId, Incarnation, Timer),
     /// A request of a client arrives at a node.
     Request(NodeId, Request),
     /// A response arrives at a client.
-    Answer(Answer),
+    Response(Response),
     /// A client's timer fires. It is ignored if the client has moved to a later step.
     Client(ClientStep),
     /// A machine starts its process.
@@ -31,25 +31,25 @@ pub(crate) enum Event {
     /// A machine loses power between two steps of its backfill.
     InterruptBackfill(NodeId),
     /// A fault ends.
-    Ends(Ending),
+    Ends(FaultEnd),
     /// The operator checks for lost nodes.
     Operator,
     /// The members' admins look at the proposals.
-    Council,
+    Admins,
     /// A majority of the voters is destroyed.
     Disaster,
 }
 
 /// The sequence number of a process on its machine. It identifies stale timers of ended processes.
-pub(crate) type Life = u64;
+pub(crate) type Incarnation = u64;
 
 /// A timer within a process.
 #[derive(Debug)]
-pub(crate) enum Wake {
+pub(crate) enum Timer {
     /// The replica's clock ticks.
     Tick,
     /// The replica's outputs are dispatched.
-    HandOn,
+    Dispatch,
     /// The log writer's fsync is over.
     Written,
     /// The apply thread's job is done.
@@ -61,19 +61,19 @@ pub(crate) enum Wake {
     /// The newest block is attested.
     Attest,
     /// The node sends its newest checkpoint and its list of nodes to its peers.
-    Tell,
+    Gossip,
     /// A snapshot is built.
     Build,
     /// The backfill takes a step.
     Backfill,
     /// The node checks which private records are missing.
-    Look,
+    ScanRecords,
     /// A user files a record or changes an agreement.
-    Office,
+    UserAction,
     /// The node makes its own governance calls.
-    Duties,
+    GovernanceTasks,
     /// The request with this number times out.
-    GiveUp(u64),
+    RequestTimeout(u64),
 }
 
 /// A message between nodes.
@@ -96,7 +96,7 @@ pub(crate) enum Body {
     /// The leader's reply to the `Forward` with this request number.
     Forwarded(u64, ForwardAnswer),
     /// Asks for a chunk of the snapshot at a Raft index.
-    AskChunk {
+    RequestChunk {
         /// The request number, which the reply repeats.
         request: u64,
         /// Raft index of the snapshot.
@@ -109,7 +109,7 @@ pub(crate) enum Body {
     /// 0 if the sender holds the whole history, otherwise the height of its first block.
     HistoryFrom(u64),
     /// Requests earlier blocks.
-    AskBlocks {
+    RequestBlocks {
         /// The request number, which the reply repeats.
         request: u64,
         /// Height of the first block.
@@ -118,8 +118,8 @@ pub(crate) enum Body {
     /// The requested blocks; none if the sender lacks the first.
     Blocks(u64, Vec<ExecutedBlock>),
     /// A request number, and a request for private records.
-    AskRecords(u64, precinto_exchange::Ask),
-    /// The reply to the `AskRecords` with this request number.
+    RequestRecords(u64, precinto_exchange::Ask),
+    /// The reply to the `RequestRecords` with this request number.
     Records(u64, Vec<Given>),
     /// The sender's newest checkpoint.
     Checkpoint(SignedCheckpoint),
@@ -132,12 +132,12 @@ pub(crate) enum Body {
 pub(crate) struct Request {
     /// The client and attempt that sent the request.
     pub step: ClientStep,
-    pub ask: Ask,
+    pub body: RequestBody,
 }
 
 /// The content of a [`Request`].
 #[derive(Clone, Debug)]
-pub(crate) enum Ask {
+pub(crate) enum RequestBody {
     /// Submits an encoded transaction.
     Submit(Vec<u8>),
     /// Requests a transaction's status.
@@ -166,21 +166,21 @@ pub(crate) struct ClientStep {
 
 /// A node's response to a client.
 #[derive(Clone, Debug)]
-pub(crate) struct Answer {
+pub(crate) struct Response {
     /// The client and attempt that sent the request.
     pub step: ClientStep,
-    pub say: Say,
+    pub body: ResponseBody,
 }
 
-/// The content of a [`Answer`].
+/// The content of a [`Response`].
 #[derive(Clone, Debug)]
-pub(crate) enum Say {
+pub(crate) enum ResponseBody {
     /// The node admitted the transaction.
     Accepted,
     /// The node refused the transaction.
     Refused,
     /// The transaction's status, and its result if it was committed.
-    Status(Told, Vec<u8>),
+    Status(ReportedStatus, Vec<u8>),
     /// The encoded value that was read.
     Value(Vec<u8>),
     /// The node cannot serve the request.

@@ -4,72 +4,72 @@ use precinto_consensus::{Fitness, Input, RaftRole};
 use precinto_protocol::{identity::NodeId, limits::MAX_CLOCK_AHEAD_MS};
 
 use crate::{
+    environment::Environment,
     event::Event,
     machine::{Machine, State},
     network::Link,
     parameters::{FaultKind, MS, SECOND},
     random::Random,
-    stage::Stage,
-    world::World,
+    simulation::Simulation,
 };
 
 /// The action that ends a fault, unless the fault phase ends first.
 #[derive(Clone, Debug)]
-pub(crate) enum Ending {
+pub(crate) enum FaultEnd {
     /// Cut links work again.
-    Mend(Vec<Link>),
+    RestoreLinks(Vec<Link>),
     /// A node's clock is corrected.
     Clock(NodeId),
     /// A node may lead and accept entries again.
     Fit(NodeId),
 }
 
-impl World {
+impl Simulation {
     /// Injects a random fault, and schedules the next one.
     pub(crate) fn next_fault(&mut self) {
-        let stage = &mut self.stage;
-        if stage.calm {
+        let env = &mut self.env;
+        if env.is_healed {
             return;
         }
-        let pause = stage.random.around(stage.parameters.fault_every);
-        stage.after(pause, Event::Fault);
-        let kind = draw(&stage.parameters.faults, &mut stage.random);
+        let pause = env.random.around(env.parameters.fault_every);
+        env.after(pause, Event::Fault);
+        let kind = draw(&env.parameters.faults, &mut env.random);
         let up: Vec<NodeId> = self.in_state(State::Up).collect();
-        if let (Some(kind), Some(node)) = (kind, self.stage.random.pick(&up).copied())
+        if let (Some(kind), Some(node)) = (kind, self.env.random.pick(&up).copied())
             && self.inject(kind, node)
         {
-            let now = self.stage.now;
-            self.stage.trace.remark(now, || format!("fault: {kind:?}, n{node}"));
-            self.stage.count(kind.name());
+            let now = self.env.now;
+            self.env.trace.remark(now, || format!("fault: {kind:?}, n{node}"));
+            self.env.count(kind.name());
         }
     }
 
     /// Injects a fault if it is possible now, and returns whether it was injected.
     fn inject(&mut self, kind: FaultKind, node: NodeId) -> bool {
-        let outage = self.stage.random.around(500 * MS);
+        let outage = self.env.random.around(500 * MS);
         match kind {
             FaultKind::Kill => self.kill(node, false, outage),
             FaultKind::PowerFailure => self.kill(node, true, outage),
             FaultKind::LongOutage => {
-                let outage = self.stage.random.between(3 * SECOND, 8 * SECOND);
-                let power = self.stage.random.chance(500);
+                let outage = self.env.random.between(3 * SECOND, 8 * SECOND);
+                let power = self.env.random.chance(500);
                 self.kill(node, power, outage);
             }
             FaultKind::Blackout => {
                 let up: Vec<NodeId> = self.in_state(State::Up).collect();
                 for node in up {
-                    let outage = self.stage.random.around(500 * MS);
+                    let outage = self.env.random.around(500 * MS);
                     self.kill(node, true, outage);
                 }
             }
             FaultKind::WriteError => {
-                let writes = self.stage.random.below(12);
+                let writes = self.env.random.below(12);
                 let machine = self.machine(node);
                 machine.failing = true;
                 machine.volume.fail_writes_after(writes);
             }
             FaultKind::Pause => {
-                let until = self.stage.now + self.stage.random.around(SECOND);
+                let until = self.env.now + self.env.random.around(SECOND);
                 self.machine(node).paused_until = until;
             }
             FaultKind::Partition => self.partition(),
@@ -88,16 +88,16 @@ impl World {
 
     /// Kills a running process, unless the fault phase is over.
     pub(crate) fn crash(&mut self, node: NodeId, power: bool, name: &'static str) {
-        if !self.stage.calm && self.machines[&node].state == State::Up {
-            let outage = self.stage.random.around(100 * MS);
+        if !self.env.is_healed && self.machines[&node].state == State::Up {
+            let outage = self.env.random.around(100 * MS);
             self.kill(node, power, outage);
-            self.stage.count(name);
+            self.env.count(name);
         }
     }
 
     fn partition(&mut self) {
         let ids: Vec<NodeId> = self.machines.keys().copied().collect();
-        let random = &mut self.stage.random;
+        let random = &mut self.env.random;
         let side: Vec<bool> = ids.iter().map(|_| random.chance(400)).collect();
         let both_ways = random.chance(600);
         let mut links = Vec::new();
@@ -113,19 +113,19 @@ impl World {
 
     /// Cuts links for a while.
     fn cut(&mut self, links: Vec<Link>) {
-        let length = self.stage.random.around(1_500 * MS);
-        links.iter().for_each(|link| self.stage.network.cut(*link));
-        self.stage.after(length, Event::Ends(Ending::Mend(links)));
+        let length = self.env.random.around(1_500 * MS);
+        links.iter().for_each(|link| self.env.network.cut(*link));
+        self.env.after(length, Event::Ends(FaultEnd::RestoreLinks(links)));
     }
 
     fn clog(&mut self) {
         let ids: Vec<NodeId> = self.machines.keys().copied().collect();
-        let stage = &mut self.stage;
-        for _ in 0..stage.random.between(1, 3) {
-            let ends = (stage.random.pick(&ids).copied(), stage.random.pick(&ids).copied());
+        let env = &mut self.env;
+        for _ in 0..env.random.between(1, 3) {
+            let ends = (env.random.pick(&ids).copied(), env.random.pick(&ids).copied());
             if let (Some(from), Some(to)) = ends {
-                let until = stage.now + stage.random.around(800 * MS);
-                stage.network.clog((from, to), until);
+                let until = env.now + env.random.around(800 * MS);
+                env.network.clog((from, to), until);
             }
         }
     }
@@ -138,10 +138,10 @@ impl World {
     /// voters from committing until the block's time.
     fn jump_clock(&mut self, node: NodeId) -> bool {
         let wrong = self.machines.values().filter(|machine| machine.skew_ms != 0).count() as u64;
-        if wrong >= (self.stage.parameters.voters - 1) / 2 {
+        if wrong >= (self.env.parameters.voters - 1) / 2 {
             return false;
         }
-        let Stage { random, parameters, .. } = &mut self.stage;
+        let Environment { random, parameters, .. } = &mut self.env;
         let length = random.around(2 * SECOND);
         let losses = parameters.is_governed()
             || parameters.faults.iter().any(|(kind, _)| kind.loses_a_node());
@@ -152,35 +152,35 @@ impl World {
         };
         let skew_ms = random.between(1, 2 * far) as i64 - far as i64;
         self.machine(node).set_clock(skew_ms);
-        self.stage.after(length, Event::Ends(Ending::Clock(node)));
+        self.env.after(length, Event::Ends(FaultEnd::Clock(node)));
         true
     }
 
     fn make_unfit(&mut self, node: NodeId) {
-        let fitness = if self.stage.random.chance(500) { Fitness::Follow } else { Fitness::Serve };
-        let length = self.stage.random.around(SECOND);
+        let fitness = if self.env.random.chance(500) { Fitness::Follow } else { Fitness::Serve };
+        let length = self.env.random.around(SECOND);
         self.set_fitness(node, fitness);
-        self.stage.after(length, Event::Ends(Ending::Fit(node)));
+        self.env.after(length, Event::Ends(FaultEnd::Fit(node)));
     }
 
     fn set_fitness(&mut self, node: NodeId, fitness: Fitness) {
-        let World { machines, stage, .. } = self;
+        let Simulation { machines, env, .. } = self;
         if let Some(process) = machines.get_mut(&node).and_then(|it| it.process.as_mut()) {
-            process.set_fitness(fitness, stage);
+            process.set_fitness(fitness, env);
         }
     }
 
     fn transfer(&mut self) -> bool {
         let Some(leader) = self.leader() else { return false };
-        let World { machines, stage, .. } = self;
+        let Simulation { machines, env, .. } = self;
         let leader = machines.get_mut(&leader).and_then(|it| it.process.as_mut());
-        leader.map(|leader| leader.feed(Input::TransferLeadership, stage)).is_some()
+        leader.map(|leader| leader.feed(Input::TransferLeadership, env)).is_some()
     }
 
     fn flood(&mut self) -> bool {
         let Some(leader) = self.leader() else { return false };
-        self.clients.flood(leader, &mut self.stage);
-        if self.stage.random.chance(700) {
+        self.clients.flood(leader, &mut self.env);
+        if self.env.random.chance(700) {
             let others = self.machines.keys().filter(|node| **node != leader);
             self.cut(others.flat_map(|other| [(leader, *other), (*other, leader)]).collect());
         }
@@ -201,10 +201,10 @@ impl World {
         if !self.may_lose(node) {
             return false;
         }
-        let World { machines, stage, .. } = self;
+        let Simulation { machines, env, .. } = self;
         let machine = machines.get_mut(&node).expect("it is up");
         machine.damaged = true;
-        let random = &mut stage.random;
+        let random = &mut env.random;
         for _ in 0..random.between(1, 20) {
             let database = random.next();
             let row = random.next();
@@ -224,25 +224,25 @@ impl World {
     }
 
     /// Ends a fault at its scheduled time.
-    pub(crate) fn end_fault(&mut self, ending: Ending) {
+    pub(crate) fn end_fault(&mut self, ending: FaultEnd) {
         match ending {
-            Ending::Mend(links) => {
-                links.into_iter().for_each(|link| self.stage.network.mend(link));
+            FaultEnd::RestoreLinks(links) => {
+                links.into_iter().for_each(|link| self.env.network.restore(link));
             }
-            Ending::Clock(node) => self.machine(node).set_clock(0),
-            Ending::Fit(node) => self.set_fitness(node, Fitness::Lead),
+            FaultEnd::Clock(node) => self.machine(node).set_clock(0),
+            FaultEnd::Fit(node) => self.set_fitness(node, Fitness::Lead),
         }
     }
 
     /// Ends the fault phase and all faults. Lost nodes stay lost.
     pub(crate) fn heal(&mut self) {
-        self.stage.calm = true;
-        self.stage.network.heal();
+        self.env.is_healed = true;
+        self.env.network.heal();
         // Some runs restart every node, because only a restart reveals the disk's contents.
-        let restart = self.stage.random.chance(300);
+        let restart = self.env.random.chance(300);
         let ids: Vec<NodeId> = self.machines.keys().copied().collect();
         for node in ids {
-            let now = self.stage.now;
+            let now = self.env.now;
             let machine = self.machine(node);
             machine.set_clock(0);
             machine.paused_until = machine.paused_until.min(now);
@@ -251,7 +251,7 @@ impl World {
             let down = machine.state == State::Down;
             self.set_fitness(node, Fitness::Lead);
             if down {
-                self.stage.after(0, Event::Start(node));
+                self.env.after(0, Event::Start(node));
             } else if restart && up {
                 self.kill(node, true, 0);
             }

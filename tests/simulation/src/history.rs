@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-pub(crate) use precinto_checkers::client::Told;
+pub(crate) use precinto_checkers::client::ReportedStatus;
 use precinto_checkers::{
     Violation,
-    linear::{self, Growing, GrowingCall, Interval, Register, RegisterCall},
+    linear::{self, AppendLog, AppendLogCall, Interval, Register, RegisterCall},
 };
 
 /// Calls of one kind, by key.
@@ -17,7 +17,7 @@ pub(crate) struct History {
     /// Calls on keys that clients set and read.
     registers: Calls<RegisterCall<Vec<u8>>>,
     /// Calls on keys to which clients append, and whose length they read.
-    logs: Calls<GrowingCall>,
+    logs: Calls<AppendLogCall>,
 }
 
 impl History {
@@ -27,7 +27,7 @@ impl History {
     }
 
     /// Records a call on a log.
-    pub(crate) fn log(&mut self, key: &[u8], interval: Interval<GrowingCall>) {
+    pub(crate) fn log(&mut self, key: &[u8], interval: Interval<AppendLogCall>) {
         self.logs.entry(key.to_vec()).or_default().push(interval);
     }
 
@@ -38,7 +38,7 @@ impl History {
     /// A key's history is not linearizable.
     pub(crate) fn check(&self) -> Result<(usize, usize), Violation> {
         let registers = linear::check(&Register(None), &self.registers)?;
-        let logs = linear::check(&Growing::default(), &self.logs)?;
+        let logs = linear::check(&AppendLog::default(), &self.logs)?;
         Ok((registers.calls + logs.calls, registers.undecided.len() + logs.undecided.len()))
     }
 }

@@ -2,17 +2,17 @@
 //! random generator.
 //!
 //! # Mental model
-//! A seed determines a [simulation run](run), which the code calls a *world*: the number of nodes,
-//! clients and keys, the latency of disks and links, and the faults. The nodes run the real code:
-//! consensus, execution with the built contracts, storage on simulated disks, and the steps of
-//! `precinto-core`. Events, processed in the order of virtual time, replace a node's threads. A run
-//! starts with a fault phase (*trouble*). Then all faults are removed, and the network must
+//! A seed determines a [simulation run](run), which the output calls a *world*: the number of
+//! nodes, clients and keys, the latency of disks and links, and the faults. The nodes run the real
+//! code: consensus, execution with the built contracts, storage on simulated disks, and the steps
+//! of `precinto-core`. Events, processed in the order of virtual time, replace a node's threads. A
+//! run starts with a fault phase (*trouble*). Then all faults are removed, and the network must
 //! converge. The checkers of `precinto-checkers` validate every step and the final state.
 //!
 //! ```text
 //!  seed --> parameters --> event queue --> machine: process --> outputs --> event queue
 //!                            ^                 |
-//!   faults, clients, operators                 +--> watch: the checkers; trace: the hash
+//!   faults, clients, operators                 +--> checkers; trace: the hash
 //! ```
 //!
 //! # Invariants
@@ -25,12 +25,14 @@
 //! `precinto-server`, `precinto-network`, tokio.
 #![forbid(unsafe_code)]
 
+mod admins;
 mod auditor;
 mod channel;
+mod checkers;
 mod clients;
 mod contacts;
-mod council;
 mod disaster;
+mod environment;
 mod event;
 mod faults;
 mod guard;
@@ -42,11 +44,9 @@ mod operator;
 mod parameters;
 mod random;
 mod runner;
-mod stage;
+mod simulation;
 mod trace;
-mod watch;
-mod world;
 
 pub use parameters::{FaultKind, Parameters, Scenario};
 pub use runner::{add_counts, run_seeds};
-pub use world::{Report, run};
+pub use simulation::{Report, run};

@@ -7,8 +7,8 @@ use precinto_storage::{ChannelDirectory, memory::MemoryVolume};
 use crate::{
     channel::Code,
     contacts::Contacts,
-    node::{Host, Process, Served},
-    stage::{Stage, Step},
+    environment::{Environment, Step},
+    node::{Host, Process, ServedSnapshots},
 };
 
 /// The lifecycle state of a machine.
@@ -46,8 +46,8 @@ pub(crate) struct Machine {
     /// The peers that a process knows when it starts.
     pub contacts: Contacts,
     code: Code,
-    life: u64,
-    served: Served,
+    incarnation: u64,
+    served: ServedSnapshots,
 }
 
 impl Machine {
@@ -55,9 +55,9 @@ impl Machine {
     ///
     /// # Errors
     /// If the storage cannot be created, which does not happen without a disk fault.
-    pub(crate) fn new(node: NodeId, stage: &Stage) -> Step<Machine> {
+    pub(crate) fn new(node: NodeId, env: &Environment) -> Step<Machine> {
         let volume = MemoryVolume::new();
-        ChannelDirectory::in_memory(volume.clone()).create(stage.channel.identity(node))?;
+        ChannelDirectory::in_memory(volume.clone()).create(env.channel.identity(node))?;
         Ok(Machine {
             node,
             volume,
@@ -68,10 +68,10 @@ impl Machine {
             damaged: false,
             failing: false,
             process: None,
-            contacts: Contacts::of(stage.watch.nodes()).with(node),
-            code: if stage.parameters.upgrades { Code::own() } else { Code::shared() },
-            life: 0,
-            served: Served::new(),
+            contacts: Contacts::of(env.checkers.nodes()).with(node),
+            code: if env.parameters.upgrades { Code::own() } else { Code::shared() },
+            incarnation: 0,
+            served: ServedSnapshots::new(),
         })
     }
 
@@ -79,41 +79,41 @@ impl Machine {
     ///
     /// # Errors
     /// As [`Process::start`].
-    pub(crate) fn start(&mut self, stage: &mut Stage) -> Step {
-        self.life += 1;
+    pub(crate) fn start(&mut self, env: &mut Environment) -> Step {
+        self.incarnation += 1;
         self.failing = false;
         let host = Host {
             node: self.node,
-            life: self.life,
+            incarnation: self.incarnation,
             skew_ms: self.skew_ms,
             directory: ChannelDirectory::in_memory(self.volume.clone()),
             store: self.store.clone(),
             code: self.code.clone(),
         };
         let served = self.served.clone();
-        stage.trace.event(stage.now, self.node, "starts", self.life, &[]);
-        let process = Process::start(host, self.contacts.clone(), served, stage)?;
+        env.trace.event(env.now, self.node, "starts", self.incarnation, &[]);
+        let process = Process::start(host, self.contacts.clone(), served, env)?;
         self.process = Some(Box::new(process));
         self.state = State::Up;
         Ok(())
     }
 
     /// Kills the process, possibly during a write.
-    pub(crate) fn kill(&mut self, stage: &mut Stage) {
+    pub(crate) fn kill(&mut self, env: &mut Environment) {
         let Some(mut process) = self.process.take() else { return };
-        if stage.random.chance(500) {
-            process.write_unheard();
+        if env.random.chance(500) {
+            process.write_unacknowledged();
         }
         self.served = process.served();
-        stage.watch.raft.stopped(self.node);
-        stage.trace.event(stage.now, self.node, "ends", self.life, &[]);
+        env.checkers.raft.stopped(self.node);
+        env.trace.event(env.now, self.node, "ends", self.incarnation, &[]);
         self.volume.work_again();
         self.state = State::Down;
     }
 
     /// Simulates a power failure: only a random prefix of the unsynced writes survives.
-    pub(crate) fn lose_power(&mut self, stage: &mut Stage) {
-        let random = &mut stage.random;
+    pub(crate) fn lose_power(&mut self, env: &mut Environment) {
+        let random = &mut env.random;
         self.volume.crash(|pending| random.below(pending as u64 + 1) as usize);
         self.store.crash();
         if random.chance(300) {

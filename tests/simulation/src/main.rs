@@ -38,41 +38,44 @@ fn range(text: &str) -> Result<Range<u64>, String> {
 fn main() -> ExitCode {
     let options = Options::parse();
     match options.seed {
-        Some(seed) => one(seed, options.verbose),
-        None => many(options.seeds, options.threads),
+        Some(seed) => run_one(seed, options.verbose),
+        None => run_many(options.seeds, options.threads),
     }
 }
 
-fn one(seed: u64, verbose: bool) -> ExitCode {
+fn run_one(seed: u64, verbose: bool) -> ExitCode {
     // Contracts need a larger stack than the main thread has.
-    let world = thread::Builder::new().stack_size(THREAD_STACK_BYTES).spawn(move || {
+    let simulation = thread::Builder::new().stack_size(THREAD_STACK_BYTES).spawn(move || {
         let lines = verbose.then(|| Box::new(io::stdout().lock()) as Box<dyn io::Write>);
         run(seed, lines)
     });
-    let report = world.expect("a thread can be started").join();
+    let report = simulation.expect("a thread can be started").join();
     let report = report.expect("a panic has been printed");
     println!("{:#?}", report.parameters);
     print_counts(&report.counts);
     println!("trace hash {:016x}", report.trace_hash);
-    tell(seed, &report)
+    report_failure(seed, &report)
 }
 
-fn many(seeds: Range<u64>, threads: Option<usize>) -> ExitCode {
+fn run_many(seeds: Range<u64>, threads: Option<usize>) -> ExitCode {
     let started = Instant::now();
     let threads = threads.or_else(|| thread::available_parallelism().ok().map(Into::into));
     let mut worlds = 0_u64;
     let mut virtual_time = 0;
     let mut total = BTreeMap::new();
     let mut code = ExitCode::SUCCESS;
-    let asked = seeds.end - seeds.start;
+    let total_seeds = seeds.end - seeds.start;
     run_seeds(seeds, threads.unwrap_or(1), |seed, report| {
         worlds += 1;
         virtual_time += report.time;
         add_counts(&mut total, &report.counts);
         if report.violation.is_some() {
-            code = tell(seed, &report);
+            code = report_failure(seed, &report);
         } else if worlds.is_multiple_of(PROGRESS_EVERY) {
-            eprintln!("{worlds} of {asked} worlds held, in {} s", started.elapsed().as_secs());
+            eprintln!(
+                "{worlds} of {total_seeds} worlds held, in {} s",
+                started.elapsed().as_secs()
+            );
         }
         report.violation.is_none()
     });
@@ -92,7 +95,7 @@ fn print_counts(counts: &BTreeMap<&'static str, u64>) {
     }
 }
 
-fn tell(seed: u64, report: &Report) -> ExitCode {
+fn report_failure(seed: u64, report: &Report) -> ExitCode {
     match report.failure(seed) {
         Some(failure) => {
             println!("{failure}");

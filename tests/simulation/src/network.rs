@@ -17,7 +17,7 @@ pub(crate) struct Network {
     /// Links that hold all messages until the specified time, and then deliver them.
     clogged: BTreeMap<Link, u64>,
     /// Whether the fault phase is over, so that messages arrive quickly and exactly once.
-    pub calm: bool,
+    pub is_healed: bool,
 }
 
 impl Network {
@@ -27,7 +27,7 @@ impl Network {
     }
 
     /// Lets a cut link work again.
-    pub(crate) fn mend(&mut self, link: Link) {
+    pub(crate) fn restore(&mut self, link: Link) {
         self.cut.remove(&link);
     }
 
@@ -40,7 +40,7 @@ impl Network {
     pub(crate) fn heal(&mut self) {
         self.cut.clear();
         self.clogged.clear();
-        self.calm = true;
+        self.is_healed = true;
     }
 
     /// Returns the arrival times of a message that is sent now: none if it is lost, two if it is
@@ -52,7 +52,7 @@ impl Network {
         parameters: &Parameters,
         random: &mut Random,
     ) -> Vec<u64> {
-        if self.calm {
+        if self.is_healed {
             return vec![now + random.between(100, 1_000)];
         }
         if self.cut.contains(&link) || random.chance(parameters.loss) {

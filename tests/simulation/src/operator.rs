@@ -16,25 +16,25 @@ use precinto_protocol::{
 
 use crate::{
     channel::{END_MS, KeyUse, address, key, storage_id},
-    clients::{call, nobody},
-    event::{Ask, Event, Request},
+    clients::{call, no_client},
+    event::{Event, Request, RequestBody},
     guard::guarded,
     machine::{Machine, State},
     parameters::MS,
-    world::World,
+    simulation::Simulation,
 };
 
 /// Interval at which the operators check the nodes.
-const LOOK_EVERY: u64 = 300 * MS;
+const CHECK_EVERY: u64 = 300 * MS;
 
 /// Number of checks between two attempts of one step.
-const PATIENCE: u64 = 4;
+const CHECKS_PER_ATTEMPT: u64 = 4;
 
 /// The operators' progress in replacing a node.
 #[derive(Default)]
 pub(crate) struct Operator {
     task: Option<Task>,
-    looks: u64,
+    checks: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -50,19 +50,19 @@ impl Operator {
     }
 }
 
-impl World {
+impl Simulation {
     /// Whether the network can afford to lose `node` now. No other node may be lost or changing its
     /// role, and a majority of the voters and a holder of the history must remain.
     pub(crate) fn may_lose(&self, node: NodeId) -> bool {
-        let nodes = self.stage.watch.nodes();
+        let nodes = self.env.checkers.nodes();
         let listed = nodes.iter().find(|it| it.id == node && it.is_active());
         let wanted = Membership::wanted(nodes);
         let spare = |node: &Node| node.role == NodeRole::Learner || wanted.voters.len() >= 3;
         listed.is_some_and(spare)
             && !nodes.iter().any(|node| node.role == NodeRole::Joining && node.is_active())
-            && self.is_whole()
+            && self.has_no_lost_node()
             && !self.is_deciding()
-            && *self.stage.watch.raft.group() == wanted
+            && *self.env.checkers.raft.group() == wanted
             && self.keeps_history(|other| other != node)
     }
 
@@ -75,24 +75,24 @@ impl World {
     }
 
     /// Whether no node is lost or being replaced.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub(crate) fn has_no_lost_node(&self) -> bool {
         self.operator.is_idle()
             && self.machines.values().all(|it| !it.is_broken() || self.is_replaced(it.node))
     }
 
     /// Starts or continues the replacement of a lost node.
-    pub(crate) fn look_after(&mut self) {
-        self.stage.after(LOOK_EVERY, Event::Operator);
-        self.operator.looks += 1;
+    pub(crate) fn replace_lost_nodes(&mut self) {
+        self.env.after(CHECK_EVERY, Event::Operator);
+        self.operator.checks += 1;
         if self.operator.is_idle() {
-            self.look_for_loss();
+            self.detect_lost_node();
         }
         let Some(task) = self.operator.task else { return };
-        let nodes = self.stage.watch.nodes();
+        let nodes = self.env.checkers.nodes();
         let find = |id| nodes.iter().find(|node| node.id == id);
         let (member, step) = match (find(task.old), find(task.new)) {
             (Some(old), None) => {
-                let request = request(task.new, task.old, &self.stage.channel.origin.channel);
+                let request = request(task.new, task.old, &self.env.channel.origin.channel);
                 (member_number(&old.member), ("replace-node", cbor::encode(&request)))
             }
             (_, Some(new)) if new.role == NodeRole::Joining => {
@@ -101,34 +101,34 @@ impl World {
             }
             _ => {
                 self.operator.task = None;
-                self.stage.count("nodes replaced");
+                self.env.count("nodes replaced");
                 return;
             }
         };
-        if self.operator.looks.is_multiple_of(PATIENCE) {
+        if self.operator.checks.is_multiple_of(CHECKS_PER_ATTEMPT) {
             self.submit(member, step);
         }
     }
 
     /// Checks a random node for a stuck seal, and completes the seal with the members' root keys.
-    pub(crate) fn look_after_seal(&mut self) -> Verdict {
-        if !self.operator.looks.is_multiple_of(PATIENCE) {
+    pub(crate) fn complete_stuck_seal(&mut self) -> Verdict {
+        if !self.operator.checks.is_multiple_of(CHECKS_PER_ATTEMPT) {
             return Ok(());
         }
         let Some(node) = self.any_running() else { return Ok(()) };
         let up: Vec<NodeId> = self.in_state(State::Up).collect();
         let process = self.machines[&node].process.as_ref().expect("the node is up");
-        let result = guarded(|| process.seal_with_root_keys(&up, &mut self.stage));
+        let result = guarded(|| process.seal_with_root_keys(&up, &mut self.env));
         self.settle(node, result)
     }
 
     /// Starts replacing a lost node immediately, or a damaged but running node after a random
     /// delay.
-    fn look_for_loss(&mut self) {
+    fn detect_lost_node(&mut self) {
         let lost = self.in_state(State::Lost).find(|node| !self.is_replaced(*node));
         let damaged = self.machines.values().filter(|it| it.damaged && it.state != State::Retired);
         let damaged = damaged.map(|machine| machine.node).find(|node| !self.is_replaced(*node));
-        let seen = self.stage.random.chance(150);
+        let seen = self.env.random.chance(150);
         if let Some(node) = lost.or(damaged.filter(|_| seen)) {
             self.replace(node);
         }
@@ -137,7 +137,7 @@ impl World {
     /// Starts replacing `node` with a new node.
     pub(crate) fn replace(&mut self, node: NodeId) {
         if self.machines[&node].damaged {
-            self.kill_for_good(node);
+            self.kill_permanently(node);
         }
         let new = self.new_node_id();
         self.add_machine(new);
@@ -152,16 +152,16 @@ impl World {
 
     /// Starts a node on a new machine.
     pub(crate) fn add_machine(&mut self, node: NodeId) {
-        let machine = Machine::new(node, &self.stage).expect("an empty disk works");
+        let machine = Machine::new(node, &self.env).expect("an empty disk works");
         self.machines.insert(node, machine);
-        self.stage.after(0, Event::Start(node));
+        self.env.after(0, Event::Start(node));
     }
 
     /// Submits a governance call, signed by the member's admin, at a random running node.
     pub(crate) fn submit(&mut self, member: u64, (method, args): (&str, Vec<u8>)) {
         let Some(node) = self.any_running() else { return };
         let admin = key(KeyUse::Admin, member);
-        let transaction = call(&mut self.stage, (CONTRACT, method, args), &admin, false);
+        let transaction = call(&mut self.env, (CONTRACT, method, args), &admin, false);
         self.send_to(node, &transaction);
     }
 
@@ -173,13 +173,14 @@ impl World {
     }
 
     fn send_to(&mut self, node: NodeId, transaction: &Transaction) {
-        let request = Request { step: nobody(), ask: Ask::Submit(transaction.encode()) };
-        self.stage.after(MS, Event::Request(node, request));
+        let request =
+            Request { step: no_client(), body: RequestBody::Submit(transaction.encode()) };
+        self.env.after(MS, Event::Request(node, request));
     }
 
     fn any_running(&mut self) -> Option<NodeId> {
         let up: Vec<NodeId> = self.in_state(State::Up).collect();
-        self.stage.random.pick(&up).copied()
+        self.env.random.pick(&up).copied()
     }
 }
 

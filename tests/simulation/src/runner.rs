@@ -13,7 +13,7 @@ use std::{
 
 use precinto_vm::limits::THREAD_STACK_BYTES;
 
-use crate::world::{Report, run};
+use crate::simulation::{Report, run};
 
 /// Simulates `seeds` on `threads` threads. Passes every report to `each`, and stops when `each`
 /// returns `false`.

@@ -21,14 +21,14 @@ use precinto_vm::limits::THREAD_STACK_BYTES;
 const MAX_SHOWN: usize = 120;
 
 /// The result of testing a mutation.
-struct Tried {
+struct MutationResult {
     mutation: &'static Mutation,
     /// The seed that found the bug, with the violation.
     found: Option<(u64, Violation)>,
 }
 
 /// Tries seeds from 1 on, until a run fails with the mutation and passes without it.
-fn hunt(mutation: &'static Mutation) -> Tried {
+fn find_bug(mutation: &'static Mutation) -> MutationResult {
     let finds = |seed| {
         let active = Active::new(mutation);
         let violation =
@@ -37,7 +37,7 @@ fn hunt(mutation: &'static Mutation) -> Tried {
         violated(seed).is_none().then_some((seed, violation))
     };
     let found = (1..=mutation.seeds).find_map(finds);
-    Tried { mutation, found }
+    MutationResult { mutation, found }
 }
 
 /// Runs a seed, and returns its violation, if any.
@@ -50,7 +50,7 @@ fn violated(seed: u64) -> Option<Violation> {
 }
 
 /// Prints a row of the result table.
-fn tell(Tried { mutation: Mutation { name, seeds, .. }, found }: &Tried) {
+fn print_row(MutationResult { mutation: Mutation { name, seeds, .. }, found }: &MutationResult) {
     match found {
         Some((seed, Violation { checker, what })) => {
             let line = what.lines().next().unwrap_or_default();
@@ -62,7 +62,7 @@ fn tell(Tried { mutation: Mutation { name, seeds, .. }, found }: &Tried) {
 }
 
 /// Tests the selected mutations on all cores, and prints each result.
-fn hunt_all() -> Vec<Tried> {
+fn find_all_bugs() -> Vec<MutationResult> {
     let only = env::var("MUTATION").ok();
     let asked = |mutation: &&Mutation| only.as_ref().is_none_or(|name| name == mutation.name);
     let left = Mutex::new(MUTATIONS.iter().filter(asked));
@@ -74,8 +74,8 @@ fn hunt_all() -> Vec<Tried> {
         for _ in 0..available_parallelism().map_or(1, usize::from) {
             let work = || {
                 for mutation in iter::from_fn(|| left.lock().unwrap().next()) {
-                    let result = hunt(mutation);
-                    tell(&result);
+                    let result = find_bug(mutation);
+                    print_row(&result);
                     tried.lock().unwrap().push(result);
                 }
             };
@@ -89,7 +89,7 @@ fn hunt_all() -> Vec<Tried> {
 
 #[test]
 fn every_mutation_is_found_within_its_seeds() {
-    let tried = hunt_all();
+    let tried = find_all_bugs();
     assert!(!tried.is_empty(), "no mutation has this name");
     let survivors: Vec<_> =
         tried.iter().filter(|it| it.found.is_none()).map(|it| it.mutation.name).collect();

@@ -3,7 +3,7 @@
 use std::{fs, time::Instant};
 
 use anyhow::ensure;
-use precinto_bench_report::{explorer::TimedCheck, targets::whole};
+use precinto_bench_report::{explorer::TimedCheck, targets::thousands};
 use precinto_client::{
     Client,
     types::{ListCheck, NewMra},
@@ -58,13 +58,13 @@ pub(super) async fn measure(network: &Network, records: usize) -> anyhow::Result
     let row = |what: String, times, target_ms| TimedCheck { timed: timed(what, times), target_ms };
     Ok(vec![
         row(
-            format!("check of {} identifiers", whole(IDENTIFIERS as f64)),
+            format!("check of {} identifiers", thousands(IDENTIFIERS as f64)),
             of_identifiers,
             Some(2_000.0),
         ),
         row(format!("proof of that list ({size})"), of_proofs, None),
         row(
-            format!("check of {} names: 20 % misspelt, 10 % unknown", whole(NAMES as f64)),
+            format!("check of {} names: 20 % misspelt, 10 % unknown", thousands(NAMES as f64)),
             of_names,
             Some(5_000.0),
         ),

@@ -6,8 +6,8 @@
 //! packet, for each direction of each pair. The tests therefore also run on kernels without
 //! `netem`, and in containers that may not load it.
 
-mod cable;
 mod switch;
+mod tun;
 mod wan;
 
 use std::{
@@ -19,10 +19,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::dice::Dice;
-use cable::{Cable, Namespace};
+use crate::rng::Rng;
 use switch::Switch;
-pub use switch::{Fate, Rule};
+pub use switch::{Effect, Rule};
+use tun::{Namespace, TunDevice};
 pub use wan::SlowLink;
 
 /// Payload of each packet of [`Links::echo`].
@@ -55,18 +55,18 @@ impl Links {
     /// namespace.
     ///
     /// # Errors
-    /// If the kernel forbids these operations; see [`crate::inside`].
-    pub fn make(nodes: &[u64], dice: Dice) -> io::Result<Links> {
+    /// If the kernel forbids these operations; see [`crate::namespaces`].
+    pub fn make(nodes: &[u64], rng: Rng) -> io::Result<Links> {
         let mut namespaces = BTreeMap::new();
-        let mut cables = BTreeMap::new();
+        let mut devices = BTreeMap::new();
         for &node in nodes {
-            let (namespace, cable) = Namespace::new(address(node))?;
+            let (namespace, tun) = Namespace::new(address(node))?;
             namespaces.insert(node, namespace);
-            cables.insert(address(node), Cable::new(cable)?);
+            devices.insert(address(node), TunDevice::new(tun)?);
         }
-        let own = cable::plug_in(address(CLIENTS))?;
-        cables.insert(address(CLIENTS), Cable::new(own)?);
-        Ok(Links { namespaces, switch: Switch::start(cables, number, dice) })
+        let own = tun::create_device(address(CLIENTS))?;
+        devices.insert(address(CLIENTS), TunDevice::new(own)?);
+        Ok(Links { namespaces, switch: Switch::start(devices, number, rng) })
     }
 
     /// Returns the command prefix that runs a program in a node's namespace.

@@ -11,32 +11,32 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::{
     sync::{Notify, Semaphore},
     time::{Instant, sleep, timeout_at},
 };
 
 use super::{
-    cable::Cable,
+    tun::TunDevice,
     wan::{SlowLink, Wan},
 };
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 /// Size of the receive buffer, which exceeds the devices' MTU of 1,500 bytes.
 const PACKET_BYTES: usize = 2048;
 
 /// Maximum number of delayed packets, enough for some seconds of traffic. Further packets are
 /// dropped.
-const ON_THE_WAY: usize = 20_000;
+const MAX_DELAYED_PACKETS: usize = 20_000;
 
 /// The effect of a rule on packets.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Fate {
+pub enum Effect {
     /// All packets are dropped.
     Cut,
     /// Packets are delayed, reordered, duplicated or dropped.
-    Poor {
+    Unreliable {
         /// Minimum delay.
         delay: Duration,
         /// Maximum random addition to the delay.
@@ -44,7 +44,7 @@ pub enum Fate {
         /// Probability that a packet is dropped, per mille.
         lost: u64,
         /// Probability that a packet is duplicated, per mille.
-        twice: u64,
+        duplicated: u64,
     },
     /// Packets pass a wide-area link, with its delay, rate and queues.
     Slow(SlowLink),
@@ -58,18 +58,18 @@ pub struct Rule {
     /// The receivers.
     pub to: Vec<u64>,
     /// The effect on their packets.
-    pub fate: Fate,
+    pub effect: Effect,
 }
 
 impl fmt::Display for Rule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Rule { from, to, fate } = self;
-        match fate {
-            Fate::Cut => write!(f, "{from:?} to {to:?} cut"),
-            Fate::Slow(link) => write!(f, "{from:?} to {to:?} slow ({link})"),
-            Fate::Poor { delay, jitter, lost, twice } => write!(
+        let Rule { from, to, effect } = self;
+        match effect {
+            Effect::Cut => write!(f, "{from:?} to {to:?} cut"),
+            Effect::Slow(link) => write!(f, "{from:?} to {to:?} slow ({link})"),
+            Effect::Unreliable { delay, jitter, lost, duplicated } => write!(
                 f,
-                "{from:?} to {to:?} {delay:?} late and up to {jitter:?} more, {lost} of 1000 lost, {twice} twice"
+                "{from:?} to {to:?} {delay:?} late and up to {jitter:?} more, {lost} of 1000 lost, {duplicated} twice"
             ),
         }
     }
@@ -77,10 +77,10 @@ impl fmt::Display for Rule {
 
 /// Connects the TUN devices, and applies the rules to each packet.
 pub(super) struct Switch {
-    cables: BTreeMap<Ipv4Addr, Cable>,
+    devices: BTreeMap<Ipv4Addr, TunDevice>,
     number: fn(Ipv4Addr) -> u64,
     rules: Mutex<Rules>,
-    on_the_way: Arc<Semaphore>,
+    delay_permits: Arc<Semaphore>,
     wan: Mutex<Wan>,
     /// Signals that a packet has entered `wan`.
     queued: Notify,
@@ -90,30 +90,30 @@ pub(super) struct Switch {
 
 struct Rules {
     in_force: Vec<Rule>,
-    dice: Dice,
+    rng: Rng,
 }
 
 impl Switch {
     /// Starts forwarding packets. `number` maps an address to the node number that rules use.
     pub(super) fn start(
-        cables: BTreeMap<Ipv4Addr, Cable>,
+        devices: BTreeMap<Ipv4Addr, TunDevice>,
         number: fn(Ipv4Addr) -> u64,
-        dice: Dice,
+        rng: Rng,
     ) -> Arc<Switch> {
-        let rules = Mutex::new(Rules { in_force: Vec::new(), dice });
-        let on_the_way = Arc::new(Semaphore::new(ON_THE_WAY));
+        let rules = Mutex::new(Rules { in_force: Vec::new(), rng });
+        let delay_permits = Arc::new(Semaphore::new(MAX_DELAYED_PACKETS));
         let switch = Arc::new(Switch {
-            cables,
+            devices,
             number,
             rules,
-            on_the_way,
+            delay_permits,
             wan: Mutex::default(),
             queued: Notify::new(),
             packets: AtomicU64::new(0),
             lost: AtomicU64::new(0),
         });
-        for &from in switch.cables.keys() {
-            tokio::spawn(switch.clone().carry(from));
+        for &from in switch.devices.keys() {
+            tokio::spawn(switch.clone().forward(from));
         }
         tokio::spawn(switch.clone().drain_wan());
         switch
@@ -121,17 +121,13 @@ impl Switch {
 
     /// Replaces all rules.
     pub(super) fn set(&self, rules: Vec<Rule>) {
-        self.rules().in_force = rules;
+        self.rules.lock().in_force = rules;
     }
 
     /// Returns the number of packets received, and the number that a rule or a full queue dropped.
     pub(super) fn packets(&self) -> (u64, u64) {
         let lost = self.lost.load(Ordering::Relaxed) + self.wan.lock().dropped;
         (self.packets.load(Ordering::Relaxed), lost)
-    }
-
-    fn rules(&self) -> MutexGuard<'_, Rules> {
-        self.rules.lock()
     }
 
     /// Delivers the packets of slow links. One task delivers all of them, which preserves their
@@ -141,7 +137,7 @@ impl Switch {
             let arrived = self.wan.lock().receive(Instant::now());
             if let Some(packet) = arrived {
                 let to = destination(&packet).expect("`carry` has checked the header");
-                self.cables[&to].send(&packet);
+                self.devices[&to].send(&packet);
                 continue;
             }
             let due = self.wan.lock().next_due();
@@ -153,17 +149,17 @@ impl Switch {
         }
     }
 
-    async fn carry(self: Arc<Self>, from: Ipv4Addr) {
+    async fn forward(self: Arc<Self>, from: Ipv4Addr) {
         let mut buffer = [0; PACKET_BYTES];
-        while let Ok(length) = self.cables[&from].receive(&mut buffer).await {
+        while let Ok(length) = self.devices[&from].receive(&mut buffer).await {
             let packet = &buffer[..length];
-            let Some(to) = destination(packet).filter(|to| self.cables.contains_key(to)) else {
+            let Some(to) = destination(packet).filter(|to| self.devices.contains_key(to)) else {
                 continue;
             };
             let sender = (self.number)(from);
             let receiver = (self.number)(to);
-            let arrivals = self.rules().arrivals(sender, receiver);
-            let slow = self.rules().slow_link(sender, receiver);
+            let arrivals = self.rules.lock().arrivals(sender, receiver);
+            let slow = self.rules.lock().slow_link(sender, receiver);
             self.packets.fetch_add(1, Ordering::Relaxed);
             self.lost.fetch_add(u64::from(arrivals.is_empty()), Ordering::Relaxed);
             for delay in arrivals {
@@ -186,15 +182,15 @@ impl Switch {
 
     fn deliver(self: &Arc<Self>, to: Ipv4Addr, packet: &[u8], delay: Duration) {
         if delay.is_zero() {
-            return self.cables[&to].send(packet);
+            return self.devices[&to].send(packet);
         }
-        let Ok(place) = self.on_the_way.clone().try_acquire_owned() else { return };
+        let Ok(permit) = self.delay_permits.clone().try_acquire_owned() else { return };
         let switch = self.clone();
         let packet = packet.to_vec();
         tokio::spawn(async move {
             sleep(delay).await;
-            switch.cables[&to].send(&packet);
-            drop(place);
+            switch.devices[&to].send(&packet);
+            drop(permit);
         });
     }
 }
@@ -202,8 +198,8 @@ impl Switch {
 impl Rules {
     /// Returns the first slow link that a rule puts between two nodes.
     fn slow_link(&self, from: u64, to: u64) -> Option<SlowLink> {
-        self.in_force.iter().find_map(|rule| match rule.fate {
-            Fate::Slow(link) if rule.from.contains(&from) && rule.to.contains(&to) => Some(link),
+        self.in_force.iter().find_map(|rule| match rule.effect {
+            Effect::Slow(link) if rule.from.contains(&from) && rule.to.contains(&to) => Some(link),
             _ => None,
         })
     }
@@ -215,17 +211,19 @@ impl Rules {
             if !rule.from.contains(&from) || !rule.to.contains(&to) {
                 continue;
             }
-            let (delay, jitter, lost, twice) = match rule.fate {
-                Fate::Cut => return Vec::new(),
-                Fate::Slow(_) => continue,
-                Fate::Poor { delay, jitter, lost, twice } => (delay, jitter, lost, twice),
+            let (delay, jitter, lost, duplicated) = match rule.effect {
+                Effect::Cut => return Vec::new(),
+                Effect::Slow(_) => continue,
+                Effect::Unreliable { delay, jitter, lost, duplicated } => {
+                    (delay, jitter, lost, duplicated)
+                }
             };
-            if self.dice.per_mille(twice) {
+            if self.rng.per_mille(duplicated) {
                 arrivals.push(arrivals[0]);
             }
-            arrivals.retain(|_| !self.dice.per_mille(lost));
+            arrivals.retain(|_| !self.rng.per_mille(lost));
             for arrival in &mut arrivals {
-                *arrival += delay + self.dice.millis(0..=jitter.as_millis() as u64);
+                *arrival += delay + self.rng.millis(0..=jitter.as_millis() as u64);
             }
             if arrivals.is_empty() {
                 break;
@@ -246,18 +244,18 @@ mod tests {
     use super::*;
 
     fn rules(in_force: Vec<Rule>) -> Rules {
-        Rules { in_force, dice: Dice::new(3) }
+        Rules { in_force, rng: Rng::new(3) }
     }
 
-    fn rule(from: u64, to: u64, fate: Fate) -> Rule {
-        Rule { from: vec![from], to: vec![to], fate }
+    fn rule(from: u64, to: u64, effect: Effect) -> Rule {
+        Rule { from: vec![from], to: vec![to], effect }
     }
 
     #[test]
     fn a_cut_is_of_one_direction_and_beats_every_other_rule() {
         let delay = Duration::from_millis(5);
-        let poor = Fate::Poor { delay, jitter: Duration::ZERO, lost: 0, twice: 0 };
-        let mut rules = rules(vec![rule(1, 2, poor), rule(1, 2, Fate::Cut), rule(2, 1, poor)]);
+        let poor = Effect::Unreliable { delay, jitter: Duration::ZERO, lost: 0, duplicated: 0 };
+        let mut rules = rules(vec![rule(1, 2, poor), rule(1, 2, Effect::Cut), rule(2, 1, poor)]);
         assert_eq!(rules.arrivals(1, 2), []);
         assert_eq!(rules.arrivals(2, 1), [delay]);
         assert_eq!(rules.arrivals(1, 3), [Duration::ZERO]);
@@ -267,8 +265,11 @@ mod tests {
     fn a_poor_link_loses_repeats_and_delays_as_often_as_it_says() {
         let delay = Duration::from_millis(10);
         let jitter = Duration::from_millis(5);
-        let mut rules =
-            rules(vec![rule(1, 2, Fate::Poor { delay, jitter, lost: 200, twice: 100 })]);
+        let mut rules = rules(vec![rule(
+            1,
+            2,
+            Effect::Unreliable { delay, jitter, lost: 200, duplicated: 100 },
+        )]);
         let all: Vec<_> = (0..10_000).map(|_| rules.arrivals(1, 2)).collect();
         let count = |n| all.iter().filter(|arrivals| arrivals.len() == n).count();
         assert!((1_700..2_100).contains(&count(0)), "{}", count(0));

@@ -12,7 +12,7 @@ mod tests;
 
 use std::{collections::BTreeMap, fmt::Debug};
 
-use self::search::{Finding, search};
+use self::search::{SearchResult, search};
 use crate::Violation;
 
 const CHECKER: &str = "linear";
@@ -87,42 +87,42 @@ impl<V: Clone + Ord + Debug> Object for Register<V> {
 
 /// An append-only log, modelled by its length.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub struct Growing(pub u64);
+pub struct AppendLog(pub u64);
 
-/// A call of a [`Growing`].
+/// A call of a [`AppendLog`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum GrowingCall {
+pub enum AppendLogCall {
     /// Adds an entry. Holds the new length, if a response reported it.
     Append(Option<u64>),
     /// A read that returned this length.
     Length(u64),
 }
 
-impl Object for Growing {
-    type Call = GrowingCall;
+impl Object for AppendLog {
+    type Call = AppendLogCall;
 
-    fn after(&self, call: &GrowingCall) -> Option<Growing> {
+    fn after(&self, call: &AppendLogCall) -> Option<AppendLog> {
         match call {
-            GrowingCall::Append(length) => {
+            AppendLogCall::Append(length) => {
                 let after = self.0 + 1;
-                length.is_none_or(|length| length == after).then_some(Growing(after))
+                length.is_none_or(|length| length == after).then_some(AppendLog(after))
             }
-            GrowingCall::Length(length) => (*length == self.0).then_some(*self),
+            AppendLogCall::Length(length) => (*length == self.0).then_some(*self),
         }
     }
 
-    fn only_reads(call: &GrowingCall) -> bool {
-        matches!(call, GrowingCall::Length(_))
+    fn only_reads(call: &AppendLogCall) -> bool {
+        matches!(call, AppendLogCall::Length(_))
     }
 
-    fn explains(unanswered: &GrowingCall, _: &GrowingCall) -> bool {
-        matches!(unanswered, GrowingCall::Append(_))
+    fn explains(unanswered: &AppendLogCall, _: &AppendLogCall) -> bool {
+        matches!(unanswered, AppendLogCall::Append(_))
     }
 }
 
 /// The result of a check that found no violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Checked<K> {
+pub struct CheckSummary<K> {
     /// Total number of calls.
     pub calls: usize,
     /// Keys for which the search reached its limit without a result.
@@ -136,14 +136,14 @@ pub struct Checked<K> {
 pub fn check<K: Clone + Ord + Debug, O: Object>(
     initial: &O,
     histories: &BTreeMap<K, Vec<Interval<O::Call>>>,
-) -> Result<Checked<K>, Violation> {
-    let mut checked = Checked { calls: 0, undecided: Vec::new() };
+) -> Result<CheckSummary<K>, Violation> {
+    let mut checked = CheckSummary { calls: 0, undecided: Vec::new() };
     for (key, history) in histories {
         checked.calls += history.len();
         match search(initial, history) {
-            Finding::Linearizable => {}
-            Finding::Undecided => checked.undecided.push(key.clone()),
-            Finding::Violated => return Err(violation(key, history)),
+            SearchResult::Linearizable => {}
+            SearchResult::Undecided => checked.undecided.push(key.clone()),
+            SearchResult::Violated => return Err(violation(key, history)),
         }
     }
     Ok(checked)

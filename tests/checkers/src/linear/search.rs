@@ -9,7 +9,7 @@ use super::{Interval, Object};
 const MAX_POINTS: usize = 200_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Finding {
+pub(super) enum SearchResult {
     Linearizable,
     Violated,
     Undecided,
@@ -61,9 +61,9 @@ impl<C: Clone + PartialEq> Calls<C> {
         (next, first_return)
     }
 
-    /// Returns the unanswered calls that started by `until` and could make one of the `misfits`
+    /// Returns the unanswered calls that started by `until` and could make one of the `mismatches`
     /// valid. Among equal calls, only the earliest is returned.
-    fn next_pending<O>(&self, point: &Point<O>, until: u64, misfits: &[usize]) -> Vec<usize>
+    fn next_pending<O>(&self, point: &Point<O>, until: u64, mismatches: &[usize]) -> Vec<usize>
     where
         O: Object<Call = C>,
     {
@@ -71,9 +71,9 @@ impl<C: Clone + PartialEq> Calls<C> {
         for (index, interval) in self.pending.iter().enumerate() {
             let is_free = interval.invoked <= until && point.pending.binary_search(&index).is_err();
             let explains =
-                |misfit: &usize| O::explains(&interval.call, &self.answered[*misfit].call);
+                |mismatch: &usize| O::explains(&interval.call, &self.answered[*mismatch].call);
             let is_twin = |other: &usize| self.pending[*other].call == interval.call;
-            if is_free && misfits.iter().any(explains) && !next.iter().any(is_twin) {
+            if is_free && mismatches.iter().any(explains) && !next.iter().any(is_twin) {
                 next.push(index);
             }
         }
@@ -92,17 +92,17 @@ impl<C: Clone + PartialEq> Calls<C> {
     fn successors<O: Object<Call = C>>(&self, point: &Point<O>) -> Vec<Point<O>> {
         let (answered, until) = self.next_answered(point);
         let mut successors = Vec::new();
-        let mut misfits = Vec::new();
+        let mut mismatches = Vec::new();
         for index in answered {
             let call = &self.answered[index].call;
             match point.state.after(call) {
                 // A valid read changes no state, so linearizing it now excludes no solution.
                 Some(state) if O::only_reads(call) => return vec![self.take(point, index, state)],
                 Some(state) => successors.push(self.take(point, index, state)),
-                None => misfits.push(index),
+                None => mismatches.push(index),
             }
         }
-        for index in self.next_pending(point, until, &misfits) {
+        for index in self.next_pending(point, until, &mismatches) {
             if let Some(state) = point.state.after(&self.pending[index].call) {
                 let mut next = Point { state, ..point.clone() };
                 insert(&mut next.pending, index);
@@ -129,22 +129,22 @@ fn insert(ordered: &mut Vec<usize>, index: usize) {
     ordered.insert(at, index);
 }
 
-pub(super) fn search<O: Object>(initial: &O, history: &[Interval<O::Call>]) -> Finding {
+pub(super) fn search<O: Object>(initial: &O, history: &[Interval<O::Call>]) -> SearchResult {
     let calls = Calls::of(history);
     let start = Point { done: 0, ahead: Vec::new(), pending: Vec::new(), state: initial.clone() };
     let mut open = vec![start];
     let mut seen = BTreeSet::new();
     while let Some(point) = open.pop() {
         if calls.is_complete(&point) {
-            return Finding::Linearizable;
+            return SearchResult::Linearizable;
         }
         if seen.len() == MAX_POINTS {
-            return Finding::Undecided;
+            return SearchResult::Undecided;
         }
         let successors = calls.successors(&point);
         if seen.insert(point) {
             open.extend(successors);
         }
     }
-    Finding::Violated
+    SearchResult::Violated
 }

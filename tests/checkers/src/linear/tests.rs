@@ -1,7 +1,7 @@
 use proptest::prelude::*;
 
 use super::{
-    search::{Finding, search},
+    search::{SearchResult, search},
     *,
 };
 
@@ -23,7 +23,7 @@ fn read(value: u32) -> Call {
     RegisterCall::Read(Some(value))
 }
 
-fn finds(history: &[Interval<Call>]) -> Finding {
+fn finds(history: &[Interval<Call>]) -> SearchResult {
     search(&Register::default(), history)
 }
 
@@ -32,40 +32,40 @@ fn calls_at_the_same_time_may_take_effect_in_either_order() {
     let both = [call(0, 10, write(1)), call(0, 10, write(2))];
     for last in [1, 2] {
         let history = [&both[..], &[call(11, 12, read(last))]].concat();
-        assert_eq!(finds(&history), Finding::Linearizable);
+        assert_eq!(finds(&history), SearchResult::Linearizable);
     }
     let history = [&both[..], &[call(11, 12, read(1)), call(13, 14, read(2))]].concat();
-    assert_eq!(finds(&history), Finding::Violated);
+    assert_eq!(finds(&history), SearchResult::Violated);
 }
 
 #[test]
 fn a_stale_read_is_found() {
     let stale = [call(0, 1, write(1)), call(2, 3, write(2)), call(4, 5, read(1))];
-    assert_eq!(finds(&stale), Finding::Violated);
+    assert_eq!(finds(&stale), SearchResult::Violated);
     let in_time = [call(0, 1, write(1)), call(2, 5, write(2)), call(4, 6, read(1))];
-    assert_eq!(finds(&in_time), Finding::Linearizable);
+    assert_eq!(finds(&in_time), SearchResult::Linearizable);
 }
 
 #[test]
 fn a_lost_or_invented_value_is_found() {
     let lost_write = [call(0, 1, write(1)), call(2, 3, RegisterCall::Read(None))];
-    assert_eq!(finds(&lost_write), Finding::Violated);
-    assert_eq!(finds(&[call(2, 3, read(9))]), Finding::Violated);
+    assert_eq!(finds(&lost_write), SearchResult::Violated);
+    assert_eq!(finds(&[call(2, 3, read(9))]), SearchResult::Violated);
     let removed =
         [call(0, 1, write(1)), call(2, 3, RegisterCall::Write(None)), call(4, 5, read(1))];
-    assert_eq!(finds(&removed), Finding::Violated);
+    assert_eq!(finds(&removed), SearchResult::Violated);
 }
 
 #[test]
 fn a_call_without_an_answer_may_take_effect_late_or_never() {
     let late = [lost(0, write(1)), call(5, 6, RegisterCall::Read(None)), call(7, 8, read(1))];
-    assert_eq!(finds(&late), Finding::Linearizable);
+    assert_eq!(finds(&late), SearchResult::Linearizable);
     let never = [lost(0, write(1)), call(5, 6, RegisterCall::Read(None))];
-    assert_eq!(finds(&never), Finding::Linearizable);
+    assert_eq!(finds(&never), SearchResult::Linearizable);
     let taken_back = [&late[..], &[call(9, 10, RegisterCall::Read(None))]].concat();
-    assert_eq!(finds(&taken_back), Finding::Violated);
+    assert_eq!(finds(&taken_back), SearchResult::Violated);
     let before_it_was_made = [call(0, 1, read(1)), lost(2, write(1))];
-    assert_eq!(finds(&before_it_was_made), Finding::Violated);
+    assert_eq!(finds(&before_it_was_made), SearchResult::Violated);
 }
 
 #[test]
@@ -73,19 +73,19 @@ fn a_growing_log_counts_each_append_once() {
     let append = |invoked, returned, length| Interval {
         invoked,
         returned,
-        call: GrowingCall::Append(length),
+        call: AppendLogCall::Append(length),
     };
     let length = |at, length| Interval {
         invoked: at,
         returned: Some(at),
-        call: GrowingCall::Length(length),
+        call: AppendLogCall::Length(length),
     };
     let good = [append(0, Some(1), Some(1)), append(2, None, None), length(5, 2)];
-    assert_eq!(search(&Growing::default(), &good), Finding::Linearizable);
+    assert_eq!(search(&AppendLog::default(), &good), SearchResult::Linearizable);
     let twice = [append(0, Some(1), Some(1)), length(5, 2)];
-    assert_eq!(search(&Growing::default(), &twice), Finding::Violated);
+    assert_eq!(search(&AppendLog::default(), &twice), SearchResult::Violated);
     let same_place = [append(0, Some(9), Some(1)), append(0, Some(9), Some(1))];
-    assert_eq!(search(&Growing::default(), &same_place), Finding::Violated);
+    assert_eq!(search(&AppendLog::default(), &same_place), SearchResult::Violated);
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn keys_are_searched_apart_and_the_bad_one_is_named() {
         check(&Register::default(), &histories.collect())
     };
     let checked = check(&[("a", &good), ("b", &good)]).expect("both are registers");
-    assert_eq!(checked, Checked { calls: 4, undecided: vec![] });
+    assert_eq!(checked, CheckSummary { calls: 4, undecided: vec![] });
     let violation = check(&[("a", &good), ("b", &bad)]).expect_err("b is none");
     assert!(violation.what.starts_with("key \"b\""), "{violation}");
 }
@@ -121,7 +121,7 @@ fn long_histories_are_searched_in_little_time() {
         histories.insert(key, history);
     }
     let checked = check(&Register::default(), &histories).expect("registers");
-    assert_eq!(checked, Checked { calls: 12_000, undecided: vec![] });
+    assert_eq!(checked, CheckSummary { calls: 12_000, undecided: vec![] });
     // Append a read of a value that was overwritten long ago.
     let history = histories.get_mut(&7).expect("there");
     history.push(call(10_000, 10_001, read(7_001)));
@@ -134,11 +134,11 @@ fn long_histories_are_searched_in_little_time() {
 fn a_search_that_would_not_end_is_given_up_and_said_so() {
     let mut history: Vec<_> = (0..40).map(|value| call(0, 1_000, write(value))).collect();
     history.push(call(0, 1_000, read(99)));
-    assert_eq!(finds(&history), Finding::Undecided);
+    assert_eq!(finds(&history), SearchResult::Undecided);
 }
 
 /// Decides by brute force whether the calls are linearizable.
-fn by_trying(state: Option<u32>, rest: &[Interval<Call>]) -> bool {
+fn brute_force(state: Option<u32>, rest: &[Interval<Call>]) -> bool {
     if rest.iter().all(|interval| interval.returned.is_none()) {
         return true;
     }
@@ -148,8 +148,8 @@ fn by_trying(state: Option<u32>, rest: &[Interval<Call>]) -> bool {
         let waits = others.iter().any(|other| other.returned.is_some_and(|at| at < next.invoked));
         !waits
             && match next.call {
-                RegisterCall::Write(value) => by_trying(value, &others),
-                RegisterCall::Read(value) => value == state && by_trying(state, &others),
+                RegisterCall::Write(value) => brute_force(value, &others),
+                RegisterCall::Read(value) => value == state && brute_force(state, &others),
             }
     })
 }
@@ -175,7 +175,7 @@ proptest! {
         history in prop::collection::vec(interval(), 0..7),
     ) {
         let expected =
-            if by_trying(None, &history) { Finding::Linearizable } else { Finding::Violated };
+            if brute_force(None, &history) { SearchResult::Linearizable } else { SearchResult::Violated };
         prop_assert_eq!(finds(&history), expected);
     }
 }

@@ -6,7 +6,7 @@
 //! node. In every other decision, the node must agree with the model.
 
 mod governed;
-mod judge;
+mod outcome;
 mod probe;
 #[cfg(test)]
 mod tests;
@@ -27,7 +27,7 @@ use precinto_protocol::{
     transaction::{Transaction, TransactionId},
 };
 
-use self::judge::Expected;
+use self::outcome::ExpectedOutcome;
 use crate::{Verdict, Violation, ballots::BallotChecker, client::Execution, ensure};
 
 const CHECKER: &str = "model";
@@ -98,24 +98,26 @@ impl Model {
         self.executions.iter().cloned()
     }
 
-    /// Executes the next block. `told` has the outcomes that a node reported, in the order of the
-    /// block's items.
+    /// Executes the next block. `reported` has the outcomes that a node reported, in the order of
+    /// the block's items.
     ///
     /// # Errors
     /// The node executed an item that it should have skipped, skipped an item that it should have
     /// executed, or reached a different outcome than the model.
-    pub fn block(&mut self, block: &Block, told: &[(TransactionId, Outcome)]) -> Verdict {
+    pub fn block(&mut self, block: &Block, reported: &[(TransactionId, Outcome)]) -> Verdict {
         let content = block.content();
         self.height += 1;
-        let mut told = told.iter();
+        let mut reported = reported.iter();
         let mut recovered = false;
         for (index, item) in content.items.iter().enumerate() {
             // A void, expired or repeated item has no outcome. If the node reported one, it fails
             // to match the next item, or is left over at the end.
-            let Some((transaction, expected)) = self.judge(item, content.time_ms) else { continue };
+            let Some((transaction, expected)) = self.expected_outcome(item, content.time_ms) else {
+                continue;
+            };
             let at = format!("item {index} of block {}", self.height);
             let id = transaction.id();
-            let next = told.next();
+            let next = reported.next();
             let Some((_, outcome)) = next.filter(|(executed, _)| *executed == id) else {
                 let what = format!("{at}, {id}, should be {expected:?}; executed was {next:?}");
                 return Err(Violation::new(CHECKER, what));
@@ -131,7 +133,7 @@ impl Model {
         let max_expiry = self.ballots.decided().parameters.get(parameter::MAX_EXPIRY_MS);
         self.max_expiry_ms = max_expiry.copied().unwrap_or(self.max_expiry_ms);
         self.time_ms = content.time_ms;
-        let surplus = told.next();
+        let surplus = reported.next();
         ensure(surplus.is_none(), CHECKER, || {
             format!("block {}: {surplus:?} was executed and should not have been", self.height)
         })

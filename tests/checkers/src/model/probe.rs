@@ -11,26 +11,26 @@ use precinto_protocol::{
     transaction::Transaction,
 };
 
-use super::{Expected, Model, PROBE};
+use super::{ExpectedOutcome, Model, PROBE};
 use crate::Verdict;
 
 /// Returns the required outcome of a call to `probe` whose arguments are within the size limits.
-pub(super) fn expected(call: &Call) -> Expected {
+pub(super) fn expected(call: &Call) -> ExpectedOutcome {
     match call.method.as_str() {
         "set" | "append" => committed::<(ByteVec, ByteVec)>(call),
         "remove" => committed::<(ByteVec,)>(call),
-        "set-then-reject" => Expected::Rejected("on-purpose"),
-        _ => Expected::Any,
+        "set-then-reject" => ExpectedOutcome::Rejected("on-purpose"),
+        _ => ExpectedOutcome::Any,
     }
 }
 
-fn committed<T>(call: &Call) -> Expected
+fn committed<T>(call: &Call) -> ExpectedOutcome
 where
     T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
 {
     match cbor::decode::<T>(&call.args) {
-        Ok(_) => Expected::Committed,
-        Err(_) => Expected::Rejected("bad-arguments"),
+        Ok(_) => ExpectedOutcome::Committed,
+        Err(_) => ExpectedOutcome::Rejected("bad-arguments"),
     }
 }
 

@@ -56,12 +56,12 @@ fn genesis() -> Genesis {
 }
 
 /// A block under construction, with the outcomes that a node reports for it.
-struct Story {
+struct BlockBuilder {
     model: Model,
     time_ms: u64,
     nonce: u8,
     items: Vec<Vec<u8>>,
-    told: Vec<(TransactionId, Outcome)>,
+    reported: Vec<(TransactionId, Outcome)>,
 }
 
 fn bytes(text: &str) -> ByteVec {
@@ -72,10 +72,16 @@ fn rejected(code: &str) -> Outcome {
     Outcome::Rejected { code: code.into() }
 }
 
-impl Story {
-    fn new() -> Story {
+impl BlockBuilder {
+    fn new() -> BlockBuilder {
         let model = Model::new(&genesis());
-        Story { model, time_ms: CREATED_MS + 1_000, nonce: 0, items: vec![], told: vec![] }
+        BlockBuilder {
+            model,
+            time_ms: CREATED_MS + 1_000,
+            nonce: 0,
+            items: vec![],
+            reported: vec![],
+        }
     }
 
     fn call(&mut self, method: &str, args: Vec<u8>) -> Call {
@@ -96,10 +102,10 @@ impl Story {
         self.call("set", cbor::encode(&(bytes(name), bytes(value))))
     }
 
-    fn add(&mut self, seed: u8, call: Call, told: Option<Outcome>) {
+    fn add(&mut self, seed: u8, call: Call, reported: Option<Outcome>) {
         let transaction = Transaction::new(Statement::sign(call, &key(seed)));
         self.items.push(transaction.encode());
-        self.told.extend(told.map(|outcome| (transaction.id(), outcome)));
+        self.reported.extend(reported.map(|outcome| (transaction.id(), outcome)));
     }
 
     /// Completes the block, and passes it to the model.
@@ -112,25 +118,25 @@ impl Story {
         };
         let content = BlockContent::new(self.time_ms, std::mem::take(&mut self.items));
         self.time_ms += 1_000;
-        let told = std::mem::take(&mut self.told);
-        self.model.block(&Block::sign(&content, place, &key(9)), &told)
+        let reported = std::mem::take(&mut self.reported);
+        self.model.block(&Block::sign(&content, place, &key(9)), &reported)
     }
 }
 
-/// Whether the model accepts the outcome `told` for a block with one transaction.
-fn agrees(seed: u8, change: impl FnOnce(&mut Call), told: Option<Outcome>) -> bool {
-    let mut story = Story::new();
-    let mut call = story.set("a", "1");
+/// Whether the model accepts the outcome `reported` for a block with one transaction.
+fn agrees(seed: u8, change: impl FnOnce(&mut Call), reported: Option<Outcome>) -> bool {
+    let mut builder = BlockBuilder::new();
+    let mut call = builder.set("a", "1");
     change(&mut call);
-    story.add(seed, call, told);
-    story.close().is_ok()
+    builder.add(seed, call, reported);
+    builder.close().is_ok()
 }
 
 /// Asserts that the model accepts the outcome `right`, and no other.
 fn decides(seed: u8, change: fn(&mut Call), right: Option<Outcome>) {
-    for told in [None, Some(Outcome::Committed), Some(rejected("x")), right.clone()] {
-        let expected = told == right;
-        assert_eq!(agrees(seed, change, told.clone()), expected, "{told:?} for {right:?}");
+    for reported in [None, Some(Outcome::Committed), Some(rejected("x")), right.clone()] {
+        let expected = reported == right;
+        assert_eq!(agrees(seed, change, reported.clone()), expected, "{reported:?} for {right:?}");
     }
 }
 
@@ -153,64 +159,64 @@ fn the_table_is_kept() {
 #[test]
 fn void_bytes_and_forged_signatures_leave_nothing() {
     for forged in [false, true] {
-        let mut story = Story::new();
-        let call = story.set("a", "1");
-        story.add(1, call, None);
-        let last = story.items[0].len();
+        let mut builder = BlockBuilder::new();
+        let call = builder.set("a", "1");
+        builder.add(1, call, None);
+        let last = builder.items[0].len();
         // The statement ends in its signature, the transaction in an empty list.
         if forged {
-            story.items[0][last - 2] ^= 1
+            builder.items[0][last - 2] ^= 1
         } else {
-            story.items[0].truncate(last - 1)
+            builder.items[0].truncate(last - 1)
         }
-        assert_eq!(story.close(), Ok(()));
+        assert_eq!(builder.close(), Ok(()));
     }
 }
 
 #[test]
 fn a_repeated_transaction_leaves_nothing_while_it_is_remembered() {
-    let mut story = Story::new();
-    let mut call = story.set("a", "1");
-    call.expires_ms = story.time_ms + 1_000;
-    story.add(1, call.clone(), Some(Outcome::Committed));
-    story.add(1, call.clone(), None);
-    assert_eq!(story.close(), Ok(()));
-    story.add(1, call.clone(), None);
-    assert_eq!(story.close(), Ok(()));
-    story.add(1, call, Some(Outcome::Committed));
-    assert!(story.close().is_err(), "executed twice");
+    let mut builder = BlockBuilder::new();
+    let mut call = builder.set("a", "1");
+    call.expires_ms = builder.time_ms + 1_000;
+    builder.add(1, call.clone(), Some(Outcome::Committed));
+    builder.add(1, call.clone(), None);
+    assert_eq!(builder.close(), Ok(()));
+    builder.add(1, call.clone(), None);
+    assert_eq!(builder.close(), Ok(()));
+    builder.add(1, call, Some(Outcome::Committed));
+    assert!(builder.close().is_err(), "executed twice");
 }
 
 #[test]
 fn a_revoked_key_signs_no_more() {
-    let mut story = Story::new();
+    let mut builder = BlockBuilder::new();
     let revoke = Revoke { key_id: key(2).public().key_id(), reason: "lost".into() };
-    let call = story.call("revoke", cbor::encode(&revoke));
-    story.add(1, call, Some(Outcome::Committed));
-    let call = story.set("a", "1");
-    story.add(2, call, Some(rejected(code::IDENTITY_REVOKED)));
-    assert_eq!(story.close(), Ok(()));
-    let call = story.set("a", "1");
-    story.add(2, call, Some(Outcome::Committed));
-    assert!(story.close().is_err());
+    let call = builder.call("revoke", cbor::encode(&revoke));
+    builder.add(1, call, Some(Outcome::Committed));
+    let call = builder.set("a", "1");
+    builder.add(2, call, Some(rejected(code::IDENTITY_REVOKED)));
+    assert_eq!(builder.close(), Ok(()));
+    let call = builder.set("a", "1");
+    builder.add(2, call, Some(Outcome::Committed));
+    assert!(builder.close().is_err());
 }
 
 /// Two values, one of them removed, a record log of two entries, and a rejected call.
 fn executed() -> (Model, Contents) {
-    let mut story = Story::new();
-    let sets = [story.set("a", "1"), story.set("b", "2"), story.set("a", "3")];
+    let mut builder = BlockBuilder::new();
+    let sets = [builder.set("a", "1"), builder.set("b", "2"), builder.set("a", "3")];
     let append = cbor::encode(&(bytes("log"), bytes("entry")));
     let calls = [
-        story.call("append", append.clone()),
-        story.call("append", append),
-        story.call("remove", cbor::encode(&(bytes("b"),))),
+        builder.call("append", append.clone()),
+        builder.call("append", append),
+        builder.call("remove", cbor::encode(&(bytes("b"),))),
     ];
     for call in sets.into_iter().chain(calls) {
-        story.add(1, call, Some(Outcome::Committed));
+        builder.add(1, call, Some(Outcome::Committed));
     }
-    let reject = story.call("set-then-reject", cbor::encode(&(bytes("c"),)));
-    story.add(1, reject, Some(rejected("on-purpose")));
-    assert_eq!(story.close(), Ok(()));
+    let reject = builder.call("set-then-reject", cbor::encode(&(bytes("c"),)));
+    builder.add(1, reject, Some(rejected("on-purpose")));
+    assert_eq!(builder.close(), Ok(()));
 
     let place = |name: &str| StateKey::new(PROBE_ID).component(name.as_bytes()).expect("short");
     let mut plain = BTreeMap::from([
@@ -218,11 +224,11 @@ fn executed() -> (Model, Contents) {
         (StateKey::new(1).component(b"other").expect("short"), b"of another contract".to_vec()),
     ]);
     let expires_ms = CREATED_MS + 1_500;
-    plain.extend(story.model.executions().map(|(id, execution)| {
+    plain.extend(builder.model.executions().map(|(id, execution)| {
         (SystemKey::replay(expires_ms, &id), cbor::encode(&execution.height))
     }));
     let record_logs = BTreeMap::from([(place("log"), vec![b"entry".to_vec(); 2])]);
-    (story.model, Contents { plain, record_logs })
+    (builder.model, Contents { plain, record_logs })
 }
 
 #[test]
@@ -256,11 +262,11 @@ fn an_entry_too_many_is_found() {
 
 #[test]
 fn replay_entries_go_when_their_time_is_over() {
-    let mut story = Story::new();
-    let call = story.set("a", "1");
-    story.add(1, call, Some(Outcome::Committed));
-    story.close().expect("executed");
-    assert_eq!(story.model.replay_entries().count(), 1);
-    story.close().expect("empty, a second later");
-    assert_eq!(story.model.replay_entries().count(), 0);
+    let mut builder = BlockBuilder::new();
+    let call = builder.set("a", "1");
+    builder.add(1, call, Some(Outcome::Committed));
+    builder.close().expect("executed");
+    assert_eq!(builder.model.replay_entries().count(), 1);
+    builder.close().expect("empty, a second later");
+    assert_eq!(builder.model.replay_entries().count(), 0);
 }

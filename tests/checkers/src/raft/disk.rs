@@ -33,10 +33,10 @@ struct State {
 
 /// A node's acknowledged writes, and the writes that its replica requested since.
 #[derive(Default)]
-pub(super) struct PromisedDisk {
-    promised: State,
+pub(super) struct ExpectedDisk {
+    acknowledged: State,
     /// The unacknowledged writes, in order. Any prefix of them may survive a power failure.
-    asked: VecDeque<WriteTask>,
+    requested: VecDeque<WriteTask>,
     /// The state after all requested writes.
     tip: State,
 }
@@ -72,13 +72,13 @@ impl State {
     }
 }
 
-impl PromisedDisk {
+impl ExpectedDisk {
     /// Returns a disk whose acknowledged state is `found`.
-    pub(super) fn holding(found: &Restart) -> PromisedDisk {
+    pub(super) fn holding(found: &Restart) -> ExpectedDisk {
         let HardState { term, vote, .. } = found.hard_state;
         let log = (found.mark.index + 1..).zip(found.terms.iter().copied()).collect();
         let state = State { term, vote, mark: found.mark, log };
-        PromisedDisk { promised: state.clone(), asked: VecDeque::new(), tip: state }
+        ExpectedDisk { acknowledged: state.clone(), requested: VecDeque::new(), tip: state }
     }
 
     /// Returns the term of the entry before the task's first entry, if known.
@@ -91,23 +91,23 @@ impl PromisedDisk {
         }
     }
 
-    pub(super) fn asked(&mut self, task: WriteTask) {
+    pub(super) fn write_requested(&mut self, task: WriteTask) {
         self.tip.write(&task);
-        self.asked.push_back(task);
+        self.requested.push_back(task);
     }
 
-    pub(super) fn promised(&mut self, number: u64) {
-        while let Some(task) = self.asked.pop_front_if(|task| task.number <= number) {
-            self.promised.write(&task);
+    pub(super) fn acknowledged(&mut self, number: u64) {
+        while let Some(task) = self.requested.pop_front_if(|task| task.number <= number) {
+            self.acknowledged.write(&task);
         }
     }
 
     /// Checks that `found` has all acknowledged writes and a prefix of the others, and adopts it as
     /// the new state.
     pub(super) fn restarted(&mut self, node: NodeId, found: &Restart) -> Verdict {
-        let mut state = self.promised.clone();
+        let mut state = self.acknowledged.clone();
         let mut is_there = state.is(found);
-        for task in &self.asked {
+        for task in &self.requested {
             if is_there {
                 break;
             }
@@ -115,15 +115,15 @@ impl PromisedDisk {
             is_there = state.is(found);
         }
         ensure(is_there, CHECKER, || {
-            let State { term, vote, mark, log } = &self.promised;
+            let State { term, vote, mark, log } = &self.acknowledged;
             format!(
                 "node {node} does not find what it promised: term {term}, vote {vote}, after \
                  {mark:?} up to {:?}; it finds {found:?}",
                 log.last_key_value(),
             )
         })?;
-        self.asked.clear();
-        self.promised = state.clone();
+        self.requested.clear();
+        self.acknowledged = state.clone();
         self.tip = state;
         Ok(())
     }

@@ -17,7 +17,7 @@ use precinto_protocol::{
     membership::Membership,
 };
 
-use self::disk::PromisedDisk;
+use self::disk::ExpectedDisk;
 pub use self::disk::Restart;
 use crate::{Verdict, Violation, ensure};
 
@@ -45,15 +45,15 @@ pub struct RaftChecker {
     leaders: BTreeMap<u64, NodeId>,
     /// Digest and predecessor's term of every entry that any node was asked to write.
     entries: BTreeMap<(u64, u64), (Hash, Option<u64>)>,
-    disks: BTreeMap<NodeId, PromisedDisk>,
-    running: BTreeMap<NodeId, Running>,
+    disks: BTreeMap<NodeId, ExpectedDisk>,
+    running: BTreeMap<NodeId, ReplicaProgress>,
     /// The commit index at the start of each open read, by node and read id.
     reads: BTreeMap<(NodeId, u64), u64>,
 }
 
 /// The latest status of a running replica.
 #[derive(Clone, Copy, Default)]
-struct Running {
+struct ReplicaProgress {
     term: u64,
     commit: u64,
     applied: u64,
@@ -88,7 +88,7 @@ impl RaftChecker {
         (at_genesis, group): (Membership, Membership),
         survivors: impl IntoIterator<Item = (NodeId, Restart)>,
     ) -> RaftChecker {
-        let disks = survivors.into_iter().map(|(node, it)| (node, PromisedDisk::holding(&it)));
+        let disks = survivors.into_iter().map(|(node, it)| (node, ExpectedDisk::holding(&it)));
         let mut checker =
             RaftChecker { start, disks: disks.collect(), ..RaftChecker::new(at_genesis) };
         checker.groups.insert(start.index, group);
@@ -117,7 +117,10 @@ impl RaftChecker {
     pub fn started(&mut self, node: NodeId, found: &Restart) -> Verdict {
         let disk = self.disks.entry(node).or_default();
         disk.restarted(node, found)?;
-        self.agreed(node, SnapshotMark { index: found.mark.index, term: found.mark.term })?;
+        self.expect_committed(
+            node,
+            SnapshotMark { index: found.mark.index, term: found.mark.term },
+        )?;
         let applied = found.applied;
         ensure(found.mark.index <= applied, CHECKER, || {
             format!("node {node}: the log begins after {:?}, the ledger at {applied}", found.mark)
@@ -125,7 +128,7 @@ impl RaftChecker {
         ensure(applied <= self.committed(), CHECKER, || {
             format!("node {node} starts at {applied}, {} are committed", self.committed())
         })?;
-        let start = Running {
+        let start = ReplicaProgress {
             term: found.hard_state.term,
             commit: 0,
             applied,
@@ -146,7 +149,7 @@ impl RaftChecker {
     ///
     /// # Errors
     /// Two logs have an entry with the same index and term, but differ at or before that entry.
-    pub fn asked(&mut self, node: NodeId, task: &WriteTask) -> Verdict {
+    pub fn write_requested(&mut self, node: NodeId, task: &WriteTask) -> Verdict {
         if let Some(mark) = task.snapshot {
             self.running.entry(node).or_default().snapshot = mark.index;
         }
@@ -164,14 +167,14 @@ impl RaftChecker {
             })?;
             before = Some(entry.term);
         }
-        disk.asked(task.clone());
+        disk.write_requested(task.clone());
         Ok(())
     }
 
     /// Records that all writes up to `number` were acknowledged to the replica, so they must
     /// survive a crash.
-    pub fn promised(&mut self, node: NodeId, number: u64) {
-        self.disks.entry(node).or_default().promised(number);
+    pub fn acknowledged(&mut self, node: NodeId, number: u64) {
+        self.disks.entry(node).or_default().acknowledged(number);
     }
 
     /// Records that a node installed a snapshot. Delivery of entries continues after `mark`.
@@ -179,7 +182,7 @@ impl RaftChecker {
     /// # Errors
     /// The snapshot's last entry was not committed.
     pub fn installed(&mut self, node: NodeId, mark: SnapshotMark) -> Verdict {
-        self.agreed(node, mark)?;
+        self.expect_committed(node, mark)?;
         let running = self.running.entry(node).or_default();
         running.delivered = running.delivered.max(mark.index);
         Ok(())
@@ -196,8 +199,12 @@ impl RaftChecker {
     pub fn observed(&mut self, status: &Status, durable: Durable<'_>) -> Verdict {
         let node = status.node;
         let last = *self.running.entry(node).or_default();
-        let now =
-            Running { term: status.term, commit: status.commit, applied: status.applied, ..last };
+        let now = ReplicaProgress {
+            term: status.term,
+            commit: status.commit,
+            applied: status.applied,
+            ..last
+        };
         let rising =
             now.term >= last.term && now.commit >= last.commit && now.applied >= last.applied;
         ensure(rising, CHECKER, || {
@@ -208,8 +215,11 @@ impl RaftChecker {
         })?;
         let group = self.group_at(now.applied.max(now.snapshot));
         ensure(*group == *status.membership, CHECKER, || {
-            let told = &status.membership;
-            format!("node {node} counts with {told:?} at {}, executed is {group:?}", now.applied)
+            let reported = &status.membership;
+            format!(
+                "node {node} counts with {reported:?} at {}, executed is {group:?}",
+                now.applied
+            )
         })?;
         ensure(status.role != RaftRole::Leader || group.voters.contains(&node), CHECKER, || {
             format!("node {node} leads {group:?}, in which it does not vote")
@@ -305,8 +315,8 @@ impl RaftChecker {
     /// removed.
     pub fn changed(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
         let known = self.group_at(index);
-        let news = self.groups.keys().next_back().is_some_and(|last| *last < index);
-        if known != group && news {
+        let is_new = self.groups.keys().next_back().is_some_and(|last| *last < index);
+        if known != group && is_new {
             ensure(known.voters.symmetric_difference(&group.voters).count() <= 1, CHECKER, || {
                 format!("entry {index} changes several voters: from {known:?} to {group:?}")
             })?;
@@ -323,7 +333,7 @@ impl RaftChecker {
     /// # Errors
     /// A power failure would now leave a gap between the ledger and the log.
     pub fn compacted(&self, node: NodeId, mark: SnapshotMark, synced: u64) -> Verdict {
-        self.agreed(node, mark)?;
+        self.expect_committed(node, mark)?;
         ensure(mark.index <= synced, CHECKER, || {
             format!(
                 "node {node} drops its log up to {mark:?}, its ledger is on disk up to {synced}"
@@ -352,15 +362,15 @@ impl RaftChecker {
             }
             Alarm::Message { .. } | Alarm::Stalled { .. } => return Ok(()),
         };
-        let may_be =
+        let is_excusable =
             matches!(reason, BlockRefusal::ClockAhead { .. } | BlockRefusal::UnknownLeader(_));
-        ensure(may_be, CHECKER, || {
+        ensure(is_excusable, CHECKER, || {
             format!("node {node} refuses block {index} that node {from} sent: {reason}")
         })
     }
 
     /// Records the start of a linearizable read.
-    pub fn read_asked(&mut self, node: NodeId, read: u64) {
+    pub fn read_started(&mut self, node: NodeId, read: u64) {
         self.reads.insert((node, read), self.committed());
     }
 
@@ -387,7 +397,7 @@ impl RaftChecker {
     }
 
     /// Checks that `mark` names a committed entry.
-    fn agreed(&self, node: NodeId, mark: SnapshotMark) -> Verdict {
+    fn expect_committed(&self, node: NodeId, mark: SnapshotMark) -> Verdict {
         let known = match mark.index {
             0 => Some(0),
             index if index == self.start.index => Some(self.start.term),

@@ -71,9 +71,9 @@ fn written() -> RaftChecker {
     let mut checker = RaftChecker::new(group(&VOTERS, &[4]));
     for node in 1..=4 {
         checker.started(node, &Restart::default()).expect("a new disk");
-        checker.asked(node, &vote(1, 1, 1)).expect("a vote");
-        checker.asked(node, &task(2, 1, &[1, 1, 1])).expect("the leader's entries");
-        checker.promised(node, 2);
+        checker.write_requested(node, &vote(1, 1, 1)).expect("a vote");
+        checker.write_requested(node, &task(2, 1, &[1, 1, 1])).expect("the leader's entries");
+        checker.acknowledged(node, 2);
     }
     checker
 }
@@ -102,7 +102,7 @@ fn a_good_history_passes() {
     let mut leader = status(1, RaftRole::Leader, 1, 3);
     leader.membership = group(&VOTERS, &[4]).into();
     checker.observed(&leader, &on(&[1])).expect("the leader has all");
-    checker.read_asked(1, 7);
+    checker.read_started(1, 7);
     checker.read_answered(1, &[ReadOutcome { read: 7, ready: true }], 3).expect("up to date");
     checker.compacted(1, SnapshotMark { index: 2, term: 1 }, 2).expect("below the synced ledger");
     checker.stopped(1);
@@ -163,7 +163,7 @@ fn what_falls_or_runs_ahead_in_a_replica_is_found() {
 #[test]
 fn another_entry_under_a_committed_index_is_found() {
     let mut checker = written();
-    checker.asked(3, &task(3, 1, &[2])).expect("of another leader");
+    checker.write_requested(3, &task(3, 1, &[2])).expect("of another leader");
     checker.committed_by(1, &[committed(1, 1)], &on(&[1, 2])).expect("the first");
     assert!(checker.committed_by(3, &[committed(1, 2)], &on(&[1, 2, 3])).is_err());
 }
@@ -207,7 +207,7 @@ fn a_demoted_voter_that_leads_or_counts_is_found() {
     assert!(checker.observed(&leads(3, 2), &on(&VOTERS)).is_err());
 
     // Once the next change is executed, no leader may use the membership from before the demotion.
-    checker.asked(1, &task(3, 4, &[1, 1])).expect("two more entries");
+    checker.write_requested(1, &task(3, 4, &[1, 1])).expect("two more entries");
     checker.committed_by(1, &[committed(4, 1)], &on(&[1, 2])).expect("on both voters");
     checker.changed(1, 4, &group(&[1, 2], &[3])).expect("one learner fewer");
     assert!(checker.committed_by(1, &[committed(5, 1)], &on(&[1, 3])).is_err());
@@ -216,15 +216,15 @@ fn a_demoted_voter_that_leads_or_counts_is_found() {
 
 #[test]
 fn logs_that_differ_before_or_in_an_entry_are_found() {
-    assert!(written().asked(1, &task(3, 4, &[1])).is_ok());
+    assert!(written().write_requested(1, &task(3, 4, &[1])).is_ok());
     let mut other = task(3, 4, &[1]);
     other.entries[0].payload = b"another".to_vec();
     let mut checker = written();
-    checker.asked(1, &task(3, 4, &[1])).expect("the first");
-    assert!(checker.asked(2, &other).is_err());
+    checker.write_requested(1, &task(3, 4, &[1])).expect("the first");
+    assert!(checker.write_requested(2, &other).is_err());
     let mut checker = written();
-    checker.asked(1, &task(3, 3, &[2, 3])).expect("the first");
-    assert!(checker.asked(2, &task(3, 4, &[3])).is_err(), "after (3, 1), not (3, 2)");
+    checker.write_requested(1, &task(3, 3, &[2, 3])).expect("the first");
+    assert!(checker.write_requested(2, &task(3, 4, &[3])).is_err(), "after (3, 1), not (3, 2)");
 }
 
 #[test]
@@ -245,8 +245,8 @@ fn of_what_was_asked_any_first_part_may_be_there() {
     let restarted = |restart: Restart| {
         let mut checker = written();
         let rewrite = WriteTask { truncate_from: Some(3), ..task(3, 3, &[2]) };
-        checker.asked(1, &rewrite).expect("of a new leader");
-        checker.asked(1, &task(4, 4, &[2])).expect("one more");
+        checker.write_requested(1, &rewrite).expect("of a new leader");
+        checker.write_requested(1, &task(4, 4, &[2])).expect("one more");
         checker.started(1, &restart)
     };
     assert!(restarted(found(1, 1, &[1, 1, 1])).is_ok());
@@ -259,8 +259,10 @@ fn of_what_was_asked_any_first_part_may_be_there() {
 #[test]
 fn a_tail_that_was_not_cut_is_found() {
     let mut checker = written();
-    checker.asked(1, &WriteTask { truncate_from: Some(2), ..task(3, 2, &[2]) }).expect("asked");
-    checker.promised(1, 3);
+    checker
+        .write_requested(1, &WriteTask { truncate_from: Some(2), ..task(3, 2, &[2]) })
+        .expect("asked");
+    checker.acknowledged(1, 3);
     assert!(checker.started(1, &found(1, 1, &[1, 2, 1])).is_err());
     assert!(checker.started(1, &found(1, 1, &[1, 2])).is_ok());
 }
@@ -277,7 +279,7 @@ fn a_snapshot_must_be_of_what_was_committed() {
     let mut checker = delivered();
     assert!(checker.installed(4, SnapshotMark { index: 3, term: 2 }).is_err());
     checker.installed(4, SnapshotMark { index: 3, term: 1 }).expect("committed");
-    checker.asked(4, &task(3, 4, &[1])).expect("the next");
+    checker.write_requested(4, &task(3, 4, &[1])).expect("the next");
     assert!(checker.committed_by(4, &[committed(4, 1)], &on(&VOTERS)).is_ok());
 }
 
@@ -285,7 +287,7 @@ fn a_snapshot_must_be_of_what_was_committed() {
 fn a_stale_answer_is_found() {
     let mut checker = delivered();
     let answer = |read, ready| [ReadOutcome { read, ready }];
-    (1..=2).for_each(|read| checker.read_asked(2, read));
+    (1..=2).for_each(|read| checker.read_started(2, read));
     assert!(checker.read_answered(2, &answer(1, false), 0).is_ok(), "no answer");
     assert!(checker.read_answered(2, &answer(2, true), 2).is_err());
 }

@@ -29,11 +29,11 @@ const SNAPSHOT_REFUSED: &str = "refused a peer's snapshot";
 
 /// Time limit for getting a valid snapshot. A node avoids the sender of an invalid snapshot for a
 /// minute, and there may be several such senders.
-const TRUTH_WITHIN: Duration = Duration::from_secs(240);
+const VALID_SNAPSHOT_WITHIN: Duration = Duration::from_secs(240);
 
 async fn write(network: &Network, author: Author, count: usize) {
     let mut load = Load::start(author, vec![network.client(VOTERS[0])]);
-    load.goes_on(count).await;
+    load.await_commits(count).await;
     load.finish().await;
 }
 
@@ -207,7 +207,7 @@ async fn a_false_snapshot_is_refused_and_the_learner_goes_on_with_what_it_has() 
     network.terminate(liar);
     network.ended(liar).await;
     network.boot(liar);
-    eventually("the learner hears the truth", TRUTH_WITHIN, async || {
+    eventually("the learner hears the truth", VALID_SNAPSHOT_WITHIN, async || {
         network.node(LEARNER).log().contains(SNAPSHOT_USED).then_some(())
     })
     .await;

@@ -141,7 +141,7 @@ async fn pages_of_a_list_fit_together_while_others_write_and_at_any_node() {
     };
     let first = client.aeo_list(&filter, None, Some(10)).await.unwrap();
     let mut load = Load::start(author, vec![network.client(2)]);
-    load.goes_on(5).await;
+    load.await_commits(5).await;
     let mut numbers = Vec::new();
     let mut page = first;
     let times = (page.as_of.effective_ms, page.as_of.known_ms);

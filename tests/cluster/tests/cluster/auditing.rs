@@ -74,43 +74,43 @@ async fn everybody_signed(client: &Client) {
 async fn write(network: &Network, by: u64, count: usize) {
     let author = Author::enrol(network, by).await;
     let mut load = Load::start(author, vec![network.client(by), network.client(LEARNER)]);
-    load.goes_on(count).await;
+    load.await_commits(count).await;
     let newest = load.finish().await.iter().map(|it| it.height).max().unwrap();
     network.reached(LEARNER, newest).await;
 }
 
 /// A proxy between the auditor and a node, which alters the node's responses.
-struct Liar {
+struct TamperingProxy {
     url: String,
     /// Paths that were asked for.
     asked: Arc<Mutex<Vec<String>>>,
 }
 
-type Lie = Arc<dyn Fn(&mut BlockRange) + Send + Sync>;
+type Tamper = Arc<dyn Fn(&mut BlockRange) + Send + Sync>;
 
-impl Liar {
+impl TamperingProxy {
     async fn start(
         network: &Network,
         id: u64,
         lie: impl Fn(&mut BlockRange) + Send + Sync + 'static,
-    ) -> Liar {
+    ) -> TamperingProxy {
         let listener = TcpListener::bind((network.address(), 0)).await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let asked = Arc::new(Mutex::new(Vec::new()));
         let node = network.node(id).url().trim_start_matches("http://").to_owned();
         let paths = asked.clone();
-        let lie: Lie = Arc::new(lie);
+        let lie: Tamper = Arc::new(lie);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
                 tokio::spawn(serve(client, node.clone(), paths.clone(), lie.clone()));
             }
         });
-        Liar { url, asked }
+        TamperingProxy { url, asked }
     }
 }
 
 /// Proxies one request. Each request has its own connection.
-async fn serve(mut client: TcpStream, node: String, paths: Arc<Mutex<Vec<String>>>, lie: Lie) {
+async fn serve(mut client: TcpStream, node: String, paths: Arc<Mutex<Vec<String>>>, lie: Tamper) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         let Ok(byte) = client.read_u8().await else { return };
@@ -144,7 +144,7 @@ async fn serve(mut client: TcpStream, node: String, paths: Arc<Mutex<Vec<String>
 async fn a_network_is_audited_and_the_audit_goes_on_where_it_was() {
     let network = Network::start().await;
     write(&network, VOTERS[0], 60).await;
-    let honest = Liar::start(&network, LEARNER, |_| {}).await;
+    let honest = TamperingProxy::start(&network, LEARNER, |_| {}).await;
 
     let mut killed = audit(&network, LEARNER, &honest.url, "audit").spawn().unwrap();
     let asked = honest.asked.clone();
@@ -211,7 +211,7 @@ async fn an_altered_block_is_found_and_named() {
     let network = Network::start().await;
     write(&network, VOTERS[0], 20).await;
 
-    let careless = Liar::start(&network, LEARNER, |range| {
+    let careless = TamperingProxy::start(&network, LEARNER, |range| {
         if let Some(altered) = range.blocks.get_mut(ALTERED - 1) {
             *altered.block.last_mut().unwrap() ^= 1;
         }
@@ -237,7 +237,7 @@ async fn an_altered_block_is_found_and_named() {
     // The re-signed block is valid by itself. Only the other members' checkpoints reveal the
     // change.
     let leaders = leaders(&network);
-    let lying = Liar::start(&network, LEARNER, move |range| {
+    let lying = TamperingProxy::start(&network, LEARNER, move |range| {
         if let Some(newest) = range.blocks.last_mut() {
             newest.block = shortened(&newest.block, &leaders);
         }

@@ -13,22 +13,27 @@ use precinto_client::{Client, types::Status};
 use precinto_cluster_tests::{Author, NODES, Network, WAIT};
 
 /// Transactions per second of each member.
-const SHARE: u64 = 20;
+const RATE_LIMIT: u64 = 20;
 
 /// Transactions of the flood in one request.
 const BATCH: usize = 100;
 
 /// The result of a flood.
 #[derive(Default)]
-struct Flooded {
+struct FloodResult {
     taken: usize,
     over_budget: usize,
 }
 
 /// Submits new transactions of `author` without a pause, at least until most of a request is
 /// refused.
-async fn flood(author: Arc<Author>, client: Client, node: u64, stop: Arc<AtomicBool>) -> Flooded {
-    let mut flooded = Flooded::default();
+async fn flood(
+    author: Arc<Author>,
+    client: Client,
+    node: u64,
+    stop: Arc<AtomicBool>,
+) -> FloodResult {
+    let mut flooded = FloodResult::default();
     for round in 0.. {
         if stop.load(Ordering::Relaxed) && flooded.over_budget > BATCH {
             break;
@@ -51,7 +56,7 @@ async fn flood(author: Arc<Author>, client: Client, node: u64, stop: Arc<AtomicB
 
 #[tokio::test]
 async fn a_member_that_floods_through_every_node_gets_only_its_share() {
-    let network = Network::start_with_parameters(&[("member-tx-per-second", SHARE)]).await;
+    let network = Network::start_with_parameters(&[("member-tx-per-second", RATE_LIMIT)]).await;
     let flooder = Arc::new(Author::enrol(&network, 2).await);
     let author = Author::enrol(&network, 1).await;
     let stop = Arc::new(AtomicBool::new(false));
@@ -76,10 +81,10 @@ async fn a_member_that_floods_through_every_node_gets_only_its_share() {
 
     // Each node enforced the member's rate limit, and the leader also enforced it across all nodes.
     let seconds = began.elapsed().as_secs() + 3;
-    assert!(taken as u64 <= 4 * SHARE * (seconds + 2), "{taken} in {seconds} s");
+    assert!(taken as u64 <= 4 * RATE_LIMIT * (seconds + 2), "{taken} in {seconds} s");
     let head = network.status(1).await.as_of.height;
     let blocks = precinto_cluster_tests::audit::blocks(&client, 1, head).await;
     let committed: usize = blocks.iter().map(|block| block.transactions.len()).sum();
-    let shares = 2 * SHARE * (seconds + 2);
+    let shares = 2 * RATE_LIMIT * (seconds + 2);
     assert!(committed as u64 <= shares, "{committed} were ordered in {seconds} s");
 }

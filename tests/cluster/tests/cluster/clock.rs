@@ -8,11 +8,15 @@ const HOUR_MS: i64 = 3_600_000;
 
 /// Maximum error of ledger time while a node's clock is wrong. Voters refuse blocks that are 30
 /// seconds ahead, and a leader with a slow clock transfers its leadership within seconds.
-const SANE_MS: u64 = 40_000;
+const MAX_TIME_ERROR_MS: u64 = 40_000;
 
 async fn assert_sane_time(network: &Network, id: u64) {
     let time_ms = network.status(id).await.as_of.time_ms;
-    assert!(time_ms.abs_diff(now_ms()) < SANE_MS, "ledger time {time_ms}, now {}", now_ms());
+    assert!(
+        time_ms.abs_diff(now_ms()) < MAX_TIME_ERROR_MS,
+        "ledger time {time_ms}, now {}",
+        now_ms()
+    );
 }
 
 #[tokio::test]
@@ -20,7 +24,7 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
     let network = Network::start().await;
     let author = Author::enrol(&network, LEARNER).await;
     let mut load = Load::start(author, vec![network.client(LEARNER)]);
-    load.goes_on(10).await;
+    load.await_commits(10).await;
 
     for shift in [HOUR_MS, -HOUR_MS] {
         let wrong = network.leader_among(&VOTERS).await;
@@ -34,7 +38,7 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
             (told.clock_off && !told.ready && leader != wrong).then_some(())
         })
         .await;
-        load.goes_on(10).await;
+        load.await_commits(10).await;
         assert_sane_time(&network, others[0]).await;
         assert_ne!(network.leader_among(&others).await, wrong);
         let refused = client.submit_encoded(vec![0], None).await.unwrap_err();

@@ -18,7 +18,7 @@ async fn load(network: &Network, nodes: &[u64]) -> Load {
     let author = Author::enrol(network, nodes[0]).await;
     let clients = nodes.iter().flat_map(|&id| [network.client(id), network.client(id)]);
     let mut load = Load::start(author, clients.collect());
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
     load
 }
 
@@ -29,10 +29,10 @@ fn others(nodes: &[u64], lost: u64) -> Vec<u64> {
 /// Kills a node and starts it again, under load.
 async fn lose_and_restart(network: &mut Network, load: &mut Load, lost: u64) {
     network.kill(lost);
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
     network.boot(lost);
     network.ready(&[lost]).await;
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
 }
 
 /// Checks the pauses in service since `began`, and that no acknowledged transaction is lost.
@@ -78,7 +78,7 @@ async fn all_nodes_are_killed_under_load() {
         network.boot(id);
     }
     network.ready(&NODES).await;
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
     let acknowledged = load.finish().await;
     audit::assert_nothing_lost(&network, &NODES, &acknowledged).await;
 }

@@ -56,7 +56,7 @@ async fn a_leader_whose_disk_fills_up_reads_on_gives_way_and_recovers() {
     let own = author.certify("OWN");
     let clients = [others[0], others[1], LEARNER].map(|id| network.client(id));
     let mut load = Load::start(author, clients.into());
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
 
     let filler = network.node(full).data_in_use().join("filler");
     let filled = filler.clone();
@@ -68,14 +68,14 @@ async fn a_leader_whose_disk_fills_up_reads_on_gives_way_and_recovers() {
     })
     .await;
     assert_ne!(network.leader_among(&others).await, full);
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
 
     // The node still serves reads, but accepts no transactions and acknowledges no entries.
     let refused = client.submit(&own, None).await.unwrap_err();
     let ClientError::Problem(problem) = &refused else { panic!("{refused:?}") };
     assert_eq!((&problem.code[..], problem.status, problem.retryable), ("disk-full", 503, true));
     let height = network.status(full).await.as_of.height;
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
     assert_eq!(network.status(full).await.as_of.height, height);
     assert!(client.block(height).await.is_ok());
     let metrics = network.node(full).metrics().await;
@@ -84,7 +84,7 @@ async fn a_leader_whose_disk_fills_up_reads_on_gives_way_and_recovers() {
 
     std::fs::remove_file(&filler).unwrap();
     network.ready(&[full]).await;
-    load.goes_on(SOME).await;
+    load.await_commits(SOME).await;
     let acknowledged = load.finish().await;
     audit::assert_nothing_lost(&network, &NODES, &acknowledged).await;
     assert!(network.node(full).log().contains("there is room on the disk again"));

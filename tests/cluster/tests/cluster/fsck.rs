@@ -47,7 +47,7 @@ async fn a_damaged_ledger_is_found_repaired_and_goes_on() {
     let [leader, voter, _] = VOTERS;
     let author = Author::enrol(&network, leader).await;
     let mut load = Load::start(author, vec![network.client(leader), network.client(LEARNER)]);
-    load.goes_on(WRITTEN).await;
+    load.await_commits(WRITTEN).await;
     let running = fsck(&network, voter, &["--json"]);
     assert_eq!(running.status.code(), Some(2), "{running:?}");
     assert!(String::from_utf8_lossy(&running.stderr).contains("node-running"));
@@ -83,7 +83,7 @@ async fn a_damaged_ledger_is_found_repaired_and_goes_on() {
 
     network.boot(voter);
     network.ready(&[voter]).await;
-    load.goes_on(WRITTEN).await;
+    load.await_commits(WRITTEN).await;
     let acknowledged = load.finish().await;
     audit::assert_nothing_lost(&network, &NODES, &acknowledged).await;
     audit::assert_agreement(&network, &NODES).await;
@@ -105,7 +105,7 @@ async fn a_ledger_that_is_behind_its_raft_log_is_executed_as_far_as_it_came() {
     network.boot(voter);
     network.ready(&[voter]).await;
     let mut load = Load::start(author, vec![network.client(leader)]);
-    load.goes_on(WRITTEN).await;
+    load.await_commits(WRITTEN).await;
     let newest = load.finish().await.last().unwrap().height;
     network.reached(voter, newest).await;
     network.kill(voter);

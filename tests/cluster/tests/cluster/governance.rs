@@ -179,20 +179,20 @@ async fn three_founders_change_members_nodes_and_a_contract_under_load() {
     conclude_an_agreement(&network).await;
     let author = Author::enrol(&network, 1).await;
     let mut load = Load::start(author, vec![network.client(1)]);
-    load.goes_on(3).await;
+    load.await_commits(3).await;
 
     admit_chile(&mut network).await;
-    load.goes_on(3).await;
+    load.await_commits(3).await;
     move_brazils_node(&mut network).await;
-    load.goes_on(3).await;
+    load.await_commits(3).await;
     let node = Author::of_node(&network, 1);
     upgrade_aeo_while_chile_is_down(&mut network, &node).await;
-    load.goes_on(3).await;
+    load.await_commits(3).await;
     enact(&network, propose(&network, "--voter 4"), &[UY, BR, CL]).await;
     voters(&network, &[1, 2, 3, 4]).await;
-    load.goes_on(3).await;
+    load.await_commits(3).await;
     remove_peru(&mut network).await;
-    load.goes_on(3).await;
+    load.await_commits(3).await;
 
     let acknowledged = load.finish().await;
     audit::assert_nothing_lost(&network, &[1, 2], &acknowledged).await;

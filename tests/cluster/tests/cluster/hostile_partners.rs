@@ -19,7 +19,7 @@ use precinto_records::Schema;
 use serde_json::{Value, value::RawValue};
 use tokio::time::timeout;
 
-use crate::liars::Liar;
+use crate::liars::ByzantineNode;
 
 const TYPE: &str = "control-result";
 const COCAINE: &str =
@@ -32,7 +32,7 @@ const CHUNK: u8 = 4;
 /// Three honest nodes, and a partner of the first one's member.
 struct Exchange {
     network: Network,
-    partner: Liar,
+    partner: ByzantineNode,
     /// Signs for the partner's member.
     people: Author,
 }
@@ -40,7 +40,7 @@ struct Exchange {
 impl Exchange {
     async fn open() -> Exchange {
         let mut network = Network::make().await;
-        let partner = Liar::start(&network).await;
+        let partner = ByzantineNode::start(&network).await;
         VOTERS.iter().for_each(|id| network.boot(*id));
         network.ready(&VOTERS).await;
         let roles = [Role::Officer, Role::Supervisor];
@@ -193,13 +193,13 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
 }
 
 /// A record of the partner's, on the ledger.
-struct Notarized {
+struct NotarizedRecord {
     wanted: Wanted,
     given: Given,
 }
 
-impl Notarized {
-    async fn new(exchange: &Exchange, reference: &str) -> Notarized {
+impl NotarizedRecord {
+    async fn new(exchange: &Exchange, reference: &str) -> NotarizedRecord {
         let text = document(reference);
         let schema = Schema::newest(RecordType::ControlResult);
         let fields = commitment::Record::read(schema.record_type, schema.hash(), &text).unwrap();
@@ -221,14 +221,17 @@ impl Notarized {
         let id = version.id;
         let commitment = version.commitment;
         let wanted = Wanted { record_type: schema.record_type, id, commitment };
-        Notarized { wanted, given: Given::Whole { text, secret } }
+        NotarizedRecord { wanted, given: Given::Whole { text, secret } }
     }
 }
 
 #[tokio::test]
 async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     let mut exchange = Exchange::open().await;
-    let records = [Notarized::new(&exchange, "B-1").await, Notarized::new(&exchange, "B-2").await];
+    let records = [
+        NotarizedRecord::new(&exchange, "B-1").await,
+        NotarizedRecord::new(&exchange, "B-2").await,
+    ];
     exchange.propose("drugs").await;
     exchange.sign("drugs").await;
     let of =

@@ -22,13 +22,13 @@ use precinto_protocol::{
 };
 use tokio::time::timeout;
 
-use crate::tlog::Stranger;
+use crate::tlog::AnonymousClient;
 
 /// A gossiped checkpoint: `[0, [signed checkpoint]]`.
 type Gossip = (u8, (SignedCheckpoint,));
 
 /// The learner, played by the test with the node's own keys.
-pub(crate) struct Liar {
+pub(crate) struct ByzantineNode {
     pub(crate) handle: NetworkHandle,
     pub(crate) inbox: Inbox,
     attestation_key: SigningKey,
@@ -41,8 +41,8 @@ fn key(keys: &Path, name: &str) -> SigningKey {
     SigningKey::from_seed(&seed)
 }
 
-impl Liar {
-    pub(crate) async fn start(network: &Network) -> Liar {
+impl ByzantineNode {
+    pub(crate) async fn start(network: &Network) -> ByzantineNode {
         let genesis = network.genesis();
         let node = |id: u64| genesis.nodes.iter().find(|node| node.id == id).unwrap();
         let keys = network.node(LEARNER).directory().join("keys");
@@ -64,11 +64,11 @@ impl Liar {
         };
         let peers = VOTERS.map(|id| peer(node(id))).into();
         let (handle, inbox) = Peering::start(config, peers).await.unwrap();
-        Liar { handle, inbox, attestation_key: key(&keys, "attestation") }
+        ByzantineNode { handle, inbox, attestation_key: key(&keys, "attestation") }
     }
 
     /// Waits for a voter's next checkpoint with at least `size` leaves.
-    async fn hear(&mut self, size: u64) -> Checkpoint {
+    async fn next_checkpoint(&mut self, size: u64) -> Checkpoint {
         loop {
             let frame = timeout(PATIENCE, self.inbox.gossip.recv()).await.unwrap().unwrap();
             if let Ok((0, (signed,))) = cbor::decode::<Gossip>(&frame.bytes)
@@ -99,7 +99,7 @@ impl Liar {
         }
     }
 
-    fn tell(&self, to: u64, checkpoint: Checkpoint) {
+    fn send_checkpoint(&self, to: u64, checkpoint: Checkpoint) {
         let signed = SignedCheckpoint::sign(checkpoint, LEARNER, 1, &self.attestation_key);
         let frame: Gossip = (0, (signed,));
         self.handle.send(to, FrameLane::Gossip, cbor::encode(&frame)).unwrap();
@@ -107,16 +107,16 @@ impl Liar {
 }
 
 /// Honest voters and a Byzantine learner.
-struct Court {
+struct ByzantineNetwork {
     network: Network,
-    liar: Liar,
+    liar: ByzantineNode,
     author: Author,
 }
 
-impl Court {
-    async fn open() -> Court {
+impl ByzantineNetwork {
+    async fn open() -> ByzantineNetwork {
         let mut network = Network::make().await;
-        let liar = Liar::start(&network).await;
+        let liar = ByzantineNode::start(&network).await;
         // The true log can be read by anybody.
         network.node(1).configure("# open = false", "open = true");
         VOTERS.iter().for_each(|id| network.boot(*id));
@@ -125,12 +125,12 @@ impl Court {
         for id in VOTERS {
             network.connected(id, &[LEARNER]).await;
         }
-        Court { network, liar, author }
+        ByzantineNetwork { network, liar, author }
     }
 
     /// Waits until the ledger records the misconduct. Then checks that the evidence is available
     /// and that the voters continue.
-    async fn convicts(&self, misconduct: &str) {
+    async fn assert_misconduct_recorded(&self, misconduct: &str) {
         let network = &self.network;
         let filter = EventFilter {
             from: Some("0".into()),
@@ -178,47 +178,52 @@ impl Court {
     }
 
     /// Sends the same false history to all voters. `lie` alters the entries of the true log.
-    async fn hears(&mut self, lie: impl FnOnce(&mut Vec<Vec<u8>>)) {
-        let before = self.liar.hear(0).await.size;
+    async fn broadcast_false_history(&mut self, lie: impl FnOnce(&mut Vec<Vec<u8>>)) {
+        let before = self.liar.next_checkpoint(0).await.size;
         for operator in ["A1", "A2", "A3"] {
             let client = self.network.client(1);
             let item = self.author.certify(operator);
             assert!(client.submit(&item, Some(WAIT)).await.unwrap().height.is_some());
         }
-        let truth = self.liar.hear(before + 9).await;
-        let mut entries = Stranger::at(&self.network, 1).entries(0, truth.size).await;
+        let truth = self.liar.next_checkpoint(before + 9).await;
+        let mut entries = AnonymousClient::at(&self.network, 1).entries(0, truth.size).await;
         lie(&mut entries);
         self.liar.show_block(truth.size).await;
         let mut log = Frontier::new();
         entries.iter().for_each(|entry| log.append(leaf_hash(entry)));
         for id in VOTERS {
-            self.liar.tell(id, Checkpoint { size: log.size(), root: log.root(), ..truth });
+            self.liar
+                .send_checkpoint(id, Checkpoint { size: log.size(), root: log.root(), ..truth });
         }
     }
 }
 
 #[tokio::test]
 async fn who_tells_different_histories_is_convicted_and_the_others_go_on() {
-    let mut court = Court::open().await;
-    let truth = court.liar.hear(0).await;
-    court.liar.tell(1, truth);
-    court.liar.tell(2, Checkpoint { root: Hash([9; 32]), ..truth });
-    court.convicts("two-histories").await;
+    let mut scenario = ByzantineNetwork::open().await;
+    let truth = scenario.liar.next_checkpoint(0).await;
+    scenario.liar.send_checkpoint(1, truth);
+    scenario.liar.send_checkpoint(2, Checkpoint { root: Hash([9; 32]), ..truth });
+    scenario.assert_misconduct_recorded("two-histories").await;
 }
 
 #[tokio::test]
 async fn who_drops_a_transaction_is_convicted() {
-    let mut court = Court::open().await;
+    let mut scenario = ByzantineNetwork::open().await;
     // Remove one transaction's statement and outcome.
-    court.hears(|entries| drop(entries.drain(entries.len() - 6..entries.len() - 4))).await;
-    court.convicts("outvoted").await;
+    scenario
+        .broadcast_false_history(|entries| {
+            drop(entries.drain(entries.len() - 6..entries.len() - 4))
+        })
+        .await;
+    scenario.assert_misconduct_recorded("outvoted").await;
 }
 
 #[tokio::test]
 async fn who_alters_a_record_is_convicted() {
-    let mut court = Court::open().await;
-    court
-        .hears(|entries| {
+    let mut scenario = ByzantineNetwork::open().await;
+    scenario
+        .broadcast_false_history(|entries| {
             let records = entries.iter_mut().rev();
             let record = records.filter_map(|entry| {
                 let at = entry.windows(4).position(|it| it == b"T-A2")?;
@@ -227,20 +232,20 @@ async fn who_alters_a_record_is_convicted() {
             *record.into_iter().next().expect("the authorization T-A2") = b'7';
         })
         .await;
-    court.convicts("outvoted").await;
+    scenario.assert_misconduct_recorded("outvoted").await;
 }
 
 #[tokio::test]
 async fn who_forks_history_is_convicted() {
-    let mut court = Court::open().await;
+    let mut scenario = ByzantineNetwork::open().await;
     // The learner extends a correctly signed history with entries of its own.
-    let truth = court.liar.hear(0).await;
-    VOTERS.iter().for_each(|id| court.liar.tell(*id, truth));
-    court
-        .hears(|entries| {
+    let truth = scenario.liar.next_checkpoint(0).await;
+    VOTERS.iter().for_each(|id| scenario.liar.send_checkpoint(*id, truth));
+    scenario
+        .broadcast_false_history(|entries| {
             let fork = truth.size as usize;
             entries[fork..].iter_mut().for_each(|entry| entry.push(0));
         })
         .await;
-    court.convicts("outvoted").await;
+    scenario.assert_misconduct_recorded("outvoted").await;
 }

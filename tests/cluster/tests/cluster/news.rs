@@ -11,9 +11,9 @@ use precinto_cluster_tests::{NODES, Network, built};
 const SUSPENSIONS: &str = "10";
 
 /// A child process that is killed when the test ends or fails.
-struct Running(Child);
+struct ChildGuard(Child);
 
-impl Drop for Running {
+impl Drop for ChildGuard {
     fn drop(&mut self) {
         // The process may have exited already.
         let _ = self.0.kill();
@@ -30,7 +30,7 @@ async fn a_suspension_is_news_at_every_node() {
         .arg("0")
         .stdout(Stdio::piped())
         .spawn();
-    let mut example = Running(example.unwrap());
+    let mut example = ChildGuard(example.unwrap());
 
     let urls: Vec<_> = NODES.iter().map(|id| network.node(*id).url()).collect();
     let mut bench = built("precinto-news");

@@ -117,7 +117,7 @@ async fn nodes_export_what_the_table_of_metrics_says_and_nothing_else() {
     let network = Network::start().await;
     let author = Author::enrol(&network, VOTERS[0]).await;
     let mut load = Load::start(author, vec![network.client(VOTERS[0])]);
-    load.goes_on(10).await;
+    load.await_commits(10).await;
     load.finish().await;
     let voids = r#"precinto_transactions_total{outcome="void"}"#;
     assert_eq!(network.node(1).metrics().await.get(voids), Some(0.0));

@@ -25,7 +25,7 @@ use tokio::time::timeout;
 
 use crate::{
     exchange::{agreement, arrived, file, finding},
-    liars::Liar,
+    liars::ByzantineNode,
 };
 
 const TYPE: &str = "control-result";
@@ -72,7 +72,7 @@ fn list(count: u32) -> BTreeMap<String, ReadingList> {
 async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarized() {
     let parameters = [("reading-period-ms", PERIOD_MS)];
     let mut network = Network::make_with_parameters(&parameters).await;
-    let mut liar = Liar::start(&network).await;
+    let mut liar = ByzantineNode::start(&network).await;
     VOTERS.iter().for_each(|id| network.boot(*id));
     network.ready(&VOTERS).await;
     network.connected(1, &[2, LEARNER]).await;
@@ -140,7 +140,7 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
 }
 
 /// Waits for node 1's request for a period's report.
-async fn asked(liar: &mut Liar, until_ms: u64) -> Request {
+async fn asked(liar: &mut ByzantineNode, until_ms: u64) -> Request {
     loop {
         let request = timeout(PATIENCE, liar.inbox.requests.recv()).await.unwrap().unwrap();
         if request.from == 1 && cbor::decode(&request.body) == Ok((READING, (until_ms,))) {

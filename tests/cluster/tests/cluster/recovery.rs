@@ -143,7 +143,7 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     enact(&network, propose(&network, "--install next/aeo.wasm"), &[UY, BR]).await;
     let clients = vec![network.client(1), network.client(2), network.client(3)];
     let mut load = Load::start(Author::enrol(&network, 1).await, clients);
-    load.goes_on(20).await;
+    load.await_commits(20).await;
     let acknowledged = load.finish().await;
     audit::assert_agreement(&network, &[1, 2, 3]).await;
 

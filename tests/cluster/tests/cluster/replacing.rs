@@ -116,7 +116,7 @@ async fn in_channel(network: &Network, node: u64) -> Client {
 
 async fn write(network: &Network, author: Author, node: u64, count: usize) {
     let mut load = Load::start(author, vec![network.client(node)]);
-    load.goes_on(count).await;
+    load.await_commits(count).await;
     load.finish().await;
 }
 

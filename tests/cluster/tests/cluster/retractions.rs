@@ -27,12 +27,12 @@ const CHILE: u64 = 4;
 /// Brazil has authorized the first two exporters.
 const FIRMS: [&str; 3] = ["804700101", "804700102", "804700300"];
 
-struct Dice {
+struct Rng {
     seed: String,
     draws: Cell<u64>,
 }
 
-impl Dice {
+impl Rng {
     fn below(&self, bound: usize) -> usize {
         let draw = self.draws.replace(self.draws.get() + 1).to_be_bytes();
         usize::from(tagged("precinto/test", &[self.seed.as_bytes(), &draw]).0[0]) % bound
@@ -41,7 +41,7 @@ impl Dice {
 
 /// The newest version of one of Uruguay's results.
 #[derive(Clone, Debug)]
-struct Filed {
+struct FiledResult {
     id: String,
     version: u64,
     /// The type of the irregularity.
@@ -51,7 +51,7 @@ struct Filed {
     is_withdrawn: bool,
 }
 
-impl Filed {
+impl FiledResult {
     fn holds(&self) -> bool {
         self.found.is_some() && !self.is_withdrawn
     }
@@ -85,7 +85,7 @@ impl Filed {
 
 /// A person or a system that knows only the notifications from its node.
 #[derive(Debug, Default)]
-struct Reader {
+struct Subscriber {
     node: u64,
     /// The account, or `None` for a consumer of the feed.
     account: Option<&'static str>,
@@ -97,8 +97,8 @@ struct Reader {
     ends: Vec<String>,
 }
 
-impl Reader {
-    fn is_right(&self, results: &BTreeMap<String, Filed>) -> bool {
+impl Subscriber {
+    fn is_right(&self, results: &BTreeMap<String, FiledResult>) -> bool {
         results.values().all(|it| match self.believed.get(&it.id) {
             Some(version) => it.holds() && *version == it.version,
             None if self.account.is_none() => !(it.is_shared_with(self.node) && it.firm < 2),
@@ -118,7 +118,7 @@ impl Reader {
     }
 
     /// Reads the notices, and returns the request that dismisses them.
-    async fn look(&mut self, network: &Network, account: &str) -> Value {
+    async fn read_notices(&mut self, network: &Network, account: &str) -> Value {
         let notices = call(network, (self.node, account), "aeo/changes", Value::Null).await;
         let mut seen = Vec::new();
         for it in notices["results"].as_array().into_iter().flatten() {
@@ -150,7 +150,7 @@ impl Reader {
     async fn catch_up(
         &mut self,
         network: &Network,
-        results: &BTreeMap<String, Filed>,
+        results: &BTreeMap<String, FiledResult>,
         dismisses: bool,
     ) {
         let what = format!("{self:?} to learn {results:?}");
@@ -158,7 +158,7 @@ impl Reader {
         loop {
             match self.account {
                 Some(account) => {
-                    let seen = self.look(network, account).await;
+                    let seen = self.read_notices(network, account).await;
                     if dismisses {
                         let answer =
                             call(network, (self.node, account), "aeo/changes/dismiss", seen).await;
@@ -182,7 +182,7 @@ async fn rates(network: &Network, node: u64) -> (Value, Value) {
     (json!([summary["rows"], summary["chapters"], summary["origins"]]), summary["left_out"].clone())
 }
 
-async fn check_rates(network: &Network, results: &BTreeMap<String, Filed>) {
+async fn check_rates(network: &Network, results: &BTreeMap<String, FiledResult>) {
     let controls = results.values().filter(|it| !it.is_withdrawn).count() as u64;
     let owners = eventually("the owner's rates", PATIENCE, async || {
         let (rates, _) = rates(network, 1).await;
@@ -216,28 +216,28 @@ async fn conclude(network: &Network, partner: u64, id: &str, categories: &[&str]
 /// Files a new version of a result, or withdraws it.
 async fn change(
     network: &Network,
-    dice: &Dice,
+    rng: &Rng,
     step: usize,
-    results: &mut BTreeMap<String, Filed>,
+    results: &mut BTreeMap<String, FiledResult>,
 ) {
     // A withdrawn result is final, so another takes its place.
-    let place = dice.below(REFERENCES);
+    let place = rng.below(REFERENCES);
     let mut references = (0..).map(|it| format!("R-{place}-{it}"));
     let reference =
         references.find(|it| results.get(it).is_none_or(|it| !it.is_withdrawn)).unwrap();
     let version = results.get(&reference).map_or(1, |it| it.version + 1);
-    if let Some(old) = results.get_mut(&reference).filter(|_| dice.below(5) == 0) {
+    if let Some(old) = results.get_mut(&reference).filter(|_| rng.below(5) == 0) {
         let chief = network.node(1).client("supervisor");
         chief.withdraw_record(TYPE, &old.id, "overturned", Some(WAIT)).await.unwrap();
-        *old = Filed { version, is_withdrawn: true, ..old.clone() };
+        *old = FiledResult { version, is_withdrawn: true, ..old.clone() };
         return;
     }
-    let mut filed = Filed {
+    let mut filed = FiledResult {
         id: String::new(),
         version,
-        found: [Some("drugs"), Some("drugs"), Some("tobacco"), None][dice.below(4)],
-        is_serious: dice.below(3) > 0,
-        firm: dice.below(FIRMS.len()),
+        found: [Some("drugs"), Some("drugs"), Some("tobacco"), None][rng.below(4)],
+        is_serious: rng.below(3) > 0,
+        firm: rng.below(FIRMS.len()),
         is_withdrawn: false,
     };
     filed.id =
@@ -249,7 +249,7 @@ async fn change(
 async fn every_reader_learns_the_end_of_a_finding_and_no_rate_is_skewed() {
     let network = &Network::start().await;
     let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_else(|_| "0".into());
-    let dice = Dice { seed, draws: Cell::new(0) };
+    let rng = Rng { seed, draws: Cell::new(0) };
     conclude(network, BRAZIL, "drugs", &["narcotics"]).await;
     conclude(network, PERU, "complete", &[]).await;
     conclude(network, CHILE, "drugs-too", &["narcotics"]).await;
@@ -262,27 +262,27 @@ async fn every_reader_learns_the_end_of_a_finding_and_no_rate_is_skewed() {
     }
     let accounts =
         [BRAZIL, PERU, CHILE].map(|node| ["officer", "analyst"].map(|it| (node, Some(it))));
-    let readers = accounts.into_iter().flatten().chain([(BRAZIL, None)]);
-    let mut readers = Vec::from_iter(readers.map(|(node, account)| Reader {
+    let subscribers = accounts.into_iter().flatten().chain([(BRAZIL, None)]);
+    let mut subscribers = Vec::from_iter(subscribers.map(|(node, account)| Subscriber {
         node,
         account,
-        ..Reader::default()
+        ..Subscriber::default()
     }));
 
     let mut results = BTreeMap::new();
     for step in 0..STEPS {
-        change(network, &dice, step, &mut results).await;
+        change(network, &rng, step, &mut results).await;
         check_rates(network, &results).await;
-        for reader in &mut readers {
+        for subscriber in &mut subscribers {
             // The officers dismiss what they read. The analysts never do, and miss some versions.
-            let dismisses = reader.account == Some("officer");
-            if reader.account != Some("analyst") || dice.below(3) == 0 || step + 1 == STEPS {
-                reader.catch_up(network, &results, dismisses).await;
+            let dismisses = subscriber.account == Some("officer");
+            if subscriber.account != Some("analyst") || rng.below(3) == 0 || step + 1 == STEPS {
+                subscriber.catch_up(network, &results, dismisses).await;
             }
         }
     }
-    let ends = Vec::from_iter(readers.iter().flat_map(|it| &it.ends));
+    let ends = Vec::from_iter(subscribers.iter().flat_map(|it| &it.ends));
     for change in ["cleared", "withdrawn"] {
-        assert!(ends.iter().any(|it| *it == change), "no finding was {change}: {readers:?}");
+        assert!(ends.iter().any(|it| *it == change), "no finding was {change}: {subscribers:?}");
     }
 }

@@ -20,7 +20,7 @@ async fn a_leader_that_is_stopped_hands_over() {
     let author = Author::enrol(&network, LEARNER).await;
     // The writer at the stopped node submits again until it is back.
     let mut load = Load::start(author, NODES.map(|id| network.client(id)).into());
-    load.goes_on(40).await;
+    load.await_commits(40).await;
 
     let mut pauses: Vec<Duration> = Vec::new();
     while pauses.last().is_none_or(|pause| *pause >= HANDED_OVER_WITHIN) {
@@ -31,11 +31,11 @@ async fn a_leader_that_is_stopped_hands_over() {
         network.terminate(leader);
         network.leader_among(&others).await;
         // Wait for more commits than could have been in flight at the old leader.
-        load.goes_on(2 * NODES.len()).await;
+        load.await_commits(2 * NODES.len()).await;
         pauses.push(asked.elapsed());
         let status = network.ended(leader).await;
         assert_eq!(status.code(), Some(0), "SIGTERM is a request, not a failure");
-        load.goes_on(40).await;
+        load.await_commits(40).await;
         network.boot(leader);
         network.ready(&[leader]).await;
     }
@@ -48,7 +48,7 @@ async fn every_node_ends_well_on_sigterm_and_goes_on_where_it_was() {
     let mut network = Network::start().await;
     let author = Author::enrol(&network, 1).await;
     let mut load = Load::start(author, vec![network.client(1)]);
-    load.goes_on(10).await;
+    load.await_commits(10).await;
     let acknowledged = load.finish().await;
     audit::assert_agreement(&network, &NODES).await;
     let node = network.node(LEARNER);

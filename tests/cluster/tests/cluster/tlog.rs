@@ -16,13 +16,13 @@ const TRANSACTIONS: usize = 140;
 const TILE: u64 = 256;
 
 /// An unauthenticated client of the log.
-pub(crate) struct Stranger {
+pub(crate) struct AnonymousClient {
     url: String,
 }
 
-impl Stranger {
-    pub(crate) fn at(network: &Network, node: u64) -> Stranger {
-        Stranger { url: network.node(node).url().into() }
+impl AnonymousClient {
+    pub(crate) fn at(network: &Network, node: u64) -> AnonymousClient {
+        AnonymousClient { url: network.node(node).url().into() }
     }
 
     async fn get(&self, path: &str) -> reqwest::Response {
@@ -58,7 +58,7 @@ impl Stranger {
     }
 }
 
-impl TileReader for Stranger {
+impl TileReader for AnonymousClient {
     fn height(&self) -> u8 {
         8
     }
@@ -147,7 +147,7 @@ async fn strangers_verify_the_whole_log_with_tools_of_their_own() {
     network.node(1).configure("# open = false", "open = true");
     network.boot_all().await;
     let last = write(&network).await;
-    let stranger = Stranger::at(&network, 1);
+    let stranger = AnonymousClient::at(&network, 1);
 
     let known = verifiers(&stranger.text("policy").await);
     let checkpoint =

@@ -14,8 +14,8 @@ use crate::founding::localhost_port;
 const WAIT: Option<Duration> = Some(precinto_cluster_tests::WAIT);
 
 /// Brazil's node sends the webhooks, and Uruguay's node makes the changes.
-const TOLD: u64 = 2;
-const ACTS: u64 = 1;
+const WEBHOOK_NODE: u64 = 2;
+const WRITER_NODE: u64 = 1;
 
 /// Time limit for a delivery. It exceeds the longest pause between two attempts.
 const WITHIN: Duration = Duration::from_secs(90);
@@ -70,7 +70,7 @@ async fn certify(network: &Network) {
         valid_from: "2026-01-01".into(),
         ..CertifyRequest::default()
     };
-    network.client(ACTS).aeo_certify(&request, WAIT).await.unwrap();
+    network.client(WRITER_NODE).aeo_certify(&request, WAIT).await.unwrap();
 }
 
 async fn change(network: &Network, suspend: bool) {
@@ -81,7 +81,7 @@ async fn change(network: &Network, suspend: bool) {
         class: "examination".into(),
         ..ChangeRequest::default()
     };
-    let client = network.client(ACTS);
+    let client = network.client(WRITER_NODE);
     match suspend {
         true => client.aeo_suspend(&request, WAIT).await.unwrap(),
         false => client.aeo_reinstate(&request, WAIT).await.unwrap(),
@@ -93,7 +93,7 @@ async fn a_national_system_is_told_what_happened_while_it_and_the_node_were_down
     let mut network = Network::start_voters().await;
     let port = localhost_port();
     let url = format!("http://127.0.0.1:{port}/");
-    let admin = network.node(TOLD).client("admin");
+    let admin = network.node(WEBHOOK_NODE).client("admin");
     let topics = ["aeo.suspended", "aeo.reinstated"].map(String::from).into();
     let filter = WebhookFilter { topics, received: false };
     let webhook = admin.add_webhook(&url, &filter, None).await.unwrap();
@@ -103,10 +103,10 @@ async fn a_national_system_is_told_what_happened_while_it_and_the_node_were_down
     change(&network, true).await;
     let failing = || async { admin.webhooks().await.ok()?.webhooks[0].problem.clone() };
     eventually("the receiver that is down is noticed", WITHIN, failing).await;
-    network.kill(TOLD);
+    network.kill(WEBHOOK_NODE);
     change(&network, false).await;
-    network.boot(TOLD);
-    network.ready(&[TOLD]).await;
+    network.boot(WEBHOOK_NODE);
+    network.ready(&[WEBHOOK_NODE]).await;
 
     let receiver = Receiver::start(port, &webhook.secret, &output);
     let both = ["aeo.suspended", "aeo.reinstated"].map(|topic| (topic.into(), "UY-1".into()));

@@ -24,9 +24,9 @@ use super::Process;
 use crate::{
     channel::{KeyUse, key, member_of},
     contacts::Contacts,
+    environment::{Environment, Step},
     event::Body,
     operator::member_number,
-    stage::{Stage, Step},
 };
 
 /// Creates the attestation state of a starting process.
@@ -34,12 +34,12 @@ pub(super) fn attestation(
     node: NodeId,
     (ledger, provable): (LedgerCell, Provable),
     nodes: &[Node],
-    stage: &Stage,
+    env: &Environment,
 ) -> Result<Attestation, StorageError> {
     let attester = Attester {
         node,
-        member: member_of(node, &stage.channel.genesis, stage.watch.nodes()),
-        origin: stage.channel.origin,
+        member: member_of(node, &env.channel.genesis, env.checkers.nodes()),
+        origin: env.channel.origin,
         key: key(KeyUse::Attestation, node),
         ledger,
         provable,
@@ -48,52 +48,52 @@ pub(super) fn attestation(
 }
 
 impl Process {
-    pub(super) fn attest(&mut self, stage: &mut Stage) -> Step {
+    pub(super) fn attest(&mut self, env: &mut Environment) -> Step {
         let height = self.height();
-        let quiet = mem::replace(&mut self.attended, height) == height;
-        let time_s = self.now(stage).wall_ms / 1_000;
+        let quiet = mem::replace(&mut self.last_attest_height, height) == height;
+        let time_s = self.now(env).wall_ms / 1_000;
         if let Some(draft) = self.attestation.draft(quiet, time_s)?
             && let Some(signed) = self.attestation.saved(draft.save())?
         {
             let node = self.host.node;
             let SignedCheckpoint { checkpoint, .. } = signed;
-            stage.watch.checkpoint.released(node, checkpoint.size, checkpoint.root)?;
+            env.checkers.checkpoint.released(node, checkpoint.size, checkpoint.root)?;
             let root = checkpoint.root.as_bytes();
-            stage.trace.event(stage.now, node, "signed", checkpoint.size, root);
-            stage.count("checkpoints signed");
-            self.to_all(&Body::Checkpoint(signed), stage);
+            env.trace.event(env.now, node, "signed", checkpoint.size, root);
+            env.count("checkpoints signed");
+            self.broadcast(&Body::Checkpoint(signed), env);
         }
         self.attestation.check_waiting()?;
-        self.heed_notices(stage)
+        self.handle_notices(env)
     }
 
-    pub(super) fn tell(&mut self, stage: &mut Stage) -> Step {
+    pub(super) fn gossip(&mut self, env: &mut Environment) -> Step {
         if let Some(newest) = self.attestation.newest() {
-            self.to_all(&Body::Checkpoint(*newest), stage);
+            self.broadcast(&Body::Checkpoint(*newest), env);
         }
-        self.to_all(&Body::Nodes(Contacts::of(&self.nodes)), stage);
-        self.to_all(&Body::HistoryFrom(self.view().history_from()?), stage);
-        self.check_lagging_proof(stage)?;
-        self.seal(stage)
+        self.broadcast(&Body::Nodes(Contacts::of(&self.nodes)), env);
+        self.broadcast(&Body::HistoryFrom(self.view().history_from()?), env);
+        self.check_lagging_proof(env)?;
+        self.seal(env)
     }
 
     /// On the leader, submits the seal that activates a new signer set, as a real node's task does.
-    fn seal(&mut self, stage: &mut Stage) -> Step {
+    fn seal(&mut self, env: &mut Environment) -> Step {
         let node = self.host.node;
         if self.replica.status().leader != Some(node) {
             return Ok(());
         }
         let sealing = Sealing::of(&self.ledger.view(), &self.provable)?;
         if let Sealing::Due(seal) | Sealing::Incomplete(seal) = sealing {
-            self.call_governance("seal", cbor::encode(&*seal), stage);
-            stage.count("seals submitted");
+            self.call_governance("seal", cbor::encode(&*seal), env);
+            env.count("seals submitted");
         }
         Ok(())
     }
 
     /// Completes a seal for which the nodes that are `up` do not suffice, as `precinto root seal`,
     /// `sign` and `submit` do.
-    pub(crate) fn seal_with_root_keys(&self, up: &[NodeId], stage: &mut Stage) -> Step {
+    pub(crate) fn seal_with_root_keys(&self, up: &[NodeId], env: &mut Environment) -> Step {
         if !self.is_stuck(|node| up.contains(&node))? {
             return Ok(());
         }
@@ -103,7 +103,7 @@ impl Process {
             let signed = file.sign(&key(KeyUse::Root, member_number(&root.member)));
             signed.map_err(|objection| Violation::new("seal", objection.message))?;
             if file.signed().len() >= signers.majority() {
-                self.call_governance("seal", cbor::encode(&file.seal), stage);
+                self.call_governance("seal", cbor::encode(&file.seal), env);
                 break;
             }
         }
@@ -146,30 +146,30 @@ impl Process {
         Ok(Some(format!("node {} waits for {awaited}", self.host.node)))
     }
 
-    fn to_all(&self, body: &Body, stage: &mut Stage) {
+    fn broadcast(&self, body: &Body, env: &mut Environment) {
         let peers = self.nodes.iter().filter(|it| it.is_active() && it.id != self.host.node);
         for peer in peers {
-            stage.send(self.host.node, peer.id, body.clone());
+            env.send(self.host.node, peer.id, body.clone());
         }
     }
 
-    pub(super) fn hear_checkpoint(
+    pub(super) fn on_checkpoint(
         &mut self,
         signed: SignedCheckpoint,
         from: NodeId,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) -> Step {
         self.attestation.hear(signed, from)?;
-        self.heed_notices(stage)
+        self.handle_notices(env)
     }
 
     /// Handles the attestation's notices. No simulated node is Byzantine, so any contradiction is a
     /// bug.
-    fn heed_notices(&mut self, stage: &mut Stage) -> Step {
+    fn handle_notices(&mut self, env: &mut Environment) -> Step {
         for notice in self.attestation.take_notices() {
             match notice {
                 // A peer may know nodes that this one has not heard of.
-                Notice::Dropped { .. } => stage.count("gossip dropped"),
+                Notice::Dropped { .. } => env.count("gossip dropped"),
                 Notice::Upheld => {}
                 notice => {
                     let what = format!("node {}: {notice:?}", self.host.node);

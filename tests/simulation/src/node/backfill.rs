@@ -10,9 +10,9 @@ use precinto_protocol::{block::ExecutedBlock, identity::NodeId};
 
 use super::Process;
 use crate::{
-    event::{Body, Event, Wake},
+    environment::{Environment, Step},
+    event::{Body, Event, Timer},
     parameters::{MS, SECOND},
-    stage::{Stage, Step},
 };
 
 /// Pause after a step that could do nothing.
@@ -25,7 +25,7 @@ const REPLY_WITHIN: u64 = SECOND;
 const REPLY_BYTES: usize = 16 * 1024;
 
 /// The backfill of one process.
-pub(super) struct Backfilling {
+pub(super) struct BackfillState {
     steps: Backfill,
     /// The last report of each peer, until a request to that peer times out.
     pub holders: Holders,
@@ -35,22 +35,22 @@ pub(super) struct Backfilling {
     running: bool,
 }
 
-impl Backfilling {
-    pub(super) fn new(steps: Backfill) -> Backfilling {
-        Backfilling { steps, holders: Holders::new(), request: None, running: false }
+impl BackfillState {
+    pub(super) fn new(steps: Backfill) -> BackfillState {
+        BackfillState { steps, holders: Holders::new(), request: None, running: false }
     }
 }
 
 impl Process {
     /// Starts the backfill, unless it is running.
-    pub(super) fn start_backfill(&mut self, stage: &mut Stage) {
+    pub(super) fn start_backfill(&mut self, env: &mut Environment) {
         if !std::mem::replace(&mut self.backfill.running, true) {
-            self.wake(MS, Wake::Backfill, stage);
+            self.set_timer(MS, Timer::Backfill, env);
         }
     }
 
     /// Takes one step. No peer is Byzantine, so only a disk fault excuses an error.
-    pub(super) fn step_backfill(&mut self, stage: &mut Stage) -> Step {
+    pub(super) fn step_backfill(&mut self, env: &mut Environment) -> Step {
         let node = self.host.node;
         let ledger = self.ledger.get();
         let before = ledger.view().base()?;
@@ -62,36 +62,36 @@ impl Process {
             backfill::Step::Fetch { peer, from } => {
                 let request = self.number();
                 self.backfill.request = Some((request, peer));
-                stage.send(node, peer, Body::AskBlocks { request, from });
-                self.wake(REPLY_WITHIN, Wake::GiveUp(request), stage);
+                env.send(node, peer, Body::RequestBlocks { request, from });
+                self.set_timer(REPLY_WITHIN, Timer::RequestTimeout(request), env);
                 return Ok(());
             }
             backfill::Step::Module(_) => {
-                if !self.fetch_module(stage) {
+                if !self.fetch_module(env) {
                     self.backfill.steps.receive(Vec::new());
                 }
                 PAUSE
             }
             backfill::Step::Waiting(reason) => {
-                stage.trace.remark(stage.now, || format!("n{node}: the backfill waits: {reason}"));
+                env.trace.remark(env.now, || format!("n{node}: the backfill waits: {reason}"));
                 PAUSE
             }
             backfill::Step::Worked => {
                 let base = ledger.view().base()?;
                 let replayed = self.backfill.steps.replayed().to_be_bytes();
-                stage.trace.event(stage.now, node, "backfills below", base, &replayed);
+                env.trace.event(env.now, node, "backfills below", base, &replayed);
                 if base == 0 {
-                    stage.count("histories backfilled");
+                    env.count("histories backfilled");
                 }
                 // Steps that change the live ledger are rare and the riskiest, so interrupt them
                 // more often.
-                if stage.random.chance(if base < before { 100 } else { 4 }) {
-                    stage.after(0, Event::InterruptBackfill(node));
+                if env.random.chance(if base < before { 100 } else { 4 }) {
+                    env.after(0, Event::InterruptBackfill(node));
                 }
-                if stage.calm { 100 } else { stage.random.around(stage.parameters.execute) }
+                if env.is_healed { 100 } else { env.random.around(env.parameters.execute) }
             }
         };
-        self.wake(pause, Wake::Backfill, stage);
+        self.set_timer(pause, Timer::Backfill, env);
         Ok(())
     }
 
@@ -99,25 +99,25 @@ impl Process {
         &self,
         (to, request): (NodeId, u64),
         from: u64,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) -> Step {
-        stage.send(self.host.node, to, Body::Blocks(request, self.blocks(from, REPLY_BYTES)?));
+        env.send(self.host.node, to, Body::Blocks(request, self.blocks(from, REPLY_BYTES)?));
         Ok(())
     }
 
     /// Handles the reply to a request for blocks. `blocks` is `None` after a timeout.
-    pub(super) fn hear_blocks(
+    pub(super) fn on_blocks(
         &mut self,
         request: u64,
         blocks: Option<Vec<ExecutedBlock>>,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) {
         let Some((_, peer)) = self.backfill.request.take_if(|it| it.0 == request) else { return };
         if blocks.is_none() {
             self.backfill.holders.remove(&peer);
         }
         self.backfill.steps.receive(blocks.unwrap_or_default());
-        self.wake(0, Wake::Backfill, stage);
+        self.set_timer(0, Timer::Backfill, env);
     }
 
     /// Returns the blocks that a peer or an auditor gets from the height `from` on.

@@ -19,41 +19,41 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
 };
 
-use super::{Process, agreed::Agreed, office::entry};
+use super::{Process, exchange_view::ExchangeView, users::entry};
 use crate::{
-    event::{Body, Wake},
+    environment::{Environment, Step},
+    event::{Body, Timer},
     parameters::SECOND,
-    stage::{Stage, Step},
 };
 
 /// Time limit for a peer's reply. It is shorter than in a real node, so that runs converge quickly.
-const ANSWER_WITHIN: u64 = SECOND;
+const REPLY_TIMEOUT: u64 = SECOND;
 
 /// Time for which a peer's request waits for this node to be up to date. Also the time limit for
 /// the leader's confirmation.
-const WAITS: u64 = 2 * SECOND;
+const CONFIRM_TIMEOUT: u64 = 2 * SECOND;
 
 /// The exchange state of one process.
 #[derive(Default)]
 pub(super) struct Exchange {
-    lines: BTreeMap<MemberId, Line>,
+    fetch_queues: BTreeMap<MemberId, Line>,
     /// Open requests to owners, by request number.
-    rounds: BTreeMap<u64, Asking>,
+    rounds: BTreeMap<u64, OutgoingRequest>,
     /// Peers' requests that await a reply.
-    questions: Vec<Question>,
+    incoming: Vec<IncomingRequest>,
     confirmed: Confirmed,
     /// The id and start time of the read that will confirm that this node is up to date.
     confirming: Option<(u64, Duration)>,
 }
 
-struct Asking {
+struct OutgoingRequest {
     owner: MemberId,
     round: Round,
     /// The owner's nodes that have not been tried yet.
     left: Vec<NodeId>,
 }
 
-struct Question {
+struct IncomingRequest {
     from: NodeId,
     number: u64,
     ask: Ask,
@@ -64,42 +64,42 @@ impl Process {
     /// Finds the missing records, and requests them.
     ///
     /// # Errors
-    /// See [`crate::stage::Stop`].
-    pub(super) fn look(&mut self, stage: &mut Stage) -> Step {
+    /// See [`crate::environment::Stop`].
+    pub(super) fn request_missing_records(&mut self, env: &mut Environment) -> Step {
         let active = self.nodes.iter().filter(|node| node.is_active());
         let owners: BTreeSet<MemberId> = active.map(|node| node.member.clone()).collect();
         for owner in owners {
-            let lacking = self.decide(stage, |clerk| {
-                let mut lacking = Vec::new();
+            let missing = self.decide(env, |clerk| {
+                let mut missing = Vec::new();
                 for version in clerk.ledger.versions(&owner)? {
                     if let Due::Fetch(wanted) = clerk.due(RecordType::ControlResult, &version)? {
-                        lacking.push(wanted);
+                        missing.push(wanted);
                     }
                 }
-                Ok(lacking)
+                Ok(missing)
             })?;
-            let lacking = lacking.unwrap_or_default();
+            let missing = missing.unwrap_or_default();
             let height = self.height();
-            self.exchange.lines.entry(owner.clone()).or_default().add(lacking, height);
-            if !self.exchange.rounds.values().any(|asking| asking.owner == owner) {
-                self.ask(owner, stage)?;
+            self.exchange.fetch_queues.entry(owner.clone()).or_default().add(missing, height);
+            if !self.exchange.rounds.values().any(|outgoing| outgoing.owner == owner) {
+                self.ask(owner, env)?;
             }
         }
-        self.give(stage)
+        self.give(env)
     }
 
     /// Calls `decide` with the exchange rules for the newest state. Returns `None` if this node is
     /// not registered.
     fn decide<T>(
         &self,
-        stage: &mut Stage,
-        decide: impl FnOnce(&Clerk<'_, Agreed, MemoryStore>) -> Step<T>,
+        env: &mut Environment,
+        decide: impl FnOnce(&Clerk<'_, ExchangeView, MemoryStore>) -> Step<T>,
     ) -> Step<Option<T>> {
         let Some(member) = self.member_of(self.host.node) else { return Ok(None) };
-        let now_ms = self.now(stage).wall_ms;
-        let agreed = Agreed::new(self.view(), now_ms)?;
+        let now_ms = self.now(env).wall_ms;
+        let view = ExchangeView::new(self.view(), now_ms)?;
         let store = &self.host.store;
-        decide(&Clerk { member: &member, ledger: &agreed, store, now_ms }).map(Some)
+        decide(&Clerk { member: &member, ledger: &view, store, now_ms }).map(Some)
     }
 
     /// The member of an active node.
@@ -108,42 +108,46 @@ impl Process {
         listed.map(|it| it.member.clone())
     }
 
-    fn ask(&mut self, owner: MemberId, stage: &mut Stage) -> Step {
+    fn ask(&mut self, owner: MemberId, env: &mut Environment) -> Step {
         let receipts = self.host.store.receipts(&owner, MAX_WANTED)?;
-        let ask = self.exchange.lines.entry(owner.clone()).or_default().ask(receipts);
+        let ask = self.exchange.fetch_queues.entry(owner.clone()).or_default().ask(receipts);
         if ask.records.is_empty() && ask.receipts.is_empty() {
             return Ok(());
         }
         let others = self.nodes.iter().filter(|it| it.is_active() && it.id != self.host.node);
         let left = others.filter(|it| it.member == owner).map(|it| it.id).collect();
-        self.ask_next(Asking { owner, round: Round::new(ask), left }, stage)
+        self.ask_next(OutgoingRequest { owner, round: Round::new(ask), left }, env)
     }
 
-    fn ask_next(&mut self, mut asking: Asking, stage: &mut Stage) -> Step {
-        let Some(node) = asking.left.pop() else { return self.take(asking, stage) };
+    fn ask_next(&mut self, mut outgoing: OutgoingRequest, env: &mut Environment) -> Step {
+        let Some(node) = outgoing.left.pop() else { return self.take(outgoing, env) };
         let number = self.number();
-        let question = asking.round.question();
-        self.exchange.rounds.insert(number, asking);
-        stage.send(self.host.node, node, Body::AskRecords(number, question));
-        self.wake(ANSWER_WITHIN, Wake::GiveUp(number), stage);
+        let question = outgoing.round.question();
+        self.exchange.rounds.insert(number, outgoing);
+        env.send(self.host.node, node, Body::RequestRecords(number, question));
+        self.set_timer(REPLY_TIMEOUT, Timer::RequestTimeout(number), env);
         Ok(())
     }
 
     /// Handles a peer's reply. `given` is `None` after a timeout.
-    pub(super) fn hear_records(
+    pub(super) fn on_records(
         &mut self,
         number: u64,
         given: Option<Vec<Given>>,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) -> Step {
-        let Some(mut asking) = self.exchange.rounds.remove(&number) else { return Ok(()) };
-        asking.round.hear(given);
-        self.ask_next(asking, stage)
+        let Some(mut outgoing) = self.exchange.rounds.remove(&number) else { return Ok(()) };
+        outgoing.round.hear(given);
+        self.ask_next(outgoing, env)
     }
 
-    fn take(&mut self, Asking { owner, round, .. }: Asking, stage: &mut Stage) -> Step {
+    fn take(
+        &mut self,
+        OutgoingRequest { owner, round, .. }: OutgoingRequest,
+        env: &mut Environment,
+    ) -> Step {
         let Some(answered) = round.end() else { return Ok(()) };
-        let taken = self.decide(stage, |clerk| {
+        let taken = self.decide(env, |clerk| {
             clerk.take(&owner, answered, |wanted, version, proven| {
                 let (opening, text) = match proven {
                     Proven::Whole { text, secret } => (Opening::Secret(secret), text),
@@ -155,20 +159,20 @@ impl Process {
         let Some(taken) = taken else { return Ok(()) };
         for receipt in &taken.checked {
             let commitment = &receipt.record.commitment;
-            stage.trace.event(stage.now, self.host.node, "takes", 0, commitment.as_bytes());
+            env.trace.event(env.now, self.host.node, "takes", 0, commitment.as_bytes());
             if receipt.fault.is_some() {
-                stage.count("records refused");
+                env.count("records refused");
                 continue;
             }
-            stage.count("records taken");
+            env.count("records taken");
             let extent = extent(&self.host.store, commitment);
             let held = self.held(&owner, self.host.node, (&receipt.record, extent));
-            stage.watch.exchange.taken(&held, self.height())?;
+            env.checkers.exchange.accepted(&held, self.height())?;
         }
-        self.exchange.lines.entry(owner.clone()).or_default().done(&taken.done);
+        self.exchange.fetch_queues.entry(owner.clone()).or_default().done(&taken.done);
         // Request again: more records may be missing, and the owner needs the delivery
         // acknowledgements.
-        if taken.useful { self.ask(owner, stage) } else { Ok(()) }
+        if taken.useful { self.ask(owner, env) } else { Ok(()) }
     }
 
     /// Describes a node's copy of a record for the checker.
@@ -179,66 +183,66 @@ impl Process {
     }
 
     /// Handles a peer's request for records.
-    pub(super) fn asked(
+    pub(super) fn on_records_request(
         &mut self,
         (from, number): (NodeId, u64),
         ask: Ask,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) -> Step {
-        let until = stage.now + WAITS;
-        self.exchange.questions.push(Question { from, number, ask, until });
-        self.give(stage)
+        let until = env.now + CONFIRM_TIMEOUT;
+        self.exchange.incoming.push(IncomingRequest { from, number, ask, until });
+        self.give(env)
     }
 
     /// Replies to the waiting requests, if this node is up to date.
-    fn give(&mut self, stage: &mut Stage) -> Step {
-        let now = Duration::from_micros(stage.now);
+    fn give(&mut self, env: &mut Environment) -> Step {
+        let now = Duration::from_micros(env.now);
         let height = self.height();
-        self.exchange.questions.retain(|question| question.until > stage.now);
-        if self.exchange.questions.is_empty() {
+        self.exchange.incoming.retain(|question| question.until > env.now);
+        if self.exchange.incoming.is_empty() {
             return Ok(());
         }
         if !self.exchange.confirmed.is_recent(now) {
-            self.confirm(now, stage);
+            self.confirm(now, env);
             return Ok(());
         }
-        for question in mem::take(&mut self.exchange.questions) {
+        for question in mem::take(&mut self.exchange.incoming) {
             if question.ask.height > height {
-                self.exchange.questions.push(question);
+                self.exchange.incoming.push(question);
             } else {
-                self.answer_question(question, stage)?;
+                self.reply_to(question, env)?;
             }
         }
         Ok(())
     }
 
-    fn confirm(&mut self, now: Duration, stage: &mut Stage) {
-        let waits = |(_, asked)| now.saturating_sub(asked) < Duration::from_micros(WAITS);
+    fn confirm(&mut self, now: Duration, env: &mut Environment) {
+        let waits = |(_, asked)| now.saturating_sub(asked) < Duration::from_micros(CONFIRM_TIMEOUT);
         if !self.exchange.confirming.is_some_and(waits) {
             let read = self.number();
-            stage.watch.raft.read_asked(self.host.node, read);
+            env.checkers.raft.read_started(self.host.node, read);
             self.exchange.confirming = Some((read, now));
-            self.feed(Input::Read(read), stage);
+            self.feed(Input::Read(read), env);
         }
     }
 
     /// Handles the result of the read that confirms that this node is up to date.
-    pub(super) fn confirmed(&mut self, outcome: ReadOutcome, stage: &mut Stage) -> Step {
+    pub(super) fn confirmed(&mut self, outcome: ReadOutcome, env: &mut Environment) -> Step {
         let this = |(read, _): &mut (u64, Duration)| *read == outcome.read;
         match self.exchange.confirming.take_if(this) {
             Some((_, asked)) if outcome.ready => {
                 self.exchange.confirmed = Confirmed::at(asked);
-                self.give(stage)
+                self.give(env)
             }
             _ => Ok(()),
         }
     }
 
-    fn answer_question(&mut self, question: Question, stage: &mut Stage) -> Step {
-        let Question { from, number, ask, .. } = question;
+    fn reply_to(&mut self, question: IncomingRequest, env: &mut Environment) -> Step {
+        let IncomingRequest { from, number, ask, .. } = question;
         let Some(member) = self.member_of(from) else { return Ok(()) };
         let records = ask.records.clone();
-        let delivery = self.decide(stage, |clerk| clerk.give((&member, from), ask, true))?;
+        let delivery = self.decide(env, |clerk| clerk.give((&member, from), ask, true))?;
         let (Some(delivery), Some(own)) = (delivery, self.member_of(self.host.node)) else {
             return Ok(());
         };
@@ -248,11 +252,11 @@ impl Process {
                 Given::Part { .. } => Extent::Part,
                 Given::Nothing(_) | Given::InChunks => continue,
             };
-            stage.count("records given");
+            env.count("records given");
             let held = self.held(&own, from, (record, extent));
-            stage.watch.exchange.given(&held, self.height(), stage.now)?;
+            env.checkers.exchange.delivered(&held, self.height(), env.now)?;
         }
-        stage.send(self.host.node, from, Body::Records(number, delivery.given));
+        env.send(self.host.node, from, Body::Records(number, delivery.given));
         Ok(())
     }
 }

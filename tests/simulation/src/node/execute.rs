@@ -8,9 +8,9 @@ use precinto_execution::precheck;
 
 use super::Process;
 use crate::{
-    event::Wake,
+    environment::{Environment, Step, Stop},
+    event::Timer,
     parameters::MS,
-    stage::{Stage, Step, Stop},
 };
 
 /// Pause before peers are asked again for a module that the next block needs.
@@ -27,24 +27,24 @@ pub(crate) enum Work {
 }
 
 impl Process {
-    pub(super) fn work(&mut self, work: Work, stage: &mut Stage) {
+    pub(super) fn work(&mut self, work: Work, env: &mut Environment) {
         self.work.push_back(work);
-        self.start_work(stage);
+        self.start_work(env);
     }
 
-    fn start_work(&mut self, stage: &mut Stage) {
+    fn start_work(&mut self, env: &mut Environment) {
         let usual = match self.work.front() {
-            Some(Work::Entry(_)) if !self.executing => stage.parameters.execute,
+            Some(Work::Entry(_)) if !self.executing => env.parameters.execute,
             Some(Work::Waiting(..)) if !self.executing => FETCH_AGAIN_AFTER,
-            Some(Work::Install(_)) if !self.executing => stage.parameters.install,
+            Some(Work::Install(_)) if !self.executing => env.parameters.install,
             _ => return,
         };
         self.executing = true;
-        let delay = if stage.calm { usual.min(1_000) } else { stage.random.around(usual) };
-        self.wake(delay, Wake::Executed, stage);
+        let delay = if env.is_healed { usual.min(1_000) } else { env.random.around(usual) };
+        self.set_timer(delay, Timer::Executed, env);
     }
 
-    pub(super) fn executed(&mut self, stage: &mut Stage) -> Step {
+    pub(super) fn executed(&mut self, env: &mut Environment) -> Step {
         self.executing = false;
         match self.work.pop_front() {
             Some(Work::Entry(entry)) => {
@@ -52,27 +52,27 @@ impl Process {
                 let job = apply::prepare(entry.clone(), |items| {
                     items.iter().map(|item| precheck(item, keys)).collect()
                 });
-                self.apply(entry, job, stage)?;
+                self.apply(entry, job, env)?;
             }
             Some(Work::Waiting(entry, job)) => {
-                self.fetch_module(stage);
-                self.apply(entry, job, stage)?;
+                self.fetch_module(env);
+                self.apply(entry, job, env)?;
             }
             Some(Work::Install(mark)) => {
-                let done = self.install(mark, stage)?;
-                self.tell_done(&done, stage)?;
-                self.snapshot_in_use(stage);
+                let done = self.install(mark, env)?;
+                self.report_applied(&done, env)?;
+                self.snapshot_in_use(env);
             }
             None => {}
         }
-        self.start_work(stage);
+        self.start_work(env);
         Ok(())
     }
 
-    fn apply(&mut self, entry: Committed, job: Job, stage: &mut Stage) -> Step {
+    fn apply(&mut self, entry: Committed, job: Job, env: &mut Environment) -> Step {
         let done = match self.applier.apply(job) {
             Err(ApplyError::MissingCode { job, .. }) => {
-                stage.count("blocks that waited for a module");
+                env.count("blocks that waited for a module");
                 self.work.push_front(Work::Waiting(entry, job));
                 return Ok(());
             }
@@ -80,35 +80,35 @@ impl Process {
         };
         let node = self.host.node;
         let ledger = self.ledger.get();
-        stage.watch.applied(node, &entry, &done, (self.applier.membership(), &ledger))?;
+        env.checkers.applied(node, &entry, &done, (self.applier.membership(), &ledger))?;
         if let Some(effects) = &done.effects {
             let events = effects.events.iter().map(|it| &it.event);
-            stage.watch.exchange.block(done.height, stage.now, events)?;
+            env.checkers.exchange.block(done.height, env.now, events)?;
             let root = effects.state_root.as_bytes();
-            stage.trace.event(stage.now, node, "executed", done.height, root);
-            stage.count("blocks executed");
+            env.trace.event(env.now, node, "executed", done.height, root);
+            env.count("blocks executed");
             for (id, record) in &effects.outcomes {
                 let outcome = &record.outcome;
                 let message = &record.message;
-                stage.trace.remark(stage.now, || format!("n{node}: {id} {outcome:?} {message}"));
+                env.trace.remark(env.now, || format!("n{node}: {id} {outcome:?} {message}"));
             }
         }
         if let Some((change, true)) = done.change {
-            stage.trace.remark(stage.now, || format!("n{node}: {change:?}"));
-            stage.count("group changes executed");
+            env.trace.remark(env.now, || format!("n{node}: {change:?}"));
+            env.count("group changes executed");
         }
-        self.tell_done(&done, stage)
+        self.report_applied(&done, env)
     }
 
     /// Reports a stored result to the pending transactions, the replica and the attestation.
-    fn tell_done(&mut self, done: &Done, stage: &mut Stage) -> Step {
+    fn report_applied(&mut self, done: &Done, env: &mut Environment) -> Step {
         done.settle(&self.pending)?;
         for input in done.inputs() {
-            self.feed(input, stage);
+            self.feed(input, env);
         }
         if let Some(nodes) = &done.nodes {
             self.nodes.clone_from(nodes);
-            self.feed(Input::Contacts(self.contacts.ids(nodes)), stage);
+            self.feed(Input::Contacts(self.contacts.ids(nodes)), env);
             self.attestation.set_nodes(Arc::new(nodes.clone()));
             let own = nodes.iter().find(|node| node.id == self.host.node);
             if own.is_some_and(|own| !own.is_active()) {

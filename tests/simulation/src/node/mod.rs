@@ -11,19 +11,19 @@
 //! * [`prove`]: proofs and receipts.
 //! * [`backfill`]: history.
 //! * [`exchange`]: private records.
-//! * [`duties`]: governance tasks.
+//! * [`governance_tasks`]: governance tasks.
 
-mod agreed;
 mod attest;
 mod backfill;
-mod duties;
 mod exchange;
+mod exchange_view;
 mod execute;
-mod office;
+mod governance_tasks;
 mod prove;
 mod raft;
 mod serve;
 mod snapshots;
+mod users;
 mod writer;
 
 use std::{
@@ -49,20 +49,20 @@ use precinto_protocol::{identity::NodeId, registry::Node};
 use precinto_storage::{ChannelDirectory, LedgerView, RaftLog};
 
 use self::{
-    backfill::Backfilling,
+    backfill::BackfillState,
     exchange::Exchange,
     execute::Work,
-    serve::{Forward, ReadFor},
-    snapshots::{Fetch, Staged},
+    serve::{Forward, PendingRead},
+    snapshots::{Fetch, StagedSnapshot},
     writer::Writer,
 };
-pub(crate) use self::{exchange::extent, snapshots::Served};
+pub(crate) use self::{exchange::extent, snapshots::ServedSnapshots};
 use crate::{
     channel::{Code, KeyUse, key},
     contacts::Contacts,
-    event::{Body, Life, Packet, Wake},
+    environment::{Environment, Step, Stop},
+    event::{Body, Incarnation, Packet, Timer},
     parameters::{MS, SECOND},
-    stage::{Stage, Step, Stop},
 };
 
 /// Interval at which pending transactions are checked for resending, as in a real node.
@@ -70,21 +70,21 @@ const RESEND_EVERY: u64 = 250 * MS;
 /// Interval at which the newest block is attested.
 const ATTEST_EVERY: u64 = 150 * MS;
 /// Interval at which the node sends its checkpoint and its list of nodes to its peers.
-const TELL_EVERY: u64 = SECOND;
+const GOSSIP_EVERY: u64 = SECOND;
 
 /// Interval between scans for missing records. A real node reacts to events immediately and scans
 /// every few minutes, which is longer than a run.
-const LOOK_EVERY: u64 = 500 * MS;
+const CHECK_EVERY: u64 = 500 * MS;
 
 /// Typical pause between two user actions on records or agreements.
-const OFFICE_EVERY: u64 = SECOND;
+const USER_ACTION_EVERY: u64 = SECOND;
 
 /// A machine's clock and disk, as its process sees them.
 #[derive(Clone)]
 pub(crate) struct Host {
     pub node: NodeId,
     /// The sequence number of this process on its machine.
-    pub life: Life,
+    pub incarnation: Incarnation,
     /// Offset of the clock in milliseconds; positive if the clock is ahead.
     pub skew_ms: i64,
     /// The storage of the Raft log and the ledger.
@@ -108,24 +108,24 @@ pub(crate) struct Process {
     tools: Tools,
     nodes: Vec<Node>,
     contacts: Contacts,
-    handing_on: bool,
+    is_dispatch_scheduled: bool,
     writer: Writer,
     work: VecDeque<Work>,
     executing: bool,
-    reads: BTreeMap<u64, ReadFor>,
+    reads: BTreeMap<u64, PendingRead>,
     forwards: BTreeMap<u64, Forward>,
     /// Counter for the ids of reads and of requests to peers.
     numbers: u64,
     building: bool,
-    served: Served,
+    served: ServedSnapshots,
     fetch: Option<Fetch>,
-    staged: Option<Staged>,
+    staged: Option<StagedSnapshot>,
     provable: Provable,
     attestation: Attestation,
     /// The ledger's height at the previous attestation step.
-    attended: u64,
+    last_attest_height: u64,
     exchange: Exchange,
-    backfill: Backfilling,
+    backfill: BackfillState,
 }
 
 impl Process {
@@ -136,12 +136,12 @@ impl Process {
     pub(crate) fn start(
         host: Host,
         contacts: Contacts,
-        served: Served,
-        stage: &mut Stage,
+        served: ServedSnapshots,
+        env: &mut Environment,
     ) -> Step<Process> {
         let node = host.node;
-        let genesis = &stage.channel.genesis;
-        let (raft_log, ledger) = host.directory.open(node, &stage.channel.origin.channel)?;
+        let genesis = &env.channel.genesis;
+        let (raft_log, ledger) = host.directory.open(node, &env.channel.origin.channel)?;
         let tools = host.code.tools();
         let executor = open::open(&ledger, genesis, &tools)?;
         let backfill = Backfill::new(host.directory.clone(), genesis.clone(), tools.clone());
@@ -149,7 +149,7 @@ impl Process {
         if nodes.iter().any(|it| it.id == node && !it.is_active()) {
             return Err(Stop::Retired);
         }
-        stage.watch.started(node, &raft_log, &ledger)?;
+        env.checkers.started(node, &raft_log, &ledger)?;
         let head = ledger.head().expect("an opened ledger has a genesis");
         let config = Config {
             node,
@@ -157,18 +157,18 @@ impl Process {
             nodes: nodes.clone(),
             contacts: contacts.ids(&nodes),
             signing_key: key(KeyUse::Identity, node),
-            origin: stage.channel.origin,
-            seed: stage.random.next(),
-            margin: stage.parameters.margin(),
-            timing: stage.parameters.timing(),
+            origin: env.channel.origin,
+            seed: env.random.next(),
+            margin: env.parameters.margin(),
+            timing: env.parameters.timing(),
         };
         let replica = Replica::new(config, LogPort(raft_log.clone()), applied(&head))?;
-        let channel = stage.channel.origin.channel;
+        let channel = env.channel.origin.channel;
         let ledger = LedgerCell::new(ledger);
         let provable = Provable::default();
         let applier = Applier::new(executor, ledger.clone(), provable.clone());
         let attestation =
-            attest::attestation(node, (ledger.clone(), provable.clone()), &nodes, stage)?;
+            attest::attestation(node, (ledger.clone(), provable.clone()), &nodes, env)?;
         let pending = Arc::new(Pending::default());
         let keys = tools.keys.clone();
         let mut process = Process {
@@ -182,7 +182,7 @@ impl Process {
             tools,
             nodes,
             contacts,
-            handing_on: false,
+            is_dispatch_scheduled: false,
             writer: Writer::default(),
             work: VecDeque::new(),
             executing: false,
@@ -195,89 +195,89 @@ impl Process {
             staged: None,
             provable,
             attestation,
-            attended: 0,
+            last_attest_height: 0,
             exchange: Exchange::default(),
-            backfill: Backfilling::new(backfill),
+            backfill: BackfillState::new(backfill),
             host,
         };
-        process.begin(stage);
-        process.feed(Input::Protocol(process.applier.protocol()?), stage);
+        process.begin(env);
+        process.feed(Input::Protocol(process.applier.protocol()?), env);
         Ok(process)
     }
 
     /// Starts the periodic timers, with random offsets so that the nodes are not synchronized.
-    fn begin(&mut self, stage: &mut Stage) {
-        let sync_every = stage.parameters.sync_every;
-        for (every, wake) in [
-            (TICK_MS * MS, Wake::Tick),
-            (sync_every, Wake::Sync),
-            (RESEND_EVERY, Wake::Resend),
-            (ATTEST_EVERY, Wake::Attest),
-            (TELL_EVERY, Wake::Tell),
-            (LOOK_EVERY, Wake::Look),
-            (OFFICE_EVERY, Wake::Office),
+    fn begin(&mut self, env: &mut Environment) {
+        let sync_every = env.parameters.sync_every;
+        for (every, timer) in [
+            (TICK_MS * MS, Timer::Tick),
+            (sync_every, Timer::Sync),
+            (RESEND_EVERY, Timer::Resend),
+            (ATTEST_EVERY, Timer::Attest),
+            (GOSSIP_EVERY, Timer::Gossip),
+            (CHECK_EVERY, Timer::ScanRecords),
+            (USER_ACTION_EVERY, Timer::UserAction),
         ] {
-            let delay = stage.random.below(every);
-            self.wake(delay, wake, stage);
+            let delay = env.random.below(every);
+            self.set_timer(delay, timer, env);
         }
-        if stage.parameters.is_governed() {
-            self.wake(duties::LOOK_EVERY, Wake::Duties, stage);
+        if env.parameters.is_governed() {
+            self.set_timer(governance_tasks::CHECK_EVERY, Timer::GovernanceTasks, env);
         }
-        self.reopen_snapshots(stage);
-        self.start_backfill(stage);
-        self.soon_hand_on(stage);
+        self.reopen_snapshots(env);
+        self.start_backfill(env);
+        self.schedule_dispatch(env);
     }
 
     /// Handles a timer.
     ///
     /// # Errors
     /// See [`Stop`].
-    pub(crate) fn wakes(&mut self, wake: Wake, stage: &mut Stage) -> Step {
-        match wake {
-            Wake::Tick => {
+    pub(crate) fn on_timer(&mut self, timer: Timer, env: &mut Environment) -> Step {
+        match timer {
+            Timer::Tick => {
                 // Real clocks run at slightly different rates.
-                let delay = stage.random.between(49 * MS, 51 * MS);
-                self.wake(delay, Wake::Tick, stage);
-                if stage.parameters.busy_links && stage.random.chance(10) {
+                let delay = env.random.between(49 * MS, 51 * MS);
+                self.set_timer(delay, Timer::Tick, env);
+                if env.parameters.busy_links && env.random.chance(10) {
                     let peers = self.nodes.iter().map(|node| node.id);
-                    let received = peers.filter(|_| stage.random.chance(500)).collect();
-                    self.feed(Input::Traffic(Traffic { received, ..Traffic::default() }), stage);
+                    let received = peers.filter(|_| env.random.chance(500)).collect();
+                    self.feed(Input::Traffic(Traffic { received, ..Traffic::default() }), env);
                 }
-                self.feed(Input::Tick, stage);
+                self.feed(Input::Tick, env);
             }
-            Wake::HandOn => return self.hand_on(stage),
-            Wake::Written => return self.written(stage),
-            Wake::Executed => return self.executed(stage),
-            Wake::Sync => {
-                self.wake(stage.parameters.sync_every, Wake::Sync, stage);
+            Timer::Dispatch => return self.dispatch(env),
+            Timer::Written => return self.written(env),
+            Timer::Executed => return self.executed(env),
+            Timer::Sync => {
+                self.set_timer(env.parameters.sync_every, Timer::Sync, env);
                 let synced = self.ledger.get().sync()?;
-                self.feed(Input::Synced(synced.index), stage);
+                self.feed(Input::Synced(synced.index), env);
             }
-            Wake::Resend => {
-                self.wake(RESEND_EVERY, Wake::Resend, stage);
-                self.resend(stage);
+            Timer::Resend => {
+                self.set_timer(RESEND_EVERY, Timer::Resend, env);
+                self.resend(env);
             }
-            Wake::Attest => {
-                self.wake(ATTEST_EVERY, Wake::Attest, stage);
-                return self.attest(stage);
+            Timer::Attest => {
+                self.set_timer(ATTEST_EVERY, Timer::Attest, env);
+                return self.attest(env);
             }
-            Wake::Tell => {
-                self.wake(TELL_EVERY, Wake::Tell, stage);
-                return self.tell(stage);
+            Timer::Gossip => {
+                self.set_timer(GOSSIP_EVERY, Timer::Gossip, env);
+                return self.gossip(env);
             }
-            Wake::Build => return self.build(stage),
-            Wake::Backfill => return self.step_backfill(stage),
-            Wake::Look => {
-                self.wake(LOOK_EVERY, Wake::Look, stage);
-                return self.look(stage);
+            Timer::Build => return self.build(env),
+            Timer::Backfill => return self.step_backfill(env),
+            Timer::ScanRecords => {
+                self.set_timer(CHECK_EVERY, Timer::ScanRecords, env);
+                return self.request_missing_records(env);
             }
-            Wake::Office => {
-                let pause = stage.random.around(OFFICE_EVERY);
-                self.wake(pause, Wake::Office, stage);
-                return self.work_at_office(stage);
+            Timer::UserAction => {
+                let pause = env.random.around(USER_ACTION_EVERY);
+                self.set_timer(pause, Timer::UserAction, env);
+                return self.act_as_user(env);
             }
-            Wake::Duties => return self.see_to_duties(stage),
-            Wake::GiveUp(number) => return self.give_up(number, stage),
+            Timer::GovernanceTasks => return self.run_governance_tasks(env),
+            Timer::RequestTimeout(number) => return self.give_up(number, env),
         }
         Ok(())
     }
@@ -286,33 +286,35 @@ impl Process {
     ///
     /// # Errors
     /// See [`Stop`].
-    pub(crate) fn arrives(&mut self, packet: Packet, stage: &mut Stage) -> Step {
+    pub(crate) fn on_packet(&mut self, packet: Packet, env: &mut Environment) -> Step {
         let Packet { from, body, .. } = packet;
-        if !self.hears(from) {
-            stage.count("messages of strangers");
+        if !self.accepts_peer(from) {
+            env.count("messages of strangers");
             return Ok(());
         }
         match body {
-            Body::Raft(bytes) => self.feed(Input::Message { from, bytes }, stage),
-            Body::Forward(number, items) => self.take_forwarded((from, number), items, stage),
-            Body::Forwarded(number, answer) => self.forwarded(number, Some(answer), stage),
-            Body::AskChunk { request, index, chunk } => {
-                self.serve_chunk((from, request), (index, chunk), stage);
+            Body::Raft(bytes) => self.feed(Input::Message { from, bytes }, env),
+            Body::Forward(number, items) => self.take_forwarded((from, number), items, env),
+            Body::Forwarded(number, answer) => self.forwarded(number, Some(answer), env),
+            Body::RequestChunk { request, index, chunk } => {
+                self.serve_chunk((from, request), (index, chunk), env);
             }
-            Body::Chunk(number, bytes) => return self.chunk(number, &bytes, stage),
+            Body::Chunk(number, bytes) => return self.chunk(number, &bytes, env),
             Body::HistoryFrom(height) => {
                 self.backfill.holders.insert(from, height);
             }
-            Body::AskBlocks { request, from: height } => {
-                return self.serve_blocks((from, request), height, stage);
+            Body::RequestBlocks { request, from: height } => {
+                return self.serve_blocks((from, request), height, env);
             }
-            Body::Blocks(number, blocks) => self.hear_blocks(number, Some(blocks), stage),
-            Body::AskRecords(number, ask) => return self.asked((from, number), ask, stage),
-            Body::Records(number, given) => return self.hear_records(number, Some(given), stage),
-            Body::Checkpoint(signed) => return self.hear_checkpoint(signed, from, stage),
+            Body::Blocks(number, blocks) => self.on_blocks(number, Some(blocks), env),
+            Body::RequestRecords(number, ask) => {
+                return self.on_records_request((from, number), ask, env);
+            }
+            Body::Records(number, given) => return self.on_records(number, Some(given), env),
+            Body::Checkpoint(signed) => return self.on_checkpoint(signed, from, env),
             Body::Nodes(nodes) => {
                 self.contacts.hear(nodes, from, &self.nodes);
-                self.feed(Input::Contacts(self.contacts.ids(&self.nodes)), stage);
+                self.feed(Input::Contacts(self.contacts.ids(&self.nodes)), env);
             }
         }
         Ok(())
@@ -320,22 +322,22 @@ impl Process {
 
     /// Whether the transport accepts this peer. The registry decides for registered nodes, and the
     /// contacts for all others.
-    fn hears(&self, peer: NodeId) -> bool {
+    fn accepts_peer(&self, peer: NodeId) -> bool {
         match self.nodes.iter().find(|node| node.id == peer) {
             Some(node) => node.is_active() || self.applier.membership().contains(peer),
             None => self.contacts.contains(peer),
         }
     }
 
-    fn wake(&self, delay: u64, wake: Wake, stage: &mut Stage) {
-        stage.wake(delay, (self.host.node, self.host.life), wake);
+    fn set_timer(&self, delay: u64, timer: Timer, env: &mut Environment) {
+        env.set_timer(delay, (self.host.node, self.host.incarnation), timer);
     }
 
     fn number(&mut self) -> u64 {
         self.numbers += 1;
         // The ids must differ from those of an earlier process, whose replies may still be in
         // transit.
-        (self.host.life << 32) + self.numbers
+        (self.host.incarnation << 32) + self.numbers
     }
 
     /// Returns the ledger's height.
@@ -349,9 +351,9 @@ impl Process {
     }
 
     /// Reads this machine's wall clock and monotonic clock.
-    fn now(&self, stage: &mut Stage) -> Now {
-        let wall_ms = stage.wall_ms().saturating_add_signed(self.host.skew_ms);
-        stage.watch.clock(self.host.node, wall_ms);
-        Now { wall_ms, steady: Duration::from_micros(stage.now) }
+    fn now(&self, env: &mut Environment) -> Now {
+        let wall_ms = env.wall_ms().saturating_add_signed(self.host.skew_ms);
+        env.checkers.clock(self.host.node, wall_ms);
+        Now { wall_ms, steady: Duration::from_micros(env.now) }
     }
 }

@@ -20,18 +20,18 @@ use precinto_storage::MAX_READ_ITEMS;
 use super::Process;
 use crate::{
     channel::{KeyUse, PROBE_ID, key},
-    stage::{Stage, Step, Stop},
+    environment::{Environment, Step, Stop},
 };
 
 impl Process {
     /// Checks a proof while the members' signatures lag behind this node's state.
-    pub(crate) fn check_lagging_proof(&self, stage: &mut Stage) -> Step {
+    pub(crate) fn check_lagging_proof(&self, env: &mut Environment) -> Step {
         if self.provable.proven().is_some_and(|it| it.version.block.height < self.height()) {
-            let what = match self.check_proof(&[], stage)? {
+            let what = match self.check_proof(&[], env)? {
                 true => "checked: proofs of an earlier, equal state",
                 false => "proofs refused as outdated",
             };
-            stage.count(what);
+            env.count(what);
         }
         Ok(())
     }
@@ -39,7 +39,11 @@ impl Process {
     /// Requests a proof of the registered nodes, of a key that clients write, and of
     /// `transactions`, and passes it to the checker. Returns `false` if the node has no signed
     /// state with the current results.
-    pub(crate) fn check_proof(&self, transactions: &[TransactionId], stage: &Stage) -> Step<bool> {
+    pub(crate) fn check_proof(
+        &self,
+        transactions: &[TransactionId],
+        env: &Environment,
+    ) -> Step<bool> {
         let (Some(proven), Some(newest)) = (self.provable.proven(), self.provable.newest()) else {
             return Ok(false);
         };
@@ -53,7 +57,7 @@ impl Process {
         }
         questions.extend(transactions.iter().copied().map(Question::Transaction));
         match proven.prove_current(&questions, &newest, &view) {
-            Ok(file) => proofs::expect_current(node, &stage.channel.trust, &file, &current)?,
+            Ok(file) => proofs::expect_current(node, &env.channel.trust, &file, &current)?,
             Err(ProveError::Outdated(_)) => return Ok(false),
             Err(error @ (ProveError::Storage(_) | ProveError::View(_))) => return Err(error.into()),
             Err(error) => {

@@ -14,18 +14,18 @@ use precinto_protocol::{cbor, identity::NodeId, transaction::TransactionId};
 use super::Process;
 use crate::{
     channel::PROBE,
-    event::{Answer, Ask, Body, ClientStep, Event, Request, Say, Wake},
-    history::Told,
+    checkers::decode_outcome,
+    environment::{Environment, Step},
+    event::{Body, ClientStep, Event, Request, RequestBody, Response, ResponseBody, Timer},
+    history::ReportedStatus,
     parameters::SECOND,
-    stage::{Stage, Step},
-    watch::told,
 };
 
 /// Time limit for the leader's reply to forwarded transactions, as in a real node.
 const FORWARD_WITHIN: u64 = 2 * SECOND;
 
 /// A client's read that has no response yet.
-pub(crate) struct ReadFor {
+pub(crate) struct PendingRead {
     step: ClientStep,
     method: &'static str,
     key: Vec<u8>,
@@ -43,75 +43,79 @@ impl Process {
     /// Handles a client's request.
     ///
     /// # Errors
-    /// See [`crate::stage::Stop`].
-    pub(crate) fn request(&mut self, request: Request, stage: &mut Stage) -> Step {
-        let Request { step, ask } = request;
-        let say = match ask {
-            Ask::Submit(bytes) => {
-                let now = self.now(stage);
+    /// See [`crate::environment::Stop`].
+    pub(crate) fn request(&mut self, request: Request, env: &mut Environment) -> Step {
+        let Request { step, body } = request;
+        let body = match body {
+            RequestBody::Submit(bytes) => {
+                let now = self.now(env);
                 let answer = self.intake.accept(vec![bytes], now).pop();
-                self.route(Due::New, stage);
+                self.route(Due::New, env);
                 let answer = answer.expect("one answer for one transaction");
-                if answer.is_ok() { Say::Accepted } else { Say::Refused }
+                if answer.is_ok() { ResponseBody::Accepted } else { ResponseBody::Refused }
             }
-            Ask::Status(id) => self.transaction(id, stage)?,
-            Ask::Read { method, key, linearizable: false } => {
-                self.query(&ReadFor { step, method, key }, Some(stage))?
+            RequestBody::Status(id) => self.transaction(id, env)?,
+            RequestBody::Read { method, key, linearizable: false } => {
+                self.query(&PendingRead { step, method, key }, Some(env))?
             }
-            Ask::Read { method, key, linearizable: true } => {
+            RequestBody::Read { method, key, linearizable: true } => {
                 let read = self.number();
-                stage.watch.raft.read_asked(self.host.node, read);
-                self.reads.insert(read, ReadFor { step, method, key });
-                self.feed(Input::Read(read), stage);
+                env.checkers.raft.read_started(self.host.node, read);
+                self.reads.insert(read, PendingRead { step, method, key });
+                self.feed(Input::Read(read), env);
                 return Ok(());
             }
         };
-        self.answer(step, say, stage);
+        self.answer(step, body, env);
         Ok(())
     }
 
-    fn answer(&self, step: ClientStep, say: Say, stage: &mut Stage) {
-        let delay = stage.random.around(500);
-        stage.after(delay, Event::Answer(Answer { step, say }));
+    fn answer(&self, step: ClientStep, body: ResponseBody, env: &mut Environment) {
+        let delay = env.random.around(500);
+        env.after(delay, Event::Response(Response { step, body }));
     }
 
-    fn transaction(&self, id: TransactionId, stage: &mut Stage) -> Step<Say> {
-        let Ok(look) = find(&self.pending, &self.ledger, &[id]) else {
-            return Ok(Say::Unavailable);
+    fn transaction(&self, id: TransactionId, env: &mut Environment) -> Step<ResponseBody> {
+        let Ok(lookup) = find(&self.pending, &self.ledger, &[id]) else {
+            return Ok(ResponseBody::Unavailable);
         };
-        let (status, result) = match &look.all[0] {
-            Found::Unknown => (Told::Unknown, Vec::new()),
-            Found::Pending => (Told::Pending, Vec::new()),
-            Found::Expired => (Told::Expired, Vec::new()),
-            Found::Finished(outcome) => match told(&outcome.bytes) {
-                Ok(told) => told,
-                Err(_) => return Ok(Say::Unavailable),
+        let (status, result) = match &lookup.all[0] {
+            Found::Unknown => (ReportedStatus::Unknown, Vec::new()),
+            Found::Pending => (ReportedStatus::Pending, Vec::new()),
+            Found::Expired => (ReportedStatus::Expired, Vec::new()),
+            Found::Finished(outcome) => match decode_outcome(&outcome.bytes) {
+                Ok(decode_outcome) => decode_outcome,
+                Err(_) => return Ok(ResponseBody::Unavailable),
             },
         };
-        stage.watch.client.status(self.host.node, id, &status)?;
-        Ok(Say::Status(status, result))
+        env.checkers.client.status(self.host.node, id, &status)?;
+        Ok(ResponseBody::Status(status, result))
     }
 
-    pub(super) fn read_ready(&mut self, outcome: ReadOutcome, stage: &mut Stage) -> Step {
+    pub(super) fn read_ready(&mut self, outcome: ReadOutcome, env: &mut Environment) -> Step {
         let Some(read) = self.reads.remove(&outcome.read) else {
-            return self.confirmed(outcome, stage);
+            return self.confirmed(outcome, env);
         };
-        let say = if outcome.ready { self.value(&read) } else { None };
-        stage.count(if say.is_some() { "reads answered" } else { "reads refused" });
-        self.answer(read.step, say.map_or(Say::Unavailable, |(value, _)| Say::Value(value)), stage);
+        let body = if outcome.ready { self.value(&read) } else { None };
+        env.count(if body.is_some() { "reads answered" } else { "reads refused" });
+        self.answer(
+            read.step,
+            body.map_or(ResponseBody::Unavailable, |(value, _)| ResponseBody::Value(value)),
+            env,
+        );
         Ok(())
     }
 
     /// Serves a local read, and reports its height to the checker.
-    fn query(&self, read: &ReadFor, stage: Option<&mut Stage>) -> Step<Say> {
-        let Some((value, height)) = self.value(read) else { return Ok(Say::Unavailable) };
-        if let Some(stage) = stage {
-            stage.watch.client.local_read(self.host.node, height)?;
+    fn query(&self, read: &PendingRead, env: Option<&mut Environment>) -> Step<ResponseBody> {
+        let Some((value, height)) = self.value(read) else { return Ok(ResponseBody::Unavailable) };
+        if let Some(env) = env {
+            env.checkers.client.local_read(self.host.node, height)?;
         }
-        Ok(Say::Value(value))
+        Ok(ResponseBody::Value(value))
     }
 
-    fn value(&self, read: &ReadFor) -> Option<(Vec<u8>, u64)> {
+    fn value(&self, read: &PendingRead) -> Option<(Vec<u8>, u64)> {
         let view = self.ledger.view();
         let block = view.head().ok()??.block;
         let args = cbor::encode(&(ByteVec::from(read.key.clone()),));
@@ -121,62 +125,62 @@ impl Process {
         Some((value, block.height))
     }
 
-    pub(super) fn resend(&mut self, stage: &mut Stage) {
-        self.route(Due::All, stage);
+    pub(super) fn resend(&mut self, env: &mut Environment) {
+        self.route(Due::All, env);
     }
 
-    fn route(&mut self, due: Due, stage: &mut Stage) {
-        let now = self.now(stage);
+    fn route(&mut self, due: Due, env: &mut Environment) {
+        let now = self.now(env);
         match self.intake.route(&self.replica.status(), due, now) {
             Route::Stay => {}
             Route::Queue(batch) => {
                 for (_, bytes) in batch {
-                    self.feed(Input::Submit(bytes), stage);
+                    self.feed(Input::Submit(bytes), env);
                 }
             }
-            Route::Forward { leader, requests } => self.forward(leader, requests.into(), stage),
+            Route::Forward { leader, requests } => self.forward(leader, requests.into(), env),
         }
     }
 
     /// Forwards the next batch. Only one batch is in flight at a time, which preserves their order.
-    fn forward(&mut self, leader: NodeId, mut requests: VecDeque<Batch>, stage: &mut Stage) {
+    fn forward(&mut self, leader: NodeId, mut requests: VecDeque<Batch>, env: &mut Environment) {
         let Some(batch) = requests.pop_front() else { return };
         let (ids, items): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
         let number = self.number();
         self.forwards.insert(number, Forward { leader, ids, rest: requests });
-        stage.count("requests forwarded");
-        stage.send(self.host.node, leader, Body::Forward(number, items));
-        self.wake(FORWARD_WITHIN, Wake::GiveUp(number), stage);
+        env.count("requests forwarded");
+        env.send(self.host.node, leader, Body::Forward(number, items));
+        self.set_timer(FORWARD_WITHIN, Timer::RequestTimeout(number), env);
     }
 
     pub(super) fn take_forwarded(
         &mut self,
         (from, number): (NodeId, u64),
         items: Vec<Vec<u8>>,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) {
-        let now = self.now(stage);
+        let now = self.now(env);
         let answer = self.intake.take_forwarded(items, &self.replica.status(), now);
-        self.route(Due::New, stage);
-        stage.send(self.host.node, from, Body::Forwarded(number, answer));
+        self.route(Due::New, env);
+        env.send(self.host.node, from, Body::Forwarded(number, answer));
     }
 
     pub(super) fn forwarded(
         &mut self,
         number: u64,
         answer: Option<ForwardAnswer>,
-        stage: &mut Stage,
+        env: &mut Environment,
     ) {
         let Some(Forward { leader, ids, rest }) = self.forwards.remove(&number) else { return };
-        let now = self.now(stage);
+        let now = self.now(env);
         self.intake.forwarded(&ids, answer, now);
-        self.forward(leader, rest, stage);
+        self.forward(leader, rest, env);
     }
 
-    pub(super) fn give_up(&mut self, number: u64, stage: &mut Stage) -> Step {
-        self.forwarded(number, None, stage);
-        self.hear_blocks(number, None, stage);
-        self.hear_records(number, None, stage)?;
-        self.chunk_is_late(number, stage)
+    pub(super) fn give_up(&mut self, number: u64, env: &mut Environment) -> Step {
+        self.forwarded(number, None, env);
+        self.on_blocks(number, None, env);
+        self.on_records(number, None, env)?;
+        self.chunk_is_late(number, env)
     }
 }

@@ -14,13 +14,13 @@ use precinto_storage::{
 use super::Process;
 use crate::{
     channel::upgrade_hash,
-    event::{Body, Wake},
+    environment::{Environment, Step, Stop},
+    event::{Body, Timer},
     parameters::SECOND,
-    stage::{Stage, Step, Stop},
 };
 
 /// Snapshots kept to serve: the newest, and the one before it that a peer may still be fetching.
-const KEPT: usize = 2;
+const RETAINED_SNAPSHOTS: usize = 2;
 
 /// Time limit for a chunk request.
 const CHUNK_WITHIN: u64 = SECOND;
@@ -29,7 +29,7 @@ const CHUNK_WITHIN: u64 = SECOND;
 const ATTEMPTS: u32 = 5;
 
 /// The snapshots that a machine keeps, by Raft index; they outlive its processes.
-pub(crate) type Served = BTreeMap<u64, (Manifest, Vec<Vec<u8>>)>;
+pub(crate) type ServedSnapshots = BTreeMap<u64, (Manifest, Vec<Vec<u8>>)>;
 
 /// A download.
 pub(crate) struct Fetch {
@@ -41,7 +41,7 @@ pub(crate) struct Fetch {
 }
 
 /// A complete and checked snapshot beside the ledger.
-pub(crate) struct Staged {
+pub(crate) struct StagedSnapshot {
     mark: SnapshotMark,
     ledger: StagedLedger,
     executor: Executor,
@@ -49,19 +49,19 @@ pub(crate) struct Staged {
 
 impl Process {
     /// Takes the built snapshots, which the machine retains when the process ends.
-    pub(crate) fn served(&mut self) -> Served {
+    pub(crate) fn served(&mut self) -> ServedSnapshots {
         std::mem::take(&mut self.served)
     }
 
-    pub(super) fn reopen_snapshots(&mut self, stage: &mut Stage) {
+    pub(super) fn reopen_snapshots(&mut self, env: &mut Environment) {
         if let Some((_, (manifest, _))) = self.served.last_key_value()
             && let Some(source) = source(manifest)
         {
-            self.feed(Input::SnapshotReady(source), stage);
+            self.feed(Input::SnapshotReady(source), env);
         }
     }
 
-    pub(super) fn build(&mut self, stage: &mut Stage) -> Step {
+    pub(super) fn build(&mut self, env: &mut Environment) -> Step {
         self.building = false;
         let mut chunks = Vec::new();
         let manifest = build(&self.ledger.view(), |chunk| {
@@ -69,15 +69,15 @@ impl Process {
             Ok(())
         })?;
         let index = manifest.applied.index;
-        stage.trace.event(stage.now, self.host.node, "built", index, manifest.hash().as_bytes());
-        stage.count("snapshots built");
+        env.trace.event(env.now, self.host.node, "built", index, manifest.hash().as_bytes());
+        env.count("snapshots built");
         let source = source(&manifest);
         self.served.insert(index, (manifest, chunks));
-        while self.served.len() > KEPT {
+        while self.served.len() > RETAINED_SNAPSHOTS {
             self.served.pop_first();
         }
         if let Some(source) = source {
-            self.feed(Input::SnapshotReady(source), stage);
+            self.feed(Input::SnapshotReady(source), env);
         }
         Ok(())
     }
@@ -86,21 +86,21 @@ impl Process {
         &mut self,
         (to, request): (NodeId, u64),
         (index, chunk): (u64, usize),
-        stage: &mut Stage,
+        env: &mut Environment,
     ) {
         let chunks = self.served.get(&index).map(|(_, chunks)| chunks);
         let bytes = chunks.and_then(|chunks| chunks.get(chunk)).cloned().unwrap_or_default();
         let last = chunks.is_some_and(|chunks| chunk + 1 == chunks.len());
         if last || bytes.is_empty() {
-            self.feed(Input::SnapshotDelivered { node: to, complete: last }, stage);
+            self.feed(Input::SnapshotDelivered { node: to, complete: last }, env);
         }
-        stage.send(self.host.node, to, Body::Chunk(request, bytes));
+        env.send(self.host.node, to, Body::Chunk(request, bytes));
     }
 
-    pub(super) fn fetch(&mut self, offer: SnapshotOffer, stage: &mut Stage) -> Step {
-        stage.count("snapshots offered");
+    pub(super) fn fetch(&mut self, offer: SnapshotOffer, env: &mut Environment) -> Step {
+        env.count("snapshots offered");
         let Ok(manifest) = Manifest::decode(&offer.manifest) else {
-            self.feed(Input::SnapshotFailed(offer.mark.index), stage);
+            self.feed(Input::SnapshotFailed(offer.mark.index), env);
             return Ok(());
         };
         let SnapshotMark { index, term } = offer.mark;
@@ -113,56 +113,58 @@ impl Process {
         self.host.directory.remove_leftovers()?;
         let install = self.host.directory.begin_install(*self.raft_log.identity(), manifest)?;
         self.fetch = Some(Fetch { offer, applied, install, request: 0, attempts: 0 });
-        self.ask_chunk(stage)
+        self.request_chunk(env)
     }
 
     /// Requests the next chunk, or verifies and stages the snapshot once it is complete.
-    fn ask_chunk(&mut self, stage: &mut Stage) -> Step {
+    fn request_chunk(&mut self, env: &mut Environment) -> Step {
         let request = self.number();
         let Some(fetch) = &mut self.fetch else { return Ok(()) };
-        let Some(chunk) = fetch.install.loader().next_chunk() else { return self.stage(stage) };
+        let Some(chunk) = fetch.install.loader().next_chunk() else {
+            return self.stage_snapshot(env);
+        };
         fetch.request = request;
         fetch.attempts += 1;
         let from = fetch.offer.from;
         let index = fetch.offer.mark.index;
-        stage.send(self.host.node, from, Body::AskChunk { request, index, chunk });
-        self.wake(CHUNK_WITHIN, Wake::GiveUp(request), stage);
+        env.send(self.host.node, from, Body::RequestChunk { request, index, chunk });
+        self.set_timer(CHUNK_WITHIN, Timer::RequestTimeout(request), env);
         Ok(())
     }
 
-    fn stage(&mut self, stage: &mut Stage) -> Step {
+    fn stage_snapshot(&mut self, env: &mut Environment) -> Step {
         let Some(Fetch { offer, applied, install, .. }) = self.fetch.take() else { return Ok(()) };
         // If the module cannot be fetched, verification refuses the snapshot.
-        let reachable = !stage.parameters.upgrades || stage.calm || stage.random.chance(600);
+        let reachable = !env.parameters.upgrades || env.is_healed || env.random.chance(600);
         let fetch = |hash: &Hash| {
-            if reachable && stage.parameters.upgrades && *hash == upgrade_hash() {
+            if reachable && env.parameters.upgrades && *hash == upgrade_hash() {
                 self.host.code.store_upgrade();
             }
         };
-        match open::verify_fetching(install, &stage.channel.genesis, &self.tools, &fetch) {
+        match open::verify_fetching(install, &env.channel.genesis, &self.tools, &fetch) {
             Ok((ledger, executor)) => {
-                self.staged = Some(Staged { mark: offer.mark, ledger, executor });
-                self.feed(Input::SnapshotStaged(applied), stage);
+                self.staged = Some(StagedSnapshot { mark: offer.mark, ledger, executor });
+                self.feed(Input::SnapshotStaged(applied), env);
             }
             Err(StorageError::BadSnapshot(_)) => {
-                stage.count("snapshot downloads failed");
-                self.feed(Input::SnapshotFailed(offer.mark.index), stage);
+                env.count("snapshot downloads failed");
+                self.feed(Input::SnapshotFailed(offer.mark.index), env);
             }
             Err(error) => return Err(error.into()),
         }
         Ok(())
     }
 
-    pub(super) fn chunk(&mut self, request: u64, bytes: &[u8], stage: &mut Stage) -> Step {
+    pub(super) fn chunk(&mut self, request: u64, bytes: &[u8], env: &mut Environment) -> Step {
         let Some(fetch) = self.fetch.as_mut().filter(|fetch| fetch.request == request) else {
             return Ok(());
         };
         match fetch.install.loader().put_chunk(bytes) {
             Ok(()) => {
                 fetch.attempts = 0;
-                return self.ask_chunk(stage);
+                return self.request_chunk(env);
             }
-            Err(StorageError::BadSnapshot(_)) => self.fetch_failed(stage),
+            Err(StorageError::BadSnapshot(_)) => self.fetch_failed(env),
             Err(error) => return Err(error.into()),
         }
         Ok(())
@@ -170,21 +172,21 @@ impl Process {
 
     /// Retries or abandons the download after a timeout. Does nothing unless `request` is the open
     /// chunk request.
-    pub(super) fn chunk_is_late(&mut self, request: u64, stage: &mut Stage) -> Step {
+    pub(super) fn chunk_is_late(&mut self, request: u64, env: &mut Environment) -> Step {
         let Some(fetch) = self.fetch.as_ref().filter(|fetch| fetch.request == request) else {
             return Ok(());
         };
         if fetch.attempts < ATTEMPTS {
-            return self.ask_chunk(stage);
+            return self.request_chunk(env);
         }
-        self.fetch_failed(stage);
+        self.fetch_failed(env);
         Ok(())
     }
 
-    fn fetch_failed(&mut self, stage: &mut Stage) {
+    fn fetch_failed(&mut self, env: &mut Environment) {
         if let Some(fetch) = self.fetch.take() {
-            stage.count("snapshot downloads failed");
-            self.feed(Input::SnapshotFailed(fetch.offer.mark.index), stage);
+            env.count("snapshot downloads failed");
+            self.feed(Input::SnapshotFailed(fetch.offer.mark.index), env);
         }
     }
 
@@ -193,20 +195,20 @@ impl Process {
     }
 
     /// Makes the staged snapshot the ledger.
-    pub(super) fn install(&mut self, mark: SnapshotMark, stage: &mut Stage) -> Step<Done> {
+    pub(super) fn install(&mut self, mark: SnapshotMark, env: &mut Environment) -> Step<Done> {
         let staged = self.staged.take_if(|staged| staged.mark == mark);
-        let Some(Staged { ledger, executor, .. }) = staged else {
+        let Some(StagedSnapshot { ledger, executor, .. }) = staged else {
             return Err(Stop::Ends("the replica installs a snapshot that was not staged".into()));
         };
         let replaced = self.heights()?;
         let ledger = ledger.activate(&self.raft_log, &self.ledger.get())?;
-        stage.watch.held.replaced(self.host.node, replaced);
-        self.start_backfill(stage);
-        stage.watch.installed(self.host.node, &ledger)?;
-        stage.trace.event(stage.now, self.host.node, "installed", mark.index, &[]);
-        stage.count("snapshots installed");
-        if stage.channel.recovery.is_some() {
-            stage.count("recovery: snapshots installed");
+        env.checkers.held.replaced(self.host.node, replaced);
+        self.start_backfill(env);
+        env.checkers.installed(self.host.node, &ledger)?;
+        env.trace.event(env.now, self.host.node, "installed", mark.index, &[]);
+        env.count("snapshots installed");
+        if env.channel.recovery.is_some() {
+            env.count("recovery: snapshots installed");
         }
         Ok(self.applier.install(ledger, executor)?)
     }

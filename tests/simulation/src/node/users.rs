@@ -15,13 +15,13 @@ use precinto_protocol::{
     },
 };
 
-use super::{Process, agreed::Agreed};
+use super::{Process, exchange_view::ExchangeView};
 use crate::{
     channel::{KeyUse, START_MS, key},
-    clients::{call, nobody},
-    event::{Ask, Request},
+    clients::{call, no_client},
+    environment::{Environment, Step},
+    event::{Request, RequestBody},
     operator::member_number,
-    stage::{Stage, Step},
 };
 
 /// Number of record ids per member. It is small, so that records are often corrected.
@@ -37,28 +37,28 @@ const SCHEMA: Hash = Hash([9; 32]);
 const AUTHOR: &str = "/author";
 
 /// A method and its arguments.
-type Deed = (&'static str, Vec<u8>);
+type MethodCall = (&'static str, Vec<u8>);
 
 impl Process {
     /// Performs a random user action, which may have no effect.
     ///
     /// # Errors
-    /// See [`crate::stage::Stop`].
-    pub(super) fn work_at_office(&mut self, stage: &mut Stage) -> Step {
-        let Some(member) = self.member_of(self.host.node).filter(|_| !stage.calm) else {
+    /// See [`crate::environment::Stop`].
+    pub(super) fn act_as_user(&mut self, env: &mut Environment) -> Step {
+        let Some(member) = self.member_of(self.host.node).filter(|_| !env.is_healed) else {
             return Ok(());
         };
-        let now_ms = self.now(stage).wall_ms;
-        let agreed = Agreed::new(self.view(), now_ms)?;
-        let (contract, deed) = match stage.random.chance(600) {
-            true => (control::CONTRACT, self.file(&member, &agreed, stage)?),
-            false => (agreements::CONTRACT, decide(&member, &agreed.agreements, stage)),
+        let now_ms = self.now(env).wall_ms;
+        let view = ExchangeView::new(self.view(), now_ms)?;
+        let (contract, method_call) = match env.random.chance(600) {
+            true => (control::CONTRACT, self.file(&member, &view, env)?),
+            false => (agreements::CONTRACT, decide(&member, &view.agreements, env)),
         };
-        let Some((method, args)) = deed else { return Ok(()) };
+        let Some((method, args)) = method_call else { return Ok(()) };
         let admin = key(KeyUse::Admin, member_number(&member));
-        let transaction = call(stage, (contract, method, args), &admin, false);
-        let ask = Ask::Submit(transaction.encode());
-        self.request(Request { step: nobody(), ask }, stage)
+        let transaction = call(env, (contract, method, args), &admin, false);
+        let body = RequestBody::Submit(transaction.encode());
+        self.request(Request { step: no_client(), body }, env)
     }
 
     /// Stores a new version of a record, as a node does before it submits the transaction.
@@ -66,29 +66,29 @@ impl Process {
     fn file(
         &mut self,
         member: &MemberId,
-        agreed: &Agreed,
-        stage: &mut Stage,
-    ) -> Step<Option<Deed>> {
-        let id = RecordId([stage.random.below(RECORDS) as u8; 16]);
+        view: &ExchangeView,
+        env: &mut Environment,
+    ) -> Step<Option<MethodCall>> {
+        let id = RecordId([env.random.below(RECORDS) as u8; 16]);
         let owner = member.clone();
         let record_type = RecordType::ControlResult;
-        let newest = agreed.version(&RecordRef { owner, record_type, id })?;
+        let newest = view.version(&RecordRef { owner, record_type, id })?;
         if newest.as_ref().is_some_and(|it| it.withdrawn.is_some()) {
             return Ok(None);
         }
-        if newest.is_some() && stage.random.chance(50) {
+        if newest.is_some() && env.random.chance(50) {
             let reason = WithdrawalReason::Mistake;
             let approved_by = None;
             return Ok(Some(("withdraw", cbor::encode(&Withdraw { id, reason, approved_by }))));
         }
-        let number = stage.random.next();
+        let number = env.random.next();
         let text = format!(r#"{{"author":"{member}","number":"{number}"}}"#);
         let secret = tagged("precinto/simulation-secret", &[&number.to_be_bytes()]).0;
         let record = Record::read(record_type, SCHEMA, &text).expect("it has two short fields");
         let commitment = record.commit(&Secret::new(secret));
-        let kept = match stage.random.chance(50) {
+        let kept = match env.random.chance(50) {
             true => {
-                stage.watch.exchange.never_valid(commitment);
+                env.checkers.exchange.mismatched(commitment);
                 text.replace("number", "another")
             }
             false => text,
@@ -111,14 +111,18 @@ impl Process {
 }
 
 /// Returns a call that proposes, signs, suspends, resumes or leaves an agreement.
-fn decide(member: &MemberId, agreements: &[Agreement], stage: &mut Stage) -> Option<Deed> {
+fn decide(
+    member: &MemberId,
+    agreements: &[Agreement],
+    env: &mut Environment,
+) -> Option<MethodCall> {
     let own = agreements.iter().filter_map(|it| Some((it, it.party(member)?)));
     let own: Vec<_> = own.filter(|(_, party)| party.left_ms.is_none()).collect();
-    let another = own.len() < MAX_AGREEMENTS && stage.random.chance(200);
-    let Some((agreement, party)) = stage.random.pick(&own).filter(|_| !another).copied() else {
-        return Some(propose(member, stage));
+    let another = own.len() < MAX_AGREEMENTS && env.random.chance(200);
+    let Some((agreement, party)) = env.random.pick(&own).filter(|_| !another).copied() else {
+        return Some(propose(member, env));
     };
-    let method = match stage.random.below(1_000) {
+    let method = match env.random.below(1_000) {
         _ if party.signed_ms.is_none() => "sign",
         0..50 => "leave",
         _ if party.suspended_ms.is_some() => "resume",
@@ -128,13 +132,13 @@ fn decide(member: &MemberId, agreements: &[Agreement], stage: &mut Stage) -> Opt
     Some((method, cbor::encode(&Change { id: agreement.id.clone() })))
 }
 
-fn propose(member: &MemberId, stage: &mut Stage) -> Deed {
+fn propose(member: &MemberId, env: &mut Environment) -> MethodCall {
     let members: Vec<MemberId> =
-        stage.channel.genesis.members.iter().map(|it| it.id.clone()).collect();
-    let other = stage.random.pick(&members).cloned();
+        env.channel.genesis.members.iter().map(|it| it.id.clone()).collect();
+    let other = env.random.pick(&members).cloned();
     let mut parties = members;
-    parties.retain(|it| it == member || Some(it) == other.as_ref() || stage.random.chance(400));
-    let withheld = if stage.random.chance(500) { vec![AUTHOR.into()] } else { Vec::new() };
+    parties.retain(|it| it == member || Some(it) == other.as_ref() || env.random.chance(400));
+    let withheld = if env.random.chance(500) { vec![AUTHOR.into()] } else { Vec::new() };
     let share = Share {
         record_type: RecordType::ControlResult,
         withheld,
@@ -154,7 +158,7 @@ fn propose(member: &MemberId, stage: &mut Stage) -> Deed {
         onward: None,
         two_persons: None,
     };
-    let id = format!("a{:x}", stage.random.next());
+    let id = format!("a{:x}", env.random.next());
     ("propose", cbor::encode(&Propose { id, parties, terms }))
 }
 

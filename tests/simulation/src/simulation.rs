@@ -8,10 +8,12 @@ use precinto_protocol::{
 };
 
 use crate::{
+    admins::{self, Admins},
     auditor::{audit, is_history_lost},
+    checkers::Checkers,
     clients::Clients,
-    council::{self, Council},
-    event::{Event, Life},
+    environment::{Environment, Step, Stop},
+    event::{Event, Incarnation},
     guard::guarded,
     machine::{Machine, State},
     node::{Process, extent},
@@ -19,9 +21,7 @@ use crate::{
     parameters::{MS, Parameters, SECOND, Scenario},
     random::Random,
     runner::add_counts,
-    stage::{Stage, Step, Stop},
     trace::Trace,
-    watch::Watch,
 };
 
 /// Time within which a run must converge after the fault phase. An election takes one second, a
@@ -29,15 +29,15 @@ use crate::{
 const SETTLES_WITHIN: u64 = 60 * SECOND;
 
 /// Interval between checks for convergence.
-const LOOK_EVERY: u64 = 50 * MS;
+const CHECK_EVERY: u64 = 50 * MS;
 
 /// The complete state of one simulation run.
-pub(crate) struct World {
-    pub(crate) stage: Stage,
+pub(crate) struct Simulation {
+    pub(crate) env: Environment,
     pub(crate) machines: BTreeMap<NodeId, Machine>,
     pub(crate) operator: Operator,
     pub(crate) clients: Clients,
-    pub(crate) council: Council,
+    pub(crate) admins: Admins,
     /// The highest node id that was used or proposed.
     pub(crate) last_node: NodeId,
 }
@@ -60,68 +60,70 @@ pub struct Report {
 pub fn run(seed: u64, lines: Option<Box<dyn Write>>) -> Report {
     let mut random = Random::new(seed);
     let parameters = Parameters::draw(seed, &mut random);
-    let mut world = World::new(Stage::new(random, parameters, Trace::new(lines)));
-    let violation = world.live(seed).err();
-    let World { mut stage, .. } = world;
-    stage.counts.insert("elections", stage.watch.raft.elections() as u64);
-    add_counts(&mut stage.counts, &stage.watch.counts);
-    stage.counts.insert("transactions executed", stage.watch.model.executions().count() as u64);
+    let mut simulation = Simulation::new(Environment::new(random, parameters, Trace::new(lines)));
+    let violation = simulation.run_to_end(seed).err();
+    let Simulation { mut env, .. } = simulation;
+    env.counts.insert("elections", env.checkers.raft.elections() as u64);
+    add_counts(&mut env.counts, &env.checkers.counts);
+    env.counts.insert("transactions executed", env.checkers.model.executions().count() as u64);
     Report {
-        parameters: stage.parameters,
-        trace_hash: stage.trace.hash(),
-        time: stage.now,
-        counts: stage.counts,
+        parameters: env.parameters,
+        trace_hash: env.trace.hash(),
+        time: env.now,
+        counts: env.counts,
         violation,
     }
 }
 
 /// Returns the running processes of the active nodes.
-fn active<'a>(machines: &'a BTreeMap<NodeId, Machine>, stage: &Stage) -> Vec<&'a Process> {
-    let nodes = stage.watch.nodes().iter().filter(|node| node.is_active());
+fn active<'a>(machines: &'a BTreeMap<NodeId, Machine>, env: &Environment) -> Vec<&'a Process> {
+    let nodes = env.checkers.nodes().iter().filter(|node| node.is_active());
     nodes.filter_map(|node| machines.get(&node.id)?.process.as_deref()).collect()
 }
 
-impl World {
-    fn new(mut stage: Stage) -> World {
-        let ids: Vec<NodeId> = stage.channel.genesis.nodes.iter().map(|node| node.id).collect();
-        let machine = |id| match Machine::new(id, &stage) {
+impl Simulation {
+    fn new(mut env: Environment) -> Simulation {
+        let ids: Vec<NodeId> = env.channel.genesis.nodes.iter().map(|node| node.id).collect();
+        let machine = |id| match Machine::new(id, &env) {
             Ok(machine) => (id, machine),
             Err(stop) => panic!("an empty disk that works: {stop:?}"),
         };
         let machines: BTreeMap<_, _> = ids.iter().map(|id| machine(*id)).collect();
         for id in ids {
-            stage.after(0, Event::Start(id));
+            env.after(0, Event::Start(id));
         }
-        stage.after(stage.parameters.fault_every, Event::Fault);
-        stage.after(SECOND, Event::Operator);
-        let clients = Clients::new(&mut stage);
-        if stage.parameters.is_governed() {
-            stage.after(council::LOOK_EVERY, Event::Council);
+        env.after(env.parameters.fault_every, Event::Fault);
+        env.after(SECOND, Event::Operator);
+        let clients = Clients::new(&mut env);
+        if env.parameters.is_governed() {
+            env.after(admins::CHECK_EVERY, Event::Admins);
         }
-        if stage.parameters.scenario == Scenario::Recovery {
-            let trouble = stage.parameters.trouble;
-            let delay = stage.random.between(trouble / 3, 3 * trouble / 4);
-            stage.after(delay, Event::Disaster);
+        if env.parameters.scenario == Scenario::Recovery {
+            let trouble = env.parameters.trouble;
+            let delay = env.random.between(trouble / 3, 3 * trouble / 4);
+            env.after(delay, Event::Disaster);
         }
-        let council = Council::default();
+        let admins = Admins::default();
         let last_node = machines.len() as u64;
-        World { stage, machines, operator: Operator::default(), clients, council, last_node }
+        Simulation { env, machines, operator: Operator::default(), clients, admins, last_node }
     }
 
-    fn live(&mut self, seed: u64) -> Result<(), Violation> {
-        let healed_at = self.stage.parameters.trouble;
-        let mut look_at = healed_at;
-        while let Some(event) = self.stage.next() {
-            if !self.stage.calm && self.stage.now >= healed_at {
+    fn run_to_end(&mut self, seed: u64) -> Result<(), Violation> {
+        let healed_at = self.env.parameters.trouble;
+        let mut check_at = healed_at;
+        while let Some(event) = self.env.next() {
+            if !self.env.is_healed && self.env.now >= healed_at {
                 self.heal();
             }
-            self.happens(event)?;
-            if self.stage.calm && self.stage.now >= look_at {
-                look_at = self.stage.now + LOOK_EVERY;
-                let unsettled =
-                    self.unsettled().or_else(|| self.undelivered()).or_else(|| self.unfilled());
+            self.handle_event(event)?;
+            if self.env.is_healed && self.env.now >= check_at {
+                check_at = self.env.now + CHECK_EVERY;
+                let unsettled = self
+                    .unsettled()
+                    .or_else(|| self.undelivered())
+                    .or_else(|| self.unfinished_backfill());
                 let Some(unsettled) = unsettled else { return self.finish(seed) };
-                if self.stage.now > healed_at + SETTLES_WITHIN {
+                if self.env.now > healed_at + SETTLES_WITHIN {
                     return Err(Violation::new("liveness", unsettled));
                 }
             }
@@ -129,36 +131,36 @@ impl World {
         Err(Violation::new("liveness", "nothing happens any more"))
     }
 
-    fn happens(&mut self, event: Event) -> Result<(), Violation> {
+    fn handle_event(&mut self, event: Event) -> Result<(), Violation> {
         match event {
             Event::Arrive(packet) => {
                 let to = packet.to;
                 let event = |packet| Event::Arrive(packet);
-                self.step(to, None, packet, event, |process, packet, stage| {
-                    process.arrives(packet, stage)
+                self.step(to, None, packet, event, |process, packet, env| {
+                    process.on_packet(packet, env)
                 })
             }
-            Event::Wake(node, life, wake) => {
-                let event = |wake| Event::Wake(node, life, wake);
-                self.step(node, Some(life), wake, event, |process, wake, stage| {
-                    process.wakes(wake, stage)
+            Event::Timer(node, incarnation, timer) => {
+                let event = |timer| Event::Timer(node, incarnation, timer);
+                self.step(node, Some(incarnation), timer, event, |process, timer, env| {
+                    process.on_timer(timer, env)
                 })
             }
             Event::Request(node, request) => {
                 let event = |request| Event::Request(node, request);
-                self.step(node, None, request, event, |process, request, stage| {
-                    process.request(request, stage)
+                self.step(node, None, request, event, |process, request, env| {
+                    process.request(request, env)
                 })
             }
-            Event::Answer(answer) => {
-                self.clients.hear(answer, &mut self.stage);
+            Event::Response(answer) => {
+                self.clients.on_response(answer, &mut self.env);
                 Ok(())
             }
             Event::Client(step) => {
                 let alive = |it: &&Machine| matches!(it.state, State::Up | State::Down);
                 let nodes: Vec<NodeId> =
                     self.machines.values().filter(alive).map(|machine| machine.node).collect();
-                self.clients.act(step, &nodes, &mut self.stage);
+                self.clients.act(step, &nodes, &mut self.env);
                 Ok(())
             }
             Event::Start(node) => self.start(node),
@@ -178,8 +180,8 @@ impl World {
                 self.end_fault(ending);
                 Ok(())
             }
-            Event::Council => {
-                self.deliberate();
+            Event::Admins => {
+                self.run_admins();
                 Ok(())
             }
             Event::Disaster => self.disaster().map_err(|stop| match stop {
@@ -187,8 +189,8 @@ impl World {
                 stop => Violation::new("recovery", format!("{stop:?}")),
             }),
             Event::Operator => {
-                self.look_after();
-                self.look_after_seal()
+                self.replace_lost_nodes();
+                self.complete_stuck_seal()
             }
         }
     }
@@ -198,30 +200,30 @@ impl World {
     fn step<T>(
         &mut self,
         node: NodeId,
-        life: Option<Life>,
+        incarnation: Option<Incarnation>,
         what: T,
         event: impl FnOnce(T) -> Event,
-        act: impl FnOnce(&mut Process, T, &mut Stage) -> Step,
+        act: impl FnOnce(&mut Process, T, &mut Environment) -> Step,
     ) -> Result<(), Violation> {
         let Some(machine) = self.machines.get_mut(&node) else { return Ok(()) };
         let Some(process) = &mut machine.process else { return Ok(()) };
-        if life.is_some_and(|life| life != process.host.life) {
+        if incarnation.is_some_and(|incarnation| incarnation != process.host.incarnation) {
             return Ok(());
         }
-        if machine.paused_until > self.stage.now {
-            self.stage.after(machine.paused_until - self.stage.now, event(what));
+        if machine.paused_until > self.env.now {
+            self.env.after(machine.paused_until - self.env.now, event(what));
             return Ok(());
         }
-        let result = guarded(|| act(process, what, &mut self.stage));
+        let result = guarded(|| act(process, what, &mut self.env));
         self.settle(node, result)
     }
 
     fn start(&mut self, node: NodeId) -> Result<(), Violation> {
-        let World { machines, stage, .. } = self;
+        let Simulation { machines, env, .. } = self;
         let Some(machine) = machines.get_mut(&node).filter(|it| it.state == State::Down) else {
             return Ok(());
         };
-        let result = guarded(|| machine.start(stage));
+        let result = guarded(|| machine.start(env));
         self.settle(node, result)
     }
 
@@ -237,23 +239,23 @@ impl World {
             Ok(Err(Stop::Retired)) => {
                 self.kill(node, false, 0);
                 self.machine(node).state = State::Retired;
-                self.stage.count("nodes retired");
+                self.env.count("nodes retired");
                 return Ok(());
             }
             Ok(Err(Stop::Ends(reason))) | Err(reason) => reason,
         };
-        let now = self.stage.now;
-        self.stage.trace.remark(now, || format!("n{node} ends: {reason}"));
+        let now = self.env.now;
+        self.env.trace.remark(now, || format!("n{node} ends: {reason}"));
         let wiped = self.machines[&node].volume.is_empty();
         if !self.machines[&node].may_end() && !wiped {
             return Err(Violation::new("node", format!("node {node} ended by itself: {reason}")));
         }
         if self.machines[&node].damaged || wiped {
-            self.stage.count(if wiped { "wiped disks refused" } else { "damage found" });
-            self.kill_for_good(node);
+            self.env.count(if wiped { "wiped disks refused" } else { "damage found" });
+            self.kill_permanently(node);
         } else {
-            self.stage.count("processes ended by a write error");
-            let outage = self.stage.random.around(300 * MS);
+            self.env.count("processes ended by a write error");
+            let outage = self.env.random.around(300 * MS);
             self.kill(node, true, outage);
         }
         Ok(())
@@ -264,44 +266,44 @@ impl World {
     }
 
     pub(crate) fn in_state(&self, state: State) -> impl Iterator<Item = NodeId> {
-        let those = self.machines.values().filter(move |machine| machine.state == state);
-        those.map(|machine| machine.node)
+        let matching = self.machines.values().filter(move |machine| machine.state == state);
+        matching.map(|machine| machine.node)
     }
 
     /// Kills a process, and restarts it after `outage`. If `power`, the machine also loses its
     /// power.
     pub(crate) fn kill(&mut self, node: NodeId, power: bool, outage: u64) {
-        let World { machines, stage, .. } = self;
+        let Simulation { machines, env, .. } = self;
         let machine = machines.get_mut(&node).expect("machines are not taken away");
-        machine.kill(stage);
+        machine.kill(env);
         machine.state = State::Down;
         if power {
-            machine.lose_power(stage);
+            machine.lose_power(env);
         }
-        stage.after(outage, Event::Start(node));
+        env.after(outage, Event::Start(node));
     }
 
     /// Kills a process permanently, because its disk is unusable.
-    pub(crate) fn kill_for_good(&mut self, node: NodeId) {
-        let World { machines, stage, .. } = self;
+    pub(crate) fn kill_permanently(&mut self, node: NodeId) {
+        let Simulation { machines, env, .. } = self;
         let machine = machines.get_mut(&node).expect("machines are not taken away");
-        machine.kill(stage);
+        machine.kill(env);
         machine.state = State::Lost;
     }
 
     /// Describes why the run has not converged yet, or returns `None` if it has.
     fn unsettled(&self) -> Option<String> {
-        let nodes = self.stage.watch.nodes();
+        let nodes = self.env.checkers.nodes();
         let wanted = Membership::wanted(nodes);
-        let height = self.stage.watch.ledger.last().map_or(0, |block| block.height);
+        let height = self.env.checkers.ledger.last().map_or(0, |block| block.height);
         if let Some(waiting) = self.clients.waiting() {
             return Some(waiting);
         }
-        if !self.is_whole() {
+        if !self.has_no_lost_node() {
             return Some("a node is not replaced".into());
         }
         if self.is_deciding() {
-            return Some(format!("undecided proposals: {:?}", self.stage.watch.registry.pending));
+            return Some(format!("undecided proposals: {:?}", self.env.checkers.registry.pending));
         }
         nodes.iter().filter(|node| node.is_active()).find_map(|node| {
             let id = node.id;
@@ -319,59 +321,63 @@ impl World {
     }
 
     /// Describes a node that is still backfilling, unless the missing blocks are lost.
-    fn unfilled(&self) -> Option<String> {
-        let nodes = active(&self.machines, &self.stage);
+    fn unfinished_backfill(&self) -> Option<String> {
+        let nodes = active(&self.machines, &self.env);
         let node = nodes.iter().find(|it| it.is_backfilling())?;
-        let is_lost = matches!(is_history_lost(&nodes, &self.stage), Ok(true));
+        let is_lost = matches!(is_history_lost(&nodes, &self.env), Ok(true));
         (!is_lost).then(|| format!("the backfill of node {} does not end", node.host.node))
     }
 
     /// Describes a private record whose delivery or delivery acknowledgement is outstanding.
     /// Ignores records that only a replaced node held.
     fn undelivered(&self) -> Option<String> {
-        let Watch { exchange, .. } = &self.stage.watch;
-        let active = || self.stage.watch.nodes().iter().filter(|node| node.is_active());
+        let Checkers { exchange, .. } = &self.env.checkers;
+        let active = || self.env.checkers.nodes().iter().filter(|node| node.is_active());
         let store = |node: &Node| &self.machines[&node.id].store;
-        let lossless = self.stage.watch.nodes().iter().all(Node::is_active);
+        let lossless = self.env.checkers.nodes().iter().all(Node::is_active);
         active().find_map(|node| {
-            exchange.owed(&node.member).find_map(|owed| {
-                let mut owners = active().filter(|it| it.member == owed.owner);
-                if extent(store(node), &owed.commitment) < owed.extent {
-                    let there =
-                        owners.any(|it| extent(store(it), &owed.commitment) == Extent::Whole);
-                    return (there || lossless).then(|| format!("node {} lacks {owed:?}", node.id));
+            exchange.required_copies(&node.member).find_map(|required| {
+                let mut owners = active().filter(|it| it.member == required.owner);
+                if extent(store(node), &required.commitment) < required.extent {
+                    let is_available =
+                        owners.any(|it| extent(store(it), &required.commitment) == Extent::Whole);
+                    return (is_available || lossless)
+                        .then(|| format!("node {} lacks {required:?}", node.id));
                 }
                 let is_known = |owner: &Node| {
-                    let holders = store(owner).holders(RecordType::ControlResult, &owed.id);
-                    let mut those = holders.iter().filter(|it| it.node == node.id);
-                    those.any(|it| it.record.commitment == owed.commitment && it.is_verified())
+                    let holders = store(owner).holders(RecordType::ControlResult, &required.id);
+                    let mut matching = holders.iter().filter(|it| it.node == node.id);
+                    matching
+                        .any(|it| it.record.commitment == required.commitment && it.is_verified())
                 };
-                let told = owed.owner == node.member || !lossless || owners.any(is_known);
-                (!told).then(|| format!("nobody knows that node {} has {owed:?}", node.id))
+                let is_acknowledged =
+                    required.owner == node.member || !lossless || owners.any(is_known);
+                (!is_acknowledged)
+                    .then(|| format!("nobody knows that node {} has {required:?}", node.id))
             })
         })
     }
 
     pub(crate) fn is_replaced(&self, node: NodeId) -> bool {
-        let nodes = self.stage.watch.nodes();
+        let nodes = self.env.checkers.nodes();
         nodes.iter().any(|it| it.id == node && !it.is_active())
     }
 
     /// Runs the final checks after the run has converged.
     fn finish(&mut self, seed: u64) -> Result<(), Violation> {
-        self.clients.give_up(&mut self.stage);
-        let World { machines, stage, .. } = self;
-        let nodes = active(machines, stage);
-        stage.watch.ledger.converged(nodes.iter().map(|it| it.host.node))?;
+        self.clients.give_up(&mut self.env);
+        let Simulation { machines, env, .. } = self;
+        let nodes = active(machines, env);
+        env.checkers.ledger.converged(nodes.iter().map(|it| it.host.node))?;
         let compared =
-            nodes.iter().try_for_each(|it| stage.watch.compare(it.host.node, &it.view()));
-        compared.and_then(|()| audit(&nodes, stage)).map_err(|stop| match stop {
+            nodes.iter().try_for_each(|it| env.checkers.compare(it.host.node, &it.view()));
+        compared.and_then(|()| audit(&nodes, env)).map_err(|stop| match stop {
             Stop::Violation(violation) => violation,
             stop => Violation::new("node", format!("at the end: {stop:?}")),
         })?;
-        let (calls, undecided) = stage.watch.finish(&stage.channel, seed)?;
-        stage.counts.insert("calls checked for linearizability", calls as u64);
-        stage.counts.insert("keys undecided", undecided as u64);
+        let (calls, undecided) = env.checkers.finish(&env.channel, seed)?;
+        env.counts.insert("calls checked for linearizability", calls as u64);
+        env.counts.insert("keys undecided", undecided as u64);
         Ok(())
     }
 }

@@ -11,49 +11,49 @@ use precinto_protocol::{
 use super::Process;
 use crate::{
     channel::{KeyUse, key},
-    clients::{call, nobody},
-    event::{Ask, Event, Request, Wake},
+    clients::{call, no_client},
+    environment::{Environment, Step},
+    event::{Event, Request, RequestBody, Timer},
     parameters::MS,
-    stage::{Stage, Step},
 };
 
 /// Interval between checks of the registry. It is shorter than in a real node, so that a run
 /// completes many proposals.
-pub(super) const LOOK_EVERY: u64 = 300 * MS;
+pub(super) const CHECK_EVERY: u64 = 300 * MS;
 
 impl Process {
     /// Makes the calls that are due.
-    pub(super) fn see_to_duties(&mut self, stage: &mut Stage) -> Step {
-        self.wake(LOOK_EVERY, Wake::Duties, stage);
+    pub(super) fn run_governance_tasks(&mut self, env: &mut Environment) -> Step {
+        self.set_timer(CHECK_EVERY, Timer::GovernanceTasks, env);
         let node = self.host.node;
         let state = StatePort(self.view());
         let registry = Registry::new(&state);
         let leads = self.status().leader == Some(node);
         if leads
             && registry.recovery()?.is_some()
-            && let Some(statement) = &stage.channel.recovery
+            && let Some(statement) = &env.channel.recovery
         {
-            self.call_governance(ROOT_STATEMENT, cbor::encode(statement), stage);
+            self.call_governance(ROOT_STATEMENT, cbor::encode(statement), env);
         }
         if self.is_awaited()? {
-            self.call_governance(START_SIGNING, cbor::encode(&()), stage);
-            stage.count("calls of start-signing");
+            self.call_governance(START_SIGNING, cbor::encode(&()), env);
+            env.count("calls of start-signing");
         }
         for proposal in registry.pending_proposals()? {
             let report = proposal.installs.iter().find(|it| it.node == node);
             let reported = report.map(|it| it.problem.clone());
             if proposal.needs_installs() && reported != Some(None) {
-                let lacks = proposal.modules().next().is_some() && !self.fetch_module(stage);
+                let lacks = proposal.modules().next().is_some() && !self.fetch_module(env);
                 let problem = lacks.then(|| "no connected node has the module".to_owned());
                 if reported.as_ref() != Some(&problem) {
                     let report = Installed { proposal: proposal.id, problem };
-                    self.call_governance("installed", cbor::encode(&report), stage);
+                    self.call_governance("installed", cbor::encode(&report), env);
                 }
             }
             let time_ms = self.applier.last().time_ms;
             let height = self.height();
             if leads && proposal.is_due(&registry.configuration()?, time_ms, height) {
-                self.call_governance("advance", cbor::encode(&proposal.id), stage);
+                self.call_governance("advance", cbor::encode(&proposal.id), env);
             }
         }
         Ok(())
@@ -66,19 +66,19 @@ impl Process {
     }
 
     /// Tries to obtain the module of the upgrade, and returns whether the node has it now.
-    pub(super) fn fetch_module(&self, stage: &mut Stage) -> bool {
-        if stage.parameters.upgrades && (stage.calm || stage.random.chance(400)) {
+    pub(super) fn fetch_module(&self, env: &mut Environment) -> bool {
+        if env.parameters.upgrades && (env.is_healed || env.random.chance(400)) {
             self.host.code.store_upgrade();
         }
         self.host.code.has_upgrade()
     }
 
     /// Submits a call of the governance contract, signed by this node.
-    pub(super) fn call_governance(&self, method: &str, args: Vec<u8>, stage: &mut Stage) {
+    pub(super) fn call_governance(&self, method: &str, args: Vec<u8>, env: &mut Environment) {
         let node = self.host.node;
-        let transaction =
-            call(stage, (CONTRACT, method, args), &key(KeyUse::Identity, node), false);
-        let request = Request { step: nobody(), ask: Ask::Submit(transaction.encode()) };
-        stage.after(0, Event::Request(node, request));
+        let transaction = call(env, (CONTRACT, method, args), &key(KeyUse::Identity, node), false);
+        let request =
+            Request { step: no_client(), body: RequestBody::Submit(transaction.encode()) };
+        env.after(0, Event::Request(node, request));
     }
 }

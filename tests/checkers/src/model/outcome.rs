@@ -16,18 +16,18 @@ use super::{Model, PROBE, is_root_statement, probe};
 
 /// The required outcome of an executed transaction.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Expected {
+pub(super) enum ExpectedOutcome {
     Committed,
     Rejected(&'static str),
     /// Any outcome is allowed, because the model does not implement the contract.
     Any,
 }
 
-impl Expected {
+impl ExpectedOutcome {
     pub(super) fn allows(&self, outcome: &Outcome) -> bool {
         match (self, outcome) {
-            (Expected::Any, _) | (Expected::Committed, Outcome::Committed) => true,
-            (Expected::Rejected(expected), Outcome::Rejected { code }) => expected == code,
+            (ExpectedOutcome::Any, _) | (ExpectedOutcome::Committed, Outcome::Committed) => true,
+            (ExpectedOutcome::Rejected(expected), Outcome::Rejected { code }) => expected == code,
             _ => false,
         }
     }
@@ -36,26 +36,30 @@ impl Expected {
 impl Model {
     /// Returns the item's transaction and its required outcome, or `None` if execution must skip
     /// the item. The numbers in the comments are rows of the table.
-    pub(super) fn judge(&self, item: &[u8], time_ms: u64) -> Option<(Transaction, Expected)> {
+    pub(super) fn expected_outcome(
+        &self,
+        item: &[u8],
+        time_ms: u64,
+    ) -> Option<(Transaction, ExpectedOutcome)> {
         let transaction = Transaction::decode(item).ok()?; // 1
         let statement = &transaction.statement;
         let call = statement.call();
         let identity = self.identities.get(&statement.key_id())?; // 3
         let key = PublicKey::from_bytes(&identity.public_key).ok()?;
         let in_time = time_ms <= call.expires_ms; // 5
-        let leaves_something = call.channel == self.channel // 2
+        let is_executed = call.channel == self.channel // 2
             && statement.verify(&key) // 4
             && in_time
             && call.expires_ms - time_ms <= self.max_expiry_ms // 6
             && !self.executed.contains_key(&transaction.id()); // 7
-        if !leaves_something {
+        if !is_executed {
             return None;
         }
         let expected = match self.refused(&transaction, identity, time_ms) {
-            Some(code) => Expected::Rejected(code), // 8 to 13
+            Some(code) => ExpectedOutcome::Rejected(code), // 8 to 13
             None if !self.is_endorsed(&transaction, identity, time_ms) => return None, // 14
             None if call.contract == PROBE => probe::expected(call), // 15
-            None => Expected::Any,
+            None => ExpectedOutcome::Any,
         };
         Some((transaction, expected))
     }

@@ -19,16 +19,16 @@ pub(crate) struct Record {
 
 /// The authorizations of one node's member.
 #[derive(Debug)]
-struct Lane {
+struct Issuer {
     node: u64,
     author: Author,
     /// Number of signed certifications.
-    made: AtomicU64,
+    generated: AtomicU64,
     /// Number of certifications, counted from the first, that are certainly committed.
     known: AtomicU64,
 }
 
-impl Lane {
+impl Issuer {
     fn identifier(&self, number: u64) -> String {
         format!("{}{number}", self.author.member.replace('-', "").to_uppercase())
     }
@@ -36,58 +36,59 @@ impl Lane {
 
 /// The authorizations of all members.
 #[derive(Debug)]
-pub(crate) struct Stock {
-    lanes: Vec<Lane>,
+pub(crate) struct Dataset {
+    issuers: Vec<Issuer>,
 }
 
-impl Stock {
+impl Dataset {
     /// Enrols an officer of each running node's member.
-    pub(crate) async fn new(network: &Network) -> Stock {
-        let mut lanes = Vec::new();
+    pub(crate) async fn new(network: &Network) -> Dataset {
+        let mut issuers = Vec::new();
         for node in network.running() {
             let author = Author::enrol(network, node).await;
-            lanes.push(Lane { node, author, made: 0.into(), known: 0.into() });
+            issuers.push(Issuer { node, author, generated: 0.into(), known: 0.into() });
         }
-        Stock { lanes }
+        Dataset { issuers }
     }
 
     /// A new certification, signed by the officer of a node's member, encoded.
     pub(crate) fn certification(&self, node: u64) -> Vec<u8> {
-        let lane = self.lanes.iter().find(|lane| lane.node == node).expect("the node was started");
-        let identifier = lane.identifier(lane.made.fetch_add(1, Ordering::Relaxed));
-        let mut call = lane.author.certification(&lane.author.operator(&identifier));
+        let issuer =
+            self.issuers.iter().find(|issuer| issuer.node == node).expect("the node was started");
+        let identifier = issuer.identifier(issuer.generated.fetch_add(1, Ordering::Relaxed));
+        let mut call = issuer.author.certification(&issuer.author.operator(&identifier));
         call.expires_ms = now_ms() + EXPIRES_AFTER_MS;
-        lane.author.signer.sign(call).encode()
+        issuer.author.signer.sign(call).encode()
     }
 
     /// Certifications that were signed so far.
-    pub(crate) fn made(&self) -> u64 {
-        self.lanes.iter().map(|lane| lane.made.load(Ordering::Relaxed)).sum()
+    pub(crate) fn generated(&self) -> u64 {
+        self.issuers.iter().map(|issuer| issuer.generated.load(Ordering::Relaxed)).sum()
     }
 
     /// Marks all signed certifications as committed, so that clients can query them.
-    pub(crate) fn all_is_known(&self) {
-        for lane in &self.lanes {
-            lane.known.store(lane.made.load(Ordering::Relaxed), Ordering::Relaxed);
+    pub(crate) fn mark_all_committed(&self) {
+        for issuer in &self.issuers {
+            issuer.known.store(issuer.generated.load(Ordering::Relaxed), Ordering::Relaxed);
         }
     }
 
     /// Returns the number of records that clients can query.
     pub(crate) fn known(&self) -> u64 {
-        self.lanes.iter().map(|lane| lane.known.load(Ordering::Relaxed)).sum()
+        self.issuers.iter().map(|issuer| issuer.known.load(Ordering::Relaxed)).sum()
     }
 
-    /// Returns the record for a rank below [`Stock::known`]. Ranks are assigned round-robin to the
-    /// members that have records.
+    /// Returns the record for a rank below [`Dataset::known`]. Ranks are assigned round-robin to
+    /// the members that have records.
     pub(crate) fn record(&self, rank: u64) -> Record {
-        let known = |lane: &Lane| lane.known.load(Ordering::Relaxed);
-        let lanes = self.lanes.len() as u64;
-        let (before, from) = self.lanes.split_at((rank % lanes) as usize);
+        let known = |issuer: &Issuer| issuer.known.load(Ordering::Relaxed);
+        let issuers = self.issuers.len() as u64;
+        let (before, from) = self.issuers.split_at((rank % issuers) as usize);
         // In a small data set, some members may have no records.
-        let lane = from.iter().chain(before).find(|lane| known(lane) > 0).unwrap_or(&from[0]);
-        let number = (rank / lanes) % known(lane).max(1);
+        let issuer = from.iter().chain(before).find(|issuer| known(issuer) > 0).unwrap_or(&from[0]);
+        let number = (rank / issuers) % known(issuer).max(1);
         // Must match the format of `Operator::number`.
-        let number = format!("T-{}", lane.identifier(number));
-        Record { member: lane.author.member.clone(), number }
+        let number = format!("T-{}", issuer.identifier(number));
+        Record { member: issuer.author.member.clone(), number }
     }
 }

@@ -9,7 +9,7 @@ use std::{
 
 use precinto_cluster_tests::NODES;
 
-use crate::{dice::Dice, links::Links, site::Means};
+use crate::{links::Links, rng::Rng, testbed::Capabilities};
 
 /// Environment variable that is set once the process runs inside the namespaces.
 const INSIDE: &str = "PRECINTO_CHAOS_INSIDE";
@@ -31,13 +31,13 @@ fn unshare() -> Command {
 ///
 /// # Panics
 /// If called outside a tokio runtime.
-pub fn enter() -> io::Result<(Means, Option<String>)> {
+pub fn enter() -> io::Result<(Capabilities, Option<String>)> {
     if env::var_os(INSIDE).is_some() {
-        let links = Some(Arc::new(Links::make(&NODES, Dice::new(0))?));
-        return Ok((Means { links, disks: true }, None));
+        let links = Some(Arc::new(Links::make(&NODES, Rng::new(0))?));
+        return Ok((Capabilities { links, disks: true }, None));
     }
     if let Err(reason) = allowed(unshare().args(["sh", "-c", PROBE]).output()) {
-        return Ok((Means::default(), Some(reason)));
+        return Ok((Capabilities::default(), Some(reason)));
     }
     let own = env::current_exe()?;
     Err(unshare().arg(own).args(env::args_os().skip(1)).env(INSIDE, "1").exec())

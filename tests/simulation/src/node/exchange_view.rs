@@ -14,37 +14,37 @@ use precinto_storage::LedgerView;
 
 use crate::{
     channel::{AGREEMENTS_ID, RESULTS_ID},
-    stage::{Step, Stop},
+    environment::{Step, Stop},
 };
 
 /// Limit of a state scan. No run has this many records or agreements.
-const ENOUGH: usize = 1_000;
+const SCAN_LIMIT: usize = 1_000;
 
 /// Records and agreements in one state, and at one time.
-pub(super) struct Agreed {
+pub(super) struct ExchangeView {
     state: StatePort,
     now_ms: u64,
     pub agreements: Vec<Agreement>,
 }
 
-impl Agreed {
-    pub(super) fn new(view: LedgerView, now_ms: u64) -> Step<Agreed> {
+impl ExchangeView {
+    pub(super) fn new(view: LedgerView, now_ms: u64) -> Step<ExchangeView> {
         let state = StatePort(view);
-        let all = state.scan(&key(AGREEMENTS_ID, &[AGREEMENT]), None, ENOUGH)?;
+        let all = state.scan(&key(AGREEMENTS_ID, &[AGREEMENT]), None, SCAN_LIMIT)?;
         let agreements = all.iter().map(|(_, bytes)| cbor::decode::<Agreement>(bytes));
-        Ok(Agreed { agreements: agreements.collect::<Result<_, _>>()?, state, now_ms })
+        Ok(ExchangeView { agreements: agreements.collect::<Result<_, _>>()?, state, now_ms })
     }
 
     /// The newest versions of all records of a member.
     pub(super) fn versions(&self, member: &str) -> Step<Vec<Version<ControlFacts>>> {
         let prefix = key(RESULTS_ID, &[RECORD, member.as_bytes()]);
-        let all = self.state.scan(&prefix, None, ENOUGH)?;
+        let all = self.state.scan(&prefix, None, SCAN_LIMIT)?;
         let versions = all.iter().map(|(_, bytes)| cbor::decode::<Version<_>>(bytes));
         Ok(versions.collect::<Result<_, _>>()?)
     }
 }
 
-impl Ledger for Agreed {
+impl Ledger for ExchangeView {
     type Facts = ControlFacts;
     type Error = Stop;
 

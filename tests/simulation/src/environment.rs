@@ -15,12 +15,12 @@ use precinto_storage::StorageError;
 
 use crate::{
     channel::{Channel, START_MS},
-    event::{Body, Event, Life, Packet, Wake},
+    checkers::Checkers,
+    event::{Body, Event, Incarnation, Packet, Timer},
     network::Network,
     parameters::{MS, Parameters},
     random::Random,
     trace::Trace,
-    watch::Watch,
 };
 
 /// The reason why a step failed.
@@ -67,7 +67,7 @@ ends_the_process!(
 );
 
 /// The environment of all simulated nodes and clients.
-pub(crate) struct Stage {
+pub(crate) struct Environment {
     /// Virtual time, microseconds.
     pub now: u64,
     queue: BTreeMap<(u64, u64), Event>,
@@ -77,30 +77,30 @@ pub(crate) struct Stage {
     pub channel: Channel,
     pub network: Network,
     /// The checkers.
-    pub watch: Watch,
+    pub checkers: Checkers,
     pub trace: Trace,
     /// Event counters, by name.
     pub counts: BTreeMap<&'static str, u64>,
     /// Whether the fault phase is over.
-    pub calm: bool,
+    pub is_healed: bool,
 }
 
-impl Stage {
+impl Environment {
     /// Creates the environment at virtual time 0.
-    pub(crate) fn new(random: Random, parameters: Parameters, trace: Trace) -> Stage {
+    pub(crate) fn new(random: Random, parameters: Parameters, trace: Trace) -> Environment {
         let channel = Channel::new(&parameters);
-        Stage {
+        Environment {
             now: 0,
             queue: BTreeMap::new(),
             sequence: 0,
-            watch: Watch::new(&channel.genesis, parameters.is_governed()),
+            checkers: Checkers::new(&channel.genesis, parameters.is_governed()),
             random,
             parameters,
             channel,
             network: Network::default(),
             trace,
             counts: BTreeMap::new(),
-            calm: false,
+            is_healed: false,
         }
     }
 
@@ -115,15 +115,20 @@ impl Stage {
     }
 
     /// Schedules a timer of a process.
-    pub(crate) fn wake(&mut self, delay: u64, (node, life): (NodeId, Life), wake: Wake) {
-        self.after(delay, Event::Wake(node, life, wake));
+    pub(crate) fn set_timer(
+        &mut self,
+        delay: u64,
+        (node, incarnation): (NodeId, Incarnation),
+        timer: Timer,
+    ) {
+        self.after(delay, Event::Timer(node, incarnation, timer));
     }
 
     /// Drops the messages and the timers of all nodes. Nodes of different epochs refuse each
     /// other's connections.
     pub(crate) fn forget_nodes(&mut self) {
         self.queue
-            .retain(|_, it| !matches!(it, Event::Arrive(_) | Event::Wake(..) | Event::Start(_)));
+            .retain(|_, it| !matches!(it, Event::Arrive(_) | Event::Timer(..) | Event::Start(_)));
     }
 
     /// Removes the next event from the queue, and advances virtual time to that event.
@@ -135,7 +140,7 @@ impl Stage {
 
     /// Sends a message; returns whether it will arrive.
     pub(crate) fn send(&mut self, from: NodeId, to: NodeId, body: Body) -> bool {
-        let Stage { network, parameters, random, now, .. } = self;
+        let Environment { network, parameters, random, now, .. } = self;
         let arrivals = network.arrivals(*now, (from, to), parameters, random);
         for time in &arrivals {
             self.at(*time, Event::Arrive(Packet { from, to, body: body.clone() }));

@@ -53,8 +53,8 @@ impl Namespace {
             // SAFETY: only the network namespace is unshared. The thread still shares the process's
             // file descriptors.
             unsafe { unshare_unsafe(UnshareFlags::NEWNET) }?;
-            let cable = plug_in(address)?;
-            Ok((Namespace(File::open("/proc/thread-self/ns/net")?), cable))
+            let tun = create_device(address)?;
+            Ok((Namespace(File::open("/proc/thread-self/ns/net")?), tun))
         };
         // A namespace applies to a thread. Use a new thread, so that the caller keeps its
         // namespace.
@@ -80,7 +80,7 @@ impl Namespace {
 }
 
 /// Creates the TUN device in the calling thread's namespace.
-pub(super) fn plug_in(address: Ipv4Addr) -> io::Result<File> {
+pub(super) fn create_device(address: Ipv4Addr) -> io::Result<File> {
     let nonblocking = OFlags::NONBLOCK.bits().cast_signed();
     let mut options = File::options();
     let file = options.read(true).write(true).custom_flags(nonblocking).open("/dev/net/tun")?;
@@ -96,19 +96,19 @@ pub(super) fn plug_in(address: Ipv4Addr) -> io::Result<File> {
 
 fn ip(args: &[&str]) -> io::Result<()> {
     let output = Command::new("ip").args(args).output()?;
-    let said = || io::Error::other(String::from_utf8_lossy(&output.stderr).into_owned());
-    if output.status.success() { Ok(()) } else { Err(said()) }
+    let failure = || io::Error::other(String::from_utf8_lossy(&output.stderr).into_owned());
+    if output.status.success() { Ok(()) } else { Err(failure()) }
 }
 
 /// This process's end of a TUN device.
-pub(super) struct Cable(AsyncFd<File>);
+pub(super) struct TunDevice(AsyncFd<File>);
 
-impl Cable {
-    pub(super) fn new(file: File) -> io::Result<Cable> {
+impl TunDevice {
+    pub(super) fn new(file: File) -> io::Result<TunDevice> {
         // SAFETY: a `File` keeps its descriptor open until it is dropped, and the file is never
         // replaced.
         let registered = unsafe { AsyncFd::register(file) };
-        Ok(Cable(registered?))
+        Ok(TunDevice(registered?))
     }
 
     /// Reads the next packet into `buffer`, and returns its length.

@@ -4,17 +4,17 @@ use std::{ops::RangeInclusive, time::Duration};
 
 /// A SplitMix64 generator. The same seed gives the same sequence.
 #[derive(Debug)]
-pub struct Dice(u64);
+pub struct Rng(u64);
 
-impl Dice {
+impl Rng {
     /// Creates a generator from a seed.
-    pub fn new(seed: u64) -> Dice {
-        Dice(seed)
+    pub fn new(seed: u64) -> Rng {
+        Rng(seed)
     }
 
     /// Returns a new generator whose sequence does not depend on later use of this generator.
-    pub fn fork(&mut self) -> Dice {
-        Dice(self.next())
+    pub fn fork(&mut self) -> Rng {
+        Rng(self.next())
     }
 
     fn next(&mut self) -> u64 {
@@ -62,22 +62,22 @@ mod tests {
 
     #[test]
     fn a_seed_is_a_sequence_and_a_fork_another() {
-        let draw = |mut dice: Dice| -> Vec<u64> { (0..20).map(|_| dice.within(0..=999)).collect() };
-        assert_eq!(draw(Dice::new(7)), draw(Dice::new(7)));
-        assert_ne!(draw(Dice::new(7)), draw(Dice::new(8)));
-        assert_ne!(draw(Dice::new(7)), draw(Dice::new(7).fork()));
+        let draw = |mut rng: Rng| -> Vec<u64> { (0..20).map(|_| rng.within(0..=999)).collect() };
+        assert_eq!(draw(Rng::new(7)), draw(Rng::new(7)));
+        assert_ne!(draw(Rng::new(7)), draw(Rng::new(8)));
+        assert_ne!(draw(Rng::new(7)), draw(Rng::new(7).fork()));
     }
 
     #[test]
     fn draws_are_of_their_range_and_reach_all_of_it() {
-        let mut dice = Dice::new(1);
+        let mut rng = Rng::new(1);
         let mut seen = [false; 3];
         for _ in 0..100 {
-            seen[usize::try_from(dice.within(0..=2)).unwrap()] = true;
-            let some = dice.some(&[1, 2, 3], 2);
+            seen[usize::try_from(rng.within(0..=2)).unwrap()] = true;
+            let some = rng.some(&[1, 2, 3], 2);
             assert!(some.len() == 2 && some[0] != some[1]);
         }
         assert_eq!(seen, [true; 3]);
-        assert!(!dice.per_mille(0) && dice.per_mille(1000));
+        assert!(!rng.per_mille(0) && rng.per_mille(1000));
     }
 }

@@ -4,42 +4,42 @@ use std::{collections::BTreeMap, fmt::Write as _, time::Instant};
 
 use parking_lot::Mutex;
 use precinto_checkers::{
-    client::{ClientChecker, Execution, Told},
+    client::{ClientChecker, Execution, ReportedStatus},
     linear::{self, Interval, Register, RegisterCall},
 };
 use precinto_client::types::{Status, TransactionAnswer};
 use precinto_protocol::transaction::TransactionId;
 
-/// A client's operation on a register, with times from [`Book::now`]. Each authorization serves as
-/// a register, whose value is the optional record hash in its terms.
-pub type Done = Interval<RegisterCall<u64>>;
+/// A client's operation on a register, with times from [`History::now`]. Each authorization serves
+/// as a register, whose value is the optional record hash in its terms.
+pub type RegisterOperation = Interval<RegisterCall<u64>>;
 
 /// Records and checks every response that clients receive.
-pub struct Book {
+pub struct History {
     began: Instant,
-    pages: Mutex<Pages>,
+    state: Mutex<HistoryState>,
 }
 
 #[derive(Default)]
-struct Pages {
+struct HistoryState {
     statuses: ClientChecker,
     /// The number of restarts of each node.
     starts: BTreeMap<u64, u64>,
-    history: BTreeMap<usize, Vec<Done>>,
+    history: BTreeMap<usize, Vec<RegisterOperation>>,
     committed: usize,
 }
 
 /// A request to a node that has not responded yet.
 #[derive(Clone, Copy, Debug)]
-pub struct Question {
+pub struct PendingRequest {
     node: u64,
     starts: u64,
 }
 
-impl Book {
+impl History {
     /// Creates an empty history.
-    pub fn new() -> Book {
-        Book { began: Instant::now(), pages: Mutex::default() }
+    pub fn new() -> History {
+        History { began: Instant::now(), state: Mutex::default() }
     }
 
     /// Returns the microseconds since the history was created.
@@ -48,61 +48,64 @@ impl Book {
     }
 
     /// Records the start of a request to `node`.
-    pub fn ask(&self, node: u64) -> Question {
-        Question { node, starts: self.pages.lock().starts.get(&node).copied().unwrap_or_default() }
+    pub fn begin_request(&self, node: u64) -> PendingRequest {
+        PendingRequest {
+            node,
+            starts: self.state.lock().starts.get(&node).copied().unwrap_or_default(),
+        }
     }
 
     /// Records a node's restart. Must be called before the old process ends.
     pub fn restarted(&self, node: u64) {
-        let mut pages = self.pages.lock();
-        *pages.starts.entry(node).or_default() += 1;
-        pages.statuses.restarted(node);
+        let mut state = self.state.lock();
+        *state.starts.entry(node).or_default() += 1;
+        state.statuses.restarted(node);
     }
 
     /// Checks a status that a node returned. A transaction may have only one open request at a
     /// time.
-    pub fn status(&self, question: Question, answer: &TransactionAnswer) {
-        let mut pages = self.pages.lock();
-        let Question { node, starts } = question;
-        let told = told(answer);
-        let verdict = pages.statuses.status(node, answer.id, &told);
+    pub fn status(&self, request: PendingRequest, answer: &TransactionAnswer) {
+        let mut state = self.state.lock();
+        let PendingRequest { node, starts } = request;
+        let reported = reported(answer);
+        let verdict = state.statuses.status(node, answer.id, &reported);
         // The response came from a process that has ended since. The status stays final, but the
         // new process may not know it yet.
-        if pages.starts.get(&node).copied().unwrap_or_default() != starts {
-            pages.statuses.restarted(node);
+        if state.starts.get(&node).copied().unwrap_or_default() != starts {
+            state.statuses.restarted(node);
         }
-        pages.committed += usize::from(answer.status == Status::Committed);
-        drop(pages);
+        state.committed += usize::from(answer.status == Status::Committed);
+        drop(state);
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
     /// Checks the height of a local read. Only one local read may be open at a time.
-    pub fn local_read(&self, question: Question, height: u64) {
-        let mut pages = self.pages.lock();
-        let Question { node, starts } = question;
-        let current = pages.starts.get(&node).copied().unwrap_or_default() == starts;
-        let verdict = if current { pages.statuses.local_read(node, height) } else { Ok(()) };
-        drop(pages);
+    pub fn local_read(&self, request: PendingRequest, height: u64) {
+        let mut state = self.state.lock();
+        let PendingRequest { node, starts } = request;
+        let current = state.starts.get(&node).copied().unwrap_or_default() == starts;
+        let verdict = if current { state.statuses.local_read(node, height) } else { Ok(()) };
+        drop(state);
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
     /// Records an operation on a register that has just completed. `invoked` comes from
-    /// [`Book::now`].
-    pub fn done(&self, key: usize, invoked: u64, call: RegisterCall<u64>) {
+    /// [`History::now`].
+    pub fn record_operation(&self, key: usize, invoked: u64, call: RegisterCall<u64>) {
         let returned = Some(self.now());
         let done = Interval { invoked, returned, call };
-        self.pages.lock().history.entry(key).or_default().push(done);
+        self.state.lock().history.entry(key).or_default().push(done);
     }
 
     /// Returns the number of responses that reported a commit.
     pub fn committed(&self) -> usize {
-        self.pages.lock().committed
+        self.state.lock().committed
     }
 
     /// Asserts that each register's history since the last call is linearizable, starting from an
     /// empty register. Returns the number of operations checked.
     pub fn assert_linearizable(&self) -> usize {
-        let history = std::mem::take(&mut self.pages.lock().history);
+        let history = std::mem::take(&mut self.state.lock().history);
         let verdict = linear::check(&Register::default(), &history);
         let checked = verdict.unwrap_or_else(|violation| panic!("{violation}"));
         assert!(checked.undecided.is_empty(), "given up: registers {:?}", checked.undecided);
@@ -110,22 +113,25 @@ impl Book {
     }
 
     /// Asserts that the ledger agrees with every response, and executed no transaction twice.
-    pub fn assert_kept(&self, ledger: impl IntoIterator<Item = (TransactionId, Execution)>) {
-        let verdict = self.pages.lock().statuses.ledger(ledger);
+    pub fn assert_matches_ledger(
+        &self,
+        ledger: impl IntoIterator<Item = (TransactionId, Execution)>,
+    ) {
+        let verdict = self.state.lock().statuses.ledger(ledger);
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
     /// Returns the number of transactions for which a client received a final status.
     pub fn acknowledged(&self) -> usize {
-        self.pages.lock().statuses.acknowledged()
+        self.state.lock().statuses.acknowledged()
     }
 
     /// Formats the history since the last check, one operation per line. Also works after a client
     /// has panicked.
     pub fn text(&self) -> String {
-        let pages = self.pages.lock();
+        let state = self.state.lock();
         let mut text = String::from("key invoked_us returned_us call\n");
-        for (key, operations) in &pages.history {
+        for (key, operations) in &state.history {
             for Interval { invoked, returned, call } in operations {
                 let returned = returned.unwrap_or(u64::MAX);
                 let _ = writeln!(text, "{key} {invoked} {returned} {call:?}");
@@ -135,18 +141,18 @@ impl Book {
     }
 }
 
-impl Default for Book {
-    fn default() -> Book {
-        Book::new()
+impl Default for History {
+    fn default() -> History {
+        History::new()
     }
 }
 
-fn told(answer: &TransactionAnswer) -> Told {
+fn reported(answer: &TransactionAnswer) -> ReportedStatus {
     match answer.status {
-        Status::Unknown => Told::Unknown,
-        Status::Pending => Told::Pending,
-        Status::Expired => Told::Expired,
-        Status::Committed | Status::Rejected => Told::Executed(Execution {
+        Status::Unknown => ReportedStatus::Unknown,
+        Status::Pending => ReportedStatus::Pending,
+        Status::Expired => ReportedStatus::Expired,
+        Status::Committed | Status::Rejected => ReportedStatus::Executed(Execution {
             height: answer.height.expect("what was executed has a height"),
             index: answer.index,
             rejected: rejected(answer.status, answer.code.as_deref()),
@@ -195,43 +201,43 @@ mod tests {
 
     #[test]
     fn a_status_that_is_taken_back_is_found_unless_the_node_has_started_again() {
-        let told = |restart: Option<bool>| {
-            let book = Book::new();
-            let question = book.ask(1);
+        let reported = |restart: Option<bool>| {
+            let history = History::new();
+            let request = history.begin_request(1);
             if restart == Some(false) {
-                book.restarted(1);
+                history.restarted(1);
             }
-            book.status(question, &answer(Status::Committed));
+            history.status(request, &answer(Status::Committed));
             if restart == Some(true) {
-                book.restarted(1);
+                history.restarted(1);
             }
-            book.status(book.ask(1), &answer(Status::Pending));
+            history.status(history.begin_request(1), &answer(Status::Pending));
         };
-        assert!(panics(|| told(None)));
-        told(Some(true));
+        assert!(panics(|| reported(None)));
+        reported(Some(true));
         // The response was in transit when the node restarted.
-        told(Some(false));
+        reported(Some(false));
     }
 
     #[test]
     fn an_acknowledged_transaction_that_is_not_in_the_ledger_is_found() {
-        let book = Book::new();
-        book.status(book.ask(1), &answer(Status::Committed));
+        let history = History::new();
+        history.status(history.begin_request(1), &answer(Status::Committed));
         let there = Execution { height: 5, index: Some(0), rejected: None };
-        book.assert_kept([(ID, there)]);
-        assert!(panics(std::panic::AssertUnwindSafe(|| book.assert_kept([]))));
+        history.assert_matches_ledger([(ID, there)]);
+        assert!(panics(std::panic::AssertUnwindSafe(|| history.assert_matches_ledger([]))));
     }
 
     #[test]
     fn a_stale_read_is_found_and_concurrent_ones_are_not_held_against_anybody() {
         let history = |late: bool| {
-            let book = Book::new();
-            let began = book.now();
-            book.done(0, began, RegisterCall::Write(Some(1)));
-            let invoked = if late { book.now() + 1 } else { began };
-            while book.now() <= invoked {}
-            book.done(0, invoked, RegisterCall::Read(None));
-            book.assert_linearizable()
+            let history = History::new();
+            let began = history.now();
+            history.record_operation(0, began, RegisterCall::Write(Some(1)));
+            let invoked = if late { history.now() + 1 } else { began };
+            while history.now() <= invoked {}
+            history.record_operation(0, invoked, RegisterCall::Read(None));
+            history.assert_linearizable()
         };
         assert_eq!(history(false), 2);
         assert!(panics(|| {
@@ -241,12 +247,14 @@ mod tests {
 
     #[test]
     fn local_answers_of_one_process_go_forward() {
-        let book = Book::new();
-        book.local_read(book.ask(1), 9);
-        let question = book.ask(1);
-        book.restarted(1);
-        book.local_read(question, 9);
-        book.local_read(book.ask(1), 3);
-        assert!(panics(std::panic::AssertUnwindSafe(|| book.local_read(book.ask(1), 2))));
+        let history = History::new();
+        history.local_read(history.begin_request(1), 9);
+        let request = history.begin_request(1);
+        history.restarted(1);
+        history.local_read(request, 9);
+        history.local_read(history.begin_request(1), 3);
+        assert!(panics(std::panic::AssertUnwindSafe(
+            || history.local_read(history.begin_request(1), 2)
+        )));
     }
 }

@@ -8,10 +8,10 @@ use minicbor::bytes::ByteVec;
 use precinto_checkers::{
     Verdict, Violation,
     checkpoint::CheckpointChecker,
-    client::{ClientChecker, Execution, Told},
+    client::{ClientChecker, Execution, ReportedStatus},
     exchange::ExchangeChecker,
     history::HistoryChecker,
-    ledger::{BlockSeen, LedgerChecker, latest_time},
+    ledger::{LedgerChecker, ObservedBlock, latest_time},
     model::{Contents, Model},
     raft::{RaftChecker, Restart},
     root,
@@ -41,11 +41,11 @@ use precinto_storage::{
     memory::MemoryVolume,
 };
 
-use self::governed::{Executed, Newest};
+use self::governed::{Executed, RegistryState};
 use crate::{
     channel::Channel,
+    environment::{Step, Stop},
     history::History,
-    stage::{Step, Stop},
 };
 
 /// Heights between two comparisons of a node's whole state with the model.
@@ -55,7 +55,7 @@ const COMPARE_EVERY: u64 = 16;
 const REPLAY_EVERY: u64 = 4;
 
 /// All checkers of a run, with the observations that they share.
-pub(crate) struct Watch {
+pub(crate) struct Checkers {
     /// Checks the invariants of Raft.
     pub raft: RaftChecker,
     /// Checks that all nodes have the same ledger.
@@ -73,7 +73,7 @@ pub(crate) struct Watch {
     /// The clients' calls.
     pub history: History,
     /// The newest configuration and proposals; those of the genesis unless the run is governed.
-    pub registry: Newest,
+    pub registry: RegistryState,
     /// Counters of configuration changes, by name.
     pub counts: BTreeMap<&'static str, u64>,
     /// Whether members propose and vote.
@@ -101,11 +101,11 @@ fn covers(logs: &BTreeMap<NodeId, RaftLog>, node: NodeId, entry: SnapshotMark) -
     })
 }
 
-impl Watch {
+impl Checkers {
     /// Creates the checkers at the genesis.
-    pub(crate) fn new(genesis: &Genesis, governed: bool) -> Watch {
+    pub(crate) fn new(genesis: &Genesis, governed: bool) -> Checkers {
         let group = Membership::wanted(&genesis.nodes);
-        Watch {
+        Checkers {
             raft: RaftChecker::new(group.clone()),
             ledger: LedgerChecker::new(),
             client: ClientChecker::new(),
@@ -114,7 +114,7 @@ impl Watch {
             held: HistoryChecker::default(),
             model: Model::new(genesis),
             history: History::default(),
-            registry: Newest {
+            registry: RegistryState {
                 configuration: Configuration::of_genesis(genesis),
                 pending: Vec::new(),
             },
@@ -151,8 +151,8 @@ impl Watch {
         // A membership change can reach the disk although its write failed. No other node may have
         // reported that change yet.
         let group = cbor::decode(&head.membership).expect("an opened ledger has a group");
-        self.grouped(node, head.applied.index, &group)?;
-        self.ledger.opened(node, &seen(&head.block))?;
+        self.record_membership(node, head.applied.index, &group)?;
+        self.ledger.opened(node, &observed_block(&head.block))?;
         self.client.restarted(node);
         let signed = ledger.view().last_checkpoint(node);
         let signed = signed.ok().flatten().map_or(0, |checkpoint| checkpoint.size);
@@ -170,10 +170,10 @@ impl Watch {
         status: &Status,
         synced: u64,
     ) -> Verdict {
-        let Watch { raft, logs, .. } = self;
+        let Checkers { raft, logs, .. } = self;
         let durable = |node, entry| covers(logs, node, entry);
         output.alarms.iter().try_for_each(|alarm| raft.alarmed(node, alarm))?;
-        output.writes.iter().try_for_each(|task| raft.asked(node, task))?;
+        output.writes.iter().try_for_each(|task| raft.write_requested(node, task))?;
         raft.committed_by(node, &output.committed, &durable)?;
         raft.read_answered(node, &output.reads, status.applied)?;
         if let Some(mark) = output.compact {
@@ -198,11 +198,11 @@ impl Watch {
             self.entries.push(entry.clone());
         }
         if entry.change.is_some() {
-            self.grouped(node, entry.index, group)?;
+            self.record_membership(node, entry.index, group)?;
         }
         let Some(effects) = &done.effects else { return Ok(()) };
         let head = ledger.head().expect("a block was executed");
-        self.ledger.executed(node, &seen(&head.block), self.latest_ms())?;
+        self.ledger.executed(node, &observed_block(&head.block), self.latest_ms())?;
         if done.height == self.model.height() + 1 {
             self.new_block(entry, effects, ledger)?;
         }
@@ -216,7 +216,7 @@ impl Watch {
     }
 
     /// Records that a node uses the membership `group` from the entry at `index` on.
-    fn grouped(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
+    fn record_membership(&mut self, node: NodeId, index: u64, group: &Membership) -> Verdict {
         let before = self.raft.group().clone();
         self.raft.changed(node, index, group)?;
         self.count_change(&before, &self.raft.group().clone());
@@ -235,7 +235,7 @@ impl Watch {
         let mark = SnapshotMark { index: head.applied.index, term: head.applied.term };
         self.raft.installed(node, mark)?;
         self.client.installed(node);
-        self.ledger.opened(node, &seen(&head.block))
+        self.ledger.opened(node, &observed_block(&head.block))
     }
 
     /// Compares a node's complete state with the model, the block's root, and other nodes.
@@ -262,7 +262,7 @@ impl Watch {
         if seed.is_multiple_of(REPLAY_EVERY) {
             let blocks = replay(channel, &self.entries)?;
             self.checkpoint
-                .of_one_log(blocks.iter().map(|block| (block.log_size, block.log_root)))?;
+                .expect_one_log(blocks.iter().map(|block| (block.log_size, block.log_root)))?;
             self.ledger.replayed(blocks)?;
         }
         self.history.check()
@@ -278,8 +278,8 @@ impl Watch {
 }
 
 /// A stored block as the checkers see it.
-pub(crate) fn seen(block: &BlockSummary) -> BlockSeen {
-    BlockSeen {
+pub(crate) fn observed_block(block: &BlockSummary) -> ObservedBlock {
+    ObservedBlock {
         height: block.height,
         raft_index: block.raft_index,
         content: block.content,
@@ -340,13 +340,13 @@ fn read(view: &LedgerView) -> Result<(BlockSummary, State), Box<dyn std::error::
 }
 
 /// Replays all entries on an empty disk.
-fn replay(channel: &Channel, entries: &[Committed]) -> Result<Vec<BlockSeen>, Violation> {
+fn replay(channel: &Channel, entries: &[Committed]) -> Result<Vec<ObservedBlock>, Violation> {
     let failed = |error: &dyn Display| Violation::new("ledger", format!("executed again: {error}"));
     let directory = ChannelDirectory::in_memory(MemoryVolume::new());
     let (_, ledger) = directory.create(channel.identity(1)).map_err(|error| failed(&error))?;
     let tools = channel.tools();
     let executor = open::open(&ledger, &channel.genesis, &tools).map_err(|error| failed(&error))?;
-    let newest = || seen(&ledger.head().expect("it has a genesis").block);
+    let newest = || observed_block(&ledger.head().expect("it has a genesis").block);
     let mut blocks = vec![newest()];
     let mut applier = Applier::new(executor, LedgerCell::new(ledger.clone()), Provable::default());
     for entry in entries {
@@ -365,12 +365,12 @@ fn replay(channel: &Channel, entries: &[Committed]) -> Result<Vec<BlockSeen>, Vi
 ///
 /// # Errors
 /// If the outcome cannot be decoded.
-pub(crate) fn told(bytes: &[u8]) -> Result<(Told, Vec<u8>), cbor::CborError> {
+pub(crate) fn decode_outcome(bytes: &[u8]) -> Result<(ReportedStatus, Vec<u8>), cbor::CborError> {
     let record: OutcomeRecord = cbor::decode(bytes)?;
     let rejected = match record.outcome {
         Outcome::Committed => None,
         Outcome::Rejected { code } => Some(code),
     };
     let execution = Execution { height: record.height, index: Some(record.index), rejected };
-    Ok((Told::Executed(execution), record.result))
+    Ok((ReportedStatus::Executed(execution), record.result))
 }

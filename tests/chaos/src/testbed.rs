@@ -15,10 +15,10 @@ use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 use tokio::time::timeout;
 
 use crate::{
-    faults::{Fault, Kinds, Target},
+    faults::{Fault, FaultKinds, Target},
+    history::History,
     links::{self, Links, Rule},
-    say,
-    told::Book,
+    print_progress,
 };
 
 /// Size of a voter's disk: enough for two databases with preallocated logs, the reserve, and ten
@@ -32,27 +32,27 @@ const RESERVE: (&str, &str) = ("# reserve_mib = 256", "reserve_mib = 64");
 const FILLER: &str = "filler";
 
 /// Time limit for the status request that finds the leader.
-const TELLS_WITHIN: Duration = Duration::from_millis(300);
+const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The optional fault injection that this machine supports. Process and clock faults are always
 /// available.
 #[derive(Clone, Default)]
-pub struct Means {
+pub struct Capabilities {
     /// Links that may have faults. One network uses them at a time.
     pub links: Option<Arc<Links>>,
     /// Whether disks can be made that are small enough to be filled.
     pub disks: bool,
 }
 
-impl Means {
+impl Capabilities {
     /// Returns the kinds of fault that can be injected.
-    pub fn kinds(&self) -> Kinds {
-        Kinds { links: self.links.is_some(), disks: self.disks }
+    pub fn kinds(&self) -> FaultKinds {
+        FaultKinds { links: self.links.is_some(), disks: self.disks }
     }
 }
 
 /// A network with its active faults.
-pub struct Site {
+pub struct Testbed {
     /// The network.
     pub network: Network,
     links: Option<Arc<Links>>,
@@ -68,10 +68,10 @@ pub struct Site {
     targets: BTreeMap<usize, Vec<u64>>,
 }
 
-impl Site {
+impl Testbed {
     /// Creates a network that is prepared for fault injection. No node is started.
-    pub async fn make(means: Means) -> Site {
-        let Means { links, disks: small_disks } = means;
+    pub async fn make(capabilities: Capabilities) -> Testbed {
+        let Capabilities { links, disks: small_disks } = capabilities;
         let mut network = match &links {
             Some(_) => Network::make_at(links::address).await,
             None => Network::make().await,
@@ -89,7 +89,7 @@ impl Site {
             move_to_disk(&data);
             disks.insert(id, data);
         }
-        Site {
+        Testbed {
             network,
             links,
             disks,
@@ -108,7 +108,7 @@ impl Site {
     }
 
     /// Begins fault `number` of the round.
-    pub async fn begin(&mut self, number: usize, fault: &Fault, book: &Book) {
+    pub async fn begin(&mut self, number: usize, fault: &Fault, history: &History) {
         let targets = match fault {
             Fault::Kill(target)
             | Fault::Freeze(target)
@@ -119,9 +119,9 @@ impl Site {
         };
         for &id in &targets {
             match fault {
-                Fault::Kill(_) => self.kill(id, book),
+                Fault::Kill(_) => self.kill(id, history),
                 Fault::Freeze(_) => self.freeze(id),
-                Fault::Restart(_) => self.restart(id, book).await,
+                Fault::Restart(_) => self.restart(id, history).await,
                 Fault::FullDisk(_) => self.fill(id).await,
                 Fault::ClockOff(_, ms) => self.network.node(id).shift_clock(*ms),
                 Fault::Links(_) => {}
@@ -151,14 +151,14 @@ impl Site {
     }
 
     /// Restarts the nodes that exited, and asserts that each of them had a full disk.
-    pub fn revive(&mut self, book: &Book) {
+    pub fn restart_exited(&mut self, history: &History) {
         for id in NODES {
             if self.network.runs(id) {
                 continue;
             }
             assert!(self.filled.contains(&id), "node {id} ended by itself");
-            say(format_args!("node {id} ended on its full disk, and starts again"));
-            book.restarted(id);
+            print_progress(format_args!("node {id} ended on its full disk, and starts again"));
+            history.restarted(id);
             self.network.kill(id);
             self.network.boot(id);
         }
@@ -175,8 +175,8 @@ impl Site {
     async fn leader(&self) -> Option<u64> {
         for id in self.network.running() {
             let client = self.network.client(id);
-            let told = timeout(TELLS_WITHIN, client.status()).await;
-            if let Ok(Ok(status)) = told
+            let response = timeout(STATUS_TIMEOUT, client.status()).await;
+            if let Ok(Ok(status)) = response
                 && status.leader.is_some()
             {
                 return status.leader;
@@ -185,8 +185,8 @@ impl Site {
         None
     }
 
-    fn kill(&mut self, id: u64, book: &Book) {
-        book.restarted(id);
+    fn kill(&mut self, id: u64, history: &History) {
+        history.restarted(id);
         self.network.kill(id);
         self.frozen.remove(&id);
         self.down.insert(id);
@@ -210,7 +210,7 @@ impl Site {
         }
     }
 
-    async fn restart(&mut self, id: u64, book: &Book) {
+    async fn restart(&mut self, id: u64, history: &History) {
         if self.frozen.contains(&id) || !self.network.runs(id) {
             return;
         }
@@ -218,7 +218,7 @@ impl Site {
         if self.network.client(id).readiness().await.is_err() {
             return;
         }
-        book.restarted(id);
+        history.restarted(id);
         self.network.terminate(id);
         let status = self.network.ended(id).await;
         let excused = self.filled.contains(&id);
@@ -257,13 +257,13 @@ impl Site {
             let _ = fs::remove_file(data.join(FILLER));
             let kept = data.with_extension("kept");
             if !copy(data, &kept) {
-                say(format_args!("{} could not be kept", data.display()));
+                print_progress(format_args!("{} could not be kept", data.display()));
             }
         }
     }
 }
 
-impl Drop for Site {
+impl Drop for Testbed {
     fn drop(&mut self) {
         for id in NODES {
             self.network.kill(id);

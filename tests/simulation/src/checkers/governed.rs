@@ -24,24 +24,24 @@ use precinto_protocol::{
 };
 use precinto_storage::{Ledger, RaftLog};
 
-use super::{Watch, covers, restart, seen};
-use crate::{history::History, stage::Step};
+use super::{Checkers, covers, observed_block, restart};
+use crate::{environment::Step, history::History};
 
 /// The newest registry that any node executed.
-pub(crate) struct Newest {
+pub(crate) struct RegistryState {
     /// Its configuration.
     pub configuration: Configuration,
     /// Its open and accepted proposals.
     pub pending: Vec<Proposal>,
 }
 
-impl Newest {
-    fn read(ledger: &Ledger) -> Step<Newest> {
+impl RegistryState {
+    fn read(ledger: &Ledger) -> Step<RegistryState> {
         let state = StatePort(ledger.view());
         let registry = Registry::new(&state);
         let configuration = registry.configuration()?;
         let pending = registry.pending_proposals()?;
-        Ok(Newest { configuration, pending })
+        Ok(RegistryState { configuration, pending })
     }
 }
 
@@ -59,7 +59,7 @@ impl Executed {
     }
 }
 
-impl Watch {
+impl Checkers {
     /// Checks a block that no node executed before. `ledger` ends with the block.
     pub(super) fn new_block(
         &mut self,
@@ -69,7 +69,7 @@ impl Watch {
     ) -> Step {
         // If a damaged disk ends the process here, the next node to execute the block reports it
         // instead.
-        let newest = self.governed.then(|| Newest::read(ledger)).transpose()?;
+        let newest = self.governed.then(|| RegistryState::read(ledger)).transpose()?;
         let block = Block::decode(&entry.block).expect("it was decoded before it was executed");
         let outcomes = effects.outcomes.iter().map(|(id, it)| (*id, it.outcome.clone())).collect();
         let mut executed = Executed { block, outcomes, enacted: Vec::new() };
@@ -148,7 +148,7 @@ impl Watch {
         Ok(())
     }
 
-    /// Starts the next epoch, after [`Watch::end_epoch`]. The model continues from the cut, so
+    /// Starts the next epoch, after [`Checkers::end_epoch`]. The model continues from the cut, so
     /// every later comparison with it shows that the transactions before the cut are kept.
     /// `survivors` is their storage after the recovery.
     ///
@@ -165,7 +165,7 @@ impl Watch {
         self.model.recover(recovery);
         let (_, ledger) = survivors.values().next().expect("a recovery has a survivor");
         let head = ledger.head().expect("a survivor has a ledger").block;
-        self.registry = Newest::read(ledger)?;
+        self.registry = RegistryState::read(ledger)?;
         let Configuration { nodes, membership, .. } = self.registry.configuration.clone();
         self.model.ballots().expect("the recovery", &self.registry.configuration)?;
         self.nodes = (head.height, nodes);
@@ -183,7 +183,7 @@ impl Watch {
         self.count("elections", self.raft.elections());
         self.raft = RaftChecker::recovered(SnapshotMark { index, term }, groups, found);
         self.logs.clear();
-        self.ledger.recovered(&seen(&head))?;
+        self.ledger.recovered(&observed_block(&head))?;
         self.checkpoint.cut(head.log_size - 1, &recovery.survivors);
         self.exchange.cut(head.height - 1);
         survivors.iter().try_for_each(|(node, (_, ledger))| self.compare(*node, &ledger.view()))
