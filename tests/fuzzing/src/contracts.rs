@@ -18,12 +18,12 @@ use precinto_contract::{
 use precinto_contract_testing::Built;
 use precinto_protocol::{call::Signer, identity::Role, outcome::code};
 
-use crate::take::Take;
+use crate::choices::Choices;
 
 pub(crate) use self::{aeo::aeo, governance::governance, probe::probe, records::records};
 
 /// Maximum number of calls and queries in one run.
-const MOST_STEPS: usize = 16;
+const MAX_STEPS: usize = 16;
 
 /// The calling members. They are few, so that their calls interact.
 const MEMBERS: [&str; 3] = ["br-rfb", "pe-sunat", "uy-dna"];
@@ -54,20 +54,20 @@ fn compare<C: Contract + 'static>(
     name: &'static str,
     bytes: &[u8],
     begin: impl Fn(&mut MockLedger),
-    step: impl Fn(&mut Take<'_>, &MockLedger) -> Step,
+    step: impl Fn(&mut Choices<'_>, &MockLedger) -> Step,
 ) {
-    let mut take = Take::new(bytes);
+    let mut choices = Choices::new(bytes);
     let mut native = MockLedger::native::<C>();
     let mut wasm = MockLedger::new(Built(name));
     [&mut native, &mut wasm].into_iter().for_each(begin);
-    for _ in 0..MOST_STEPS {
-        if take.is_empty() {
+    for _ in 0..MAX_STEPS {
+        if choices.is_empty() {
             return;
         }
-        let signers = signers(&mut take);
-        let Step { method, args, query } = step(&mut take, &native);
+        let signers = signers(&mut choices);
+        let Step { method, args, query } = step(&mut choices, &native);
         // Sometimes pass arbitrary bytes as the arguments.
-        let args = if take.below(16) == 15 { take.bytes(64) } else { args };
+        let args = if choices.below(16) == 15 { choices.bytes(64) } else { args };
         let run = |ledger: &mut MockLedger| match query {
             true => ledger.query(method, &Raw(&args)),
             false => ledger.call(&signers, method, &Raw(&args)),
@@ -85,12 +85,12 @@ fn compare<C: Contract + 'static>(
 }
 
 /// One or two persons or nodes of a few members.
-fn signers(take: &mut Take<'_>) -> Vec<Signer> {
+fn signers(choices: &mut Choices<'_>) -> Vec<Signer> {
     let roles = [Role::Officer, Role::Supervisor, Role::Admin, Role::Node];
-    let mut signers = vec![signer(take.one(&MEMBERS), &[take.one(&roles)])];
-    if take.below(4) == 3 {
-        let second = signer(take.one(&MEMBERS), &[take.one(&roles)]);
-        signers.push(Signer { pseudonym: Some([take.below(2) as u8; 16]), ..second });
+    let mut signers = vec![signer(choices.one(&MEMBERS), &[choices.one(&roles)])];
+    if choices.below(4) == 3 {
+        let second = signer(choices.one(&MEMBERS), &[choices.one(&roles)]);
+        signers.push(Signer { pseudonym: Some([choices.below(2) as u8; 16]), ..second });
     }
     signers
 }

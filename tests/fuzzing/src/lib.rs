@@ -12,6 +12,7 @@
 //! Clocks, randomness or the network: the same input must always cause the same behaviour.
 
 mod bundles;
+mod choices;
 mod config;
 mod contracts;
 mod files;
@@ -21,7 +22,6 @@ mod peers;
 mod policy;
 mod proofs;
 mod snapshot;
-mod take;
 
 /// A fuzz target.
 pub type Target = fn(&[u8]);

@@ -8,11 +8,11 @@ use precinto_protocol::{
     policy::Policy,
 };
 
-use crate::take::Take;
+use crate::choices::Choices;
 
 /// Maximum number of signers and of candidates. It is small, because every subset of the candidates
 /// is tried.
-const MOST: usize = 5;
+const MAX_SIGNERS: usize = 5;
 
 /// Tokens of the policy language, which make valid policies likely.
 const WORDS: &[&str] = &[
@@ -35,15 +35,15 @@ const WORDS: &[&str] = &[
 
 /// Parses raw text or a sequence of tokens, and evaluates a valid policy on random signers.
 pub(crate) fn policy(bytes: &[u8]) {
-    let mut take = Take::new(bytes);
-    let made = take.any::<bool>();
+    let mut choices = Choices::new(bytes);
+    let made = choices.any::<bool>();
     // The author signs in any case.
-    let signers = people(1, &mut take);
-    let candidates = people(0, &mut take);
+    let signers = people(1, &mut choices);
+    let candidates = people(0, &mut choices);
     let text = if made {
-        take.list(24, |take| take.one(WORDS)).join(" ").replace(" .", ".")
+        choices.list(24, |choices| choices.one(WORDS)).join(" ").replace(" .", ".")
     } else {
-        String::from_utf8_lossy(take.rest()).into_owned()
+        String::from_utf8_lossy(choices.rest()).into_owned()
     };
     let Ok(policy) = text.parse::<Policy>() else { return };
     assert_eq!(policy.to_string().parse::<Policy>().as_ref(), Ok(&policy), "{text:?}");
@@ -51,10 +51,10 @@ pub(crate) fn policy(bytes: &[u8]) {
 }
 
 /// Returns at least `least` signers with distinct keys.
-fn people(least: usize, take: &mut Take<'_>) -> Vec<Signer> {
+fn people(least: usize, choices: &mut Choices<'_>) -> Vec<Signer> {
     let mut people: Vec<Signer> = Vec::new();
-    for _ in 0..least + take.below(MOST) {
-        let one = signer(take);
+    for _ in 0..least + choices.below(MAX_SIGNERS) {
+        let one = signer(choices);
         if people.iter().all(|other| other.key_id != one.key_id) {
             people.push(one);
         }
@@ -63,10 +63,11 @@ fn people(least: usize, take: &mut Take<'_>) -> Vec<Signer> {
 }
 
 /// Returns a signer. Members, roles and keys come from small sets, so that they often repeat.
-fn signer(take: &mut Take<'_>) -> Signer {
-    let member = take.one(&["uy", "pe", "cl"]);
-    let roles = take.list(2, |take| take.one(&[Role::Node, Role::Officer, Role::Supervisor]));
-    let key_id = KeyId(Hash([take.any::<u8>() % 8; 32]));
+fn signer(choices: &mut Choices<'_>) -> Signer {
+    let member = choices.one(&["uy", "pe", "cl"]);
+    let roles =
+        choices.list(2, |choices| choices.one(&[Role::Node, Role::Officer, Role::Supervisor]));
+    let key_id = KeyId(Hash([choices.any::<u8>() % 8; 32]));
     Signer { key_id, member: member.into(), roles, pseudonym: None }
 }
 

@@ -12,13 +12,13 @@ use precinto_protocol::{
     state::{Entry, PrefixProof, StateKey, StateProof, Trie},
 };
 
-use crate::take::Take;
+use crate::choices::Choices;
 
 /// Maximum number of leaves, enough for every shape of path.
-const MOST_LEAVES: usize = 40;
+const MAX_LEAVES: usize = 40;
 
 /// Maximum number of keys in a state.
-const MOST_KEYS: usize = 24;
+const MAX_KEYS: usize = 24;
 
 /// A log of distinct leaves with all its complete nodes.
 struct Log {
@@ -50,23 +50,23 @@ impl Log {
 /// Checks inclusion and consistency proofs. A real proof verifies, an altered proof fails, and
 /// arbitrary input never panics.
 pub(crate) fn log_proof(bytes: &[u8]) {
-    let mut take = Take::new(bytes);
-    let log = Log::new(1 + take.below(MOST_LEAVES));
-    inclusion(&log, &mut take);
-    consistency(&log, &mut take);
-    let index = take.any();
-    let size = take.any();
-    let leaf = take.any();
-    let root = take.any();
-    let path: Vec<Hash> = take.list(70, |take| Hash(take.any()));
+    let mut choices = Choices::new(bytes);
+    let log = Log::new(1 + choices.below(MAX_LEAVES));
+    inclusion(&log, &mut choices);
+    consistency(&log, &mut choices);
+    let index = choices.any();
+    let size = choices.any();
+    let leaf = choices.any();
+    let root = choices.any();
+    let path: Vec<Hash> = choices.list(70, |choices| Hash(choices.any()));
     let _ = verify_inclusion(&Hash(leaf), index, size, &path, &Hash(root));
     let _ = roots_from_consistency(index, size, &path);
     let _ = verify_consistency(index, &Hash(leaf), size, &Hash(root), &path);
 }
 
-fn inclusion(log: &Log, take: &mut Take<'_>) {
+fn inclusion(log: &Log, choices: &mut Choices<'_>) {
     let size = log.leaves.len();
-    let index = take.below(size);
+    let index = choices.below(size);
     let leaf = &log.leaves[index];
     let root = &log.roots[size];
     let index = index as u64;
@@ -74,17 +74,17 @@ fn inclusion(log: &Log, take: &mut Take<'_>) {
     let node = |level, index| log.node(level, index);
     let proof = inclusion_proof(index, size, node).expect("every node is there");
     assert_eq!(verify_inclusion(leaf, index, size, &proof, root), Ok(()));
-    let claimed = take.below(log.leaves.len()) as u64;
-    let other = changed(&proof, take);
+    let claimed = choices.below(log.leaves.len()) as u64;
+    let other = changed(&proof, choices);
     if (claimed, &other) != (index, &proof) {
         let verified = verify_inclusion(leaf, claimed, size, &other, root);
         assert!(verified.is_err(), "leaf {index} of {size} proven as {claimed} by {other:?}");
     }
 }
 
-fn consistency(log: &Log, take: &mut Take<'_>) {
+fn consistency(log: &Log, choices: &mut Choices<'_>) {
     let new = log.leaves.len();
-    let old = take.below(new + 1);
+    let old = choices.below(new + 1);
     let old_root = &log.roots[old];
     let new_root = &log.roots[new];
     let node = |level, index| log.node(level, index);
@@ -93,26 +93,26 @@ fn consistency(log: &Log, take: &mut Take<'_>) {
         verify_consistency(old as u64, old_root, new as u64, new_root, proof)
     };
     assert_eq!(verify(old_root, &proof), Ok(()));
-    let other = changed(&proof, take);
+    let other = changed(&proof, choices);
     if other != proof {
         assert!(verify(old_root, &other).is_err(), "{old} to {new} by {other:?}");
     }
-    let another_root = log.roots[take.below(new + 1)];
+    let another_root = log.roots[choices.below(new + 1)];
     if another_root != *old_root {
         assert!(verify(&another_root, &proof).is_err(), "{old} to {new} from another root");
     }
 }
 
 /// Returns the proof with zero to three random changes.
-fn changed(proof: &[Hash], take: &mut Take<'_>) -> Vec<Hash> {
+fn changed(proof: &[Hash], choices: &mut Choices<'_>) -> Vec<Hash> {
     let mut changed = proof.to_vec();
-    for _ in 0..take.below(4) {
-        let at = take.below(changed.len() + 1);
-        match take.below(4) {
-            0 => changed.insert(at, Hash(take.any())),
+    for _ in 0..choices.below(4) {
+        let at = choices.below(changed.len() + 1);
+        match choices.below(4) {
+            0 => changed.insert(at, Hash(choices.any())),
             _ if at == changed.len() => {}
             1 => drop(changed.remove(at)),
-            2 => changed[at].0[take.below(32)] ^= take.any::<u8>(),
+            2 => changed[at].0[choices.below(32)] ^= choices.any::<u8>(),
             _ => changed.swap(0, at),
         }
     }
@@ -121,12 +121,12 @@ fn changed(proof: &[Hash], take: &mut Take<'_>) -> Vec<Hash> {
 
 /// Checks that every state proof that verifies against the root agrees with the state.
 pub(crate) fn state_proof(bytes: &[u8]) {
-    let mut take = Take::new(bytes);
+    let mut choices = Choices::new(bytes);
     let state: BTreeMap<StateKey, Entry> =
-        take.list(MOST_KEYS, |take| (key(take), entry(take))).into_iter().collect();
+        choices.list(MAX_KEYS, |choices| (key(choices), entry(choices))).into_iter().collect();
     let trie = Trie::from_sorted(state.iter().map(|(key, entry)| (key, *entry)));
     let trie = trie.expect("a map is sorted");
-    let asked = key(&mut take);
+    let asked = key(&mut choices);
     let under: Vec<&StateKey> = state.keys().filter(|key| asked.is_prefix_of(key)).collect();
     let root = trie.root();
 
@@ -136,7 +136,7 @@ pub(crate) fn state_proof(bytes: &[u8]) {
     let listing = trie.prove_prefix(&asked);
     assert_eq!(listed(&listing, &root, &asked).as_ref(), Some(&under));
 
-    let forged = forged(&cbor::encode(&proof), &mut take);
+    let forged = forged(&cbor::encode(&proof), &mut choices);
     if let Ok(forged) = cbor::decode::<StateProof>(&forged) {
         if let Ok(found) = forged.verify_key(&root, &asked) {
             assert_eq!(found, state.get(&asked).copied(), "{forged:?}");
@@ -146,7 +146,8 @@ pub(crate) fn state_proof(bytes: &[u8]) {
         }
     }
     let listing = cbor::encode(&listing);
-    let forged = if take.any() { self::forged(&listing, &mut take) } else { take.rest().to_vec() };
+    let forged =
+        if choices.any() { self::forged(&listing, &mut choices) } else { choices.rest().to_vec() };
     if let Ok(forged) = cbor::decode::<PrefixProof>(&forged)
         && let Some(found) = listed(&forged, &root, &asked)
     {
@@ -160,29 +161,29 @@ fn listed<'p>(proof: &'p PrefixProof, root: &Hash, prefix: &StateKey) -> Option<
 }
 
 /// Few contracts and components, so that keys share prefixes.
-fn key(take: &mut Take<'_>) -> StateKey {
-    let contract = take.one(&[1, 2, 256, u32::MAX]);
+fn key(choices: &mut Choices<'_>) -> StateKey {
+    let contract = choices.one(&[1, 2, 256, u32::MAX]);
     let components =
-        take.list(3, |take| take.one(&[&b""[..], b"a", b"ab", b"b", b"\0", b"\0\xff"]));
+        choices.list(3, |choices| choices.one(&[&b""[..], b"a", b"ab", b"b", b"\0", b"\0\xff"]));
     components.into_iter().fold(StateKey::new(contract), |key, component| {
         key.component(component).expect("few and short")
     })
 }
 
-fn entry(take: &mut Take<'_>) -> Entry {
-    Entry::plain(&[take.any()])
+fn entry(choices: &mut Choices<'_>) -> Entry {
+    Entry::plain(&[choices.any()])
 }
 
 /// Bytes after at most four changes.
-fn forged(bytes: &[u8], take: &mut Take<'_>) -> Vec<u8> {
+fn forged(bytes: &[u8], choices: &mut Choices<'_>) -> Vec<u8> {
     let mut forged = bytes.to_vec();
-    for _ in 0..take.below(5) {
-        let at = take.below(forged.len() + 1);
-        match take.below(3) {
-            0 => forged.insert(at, take.any()),
+    for _ in 0..choices.below(5) {
+        let at = choices.below(forged.len() + 1);
+        match choices.below(3) {
+            0 => forged.insert(at, choices.any()),
             _ if at == forged.len() => {}
             1 => drop(forged.remove(at)),
-            _ => forged[at] = take.any(),
+            _ => forged[at] = choices.any(),
         }
     }
     forged

@@ -13,10 +13,10 @@ use precinto_storage::{
     snapshot::{Manifest, SnapshotLoader, build},
 };
 
-use crate::take::Take;
+use crate::choices::Choices;
 
 /// Maximum number of items in a snapshot.
-const MOST_ITEMS: usize = 12;
+const MAX_ITEMS: usize = 12;
 
 /// Items per chunk. The number is small, so that a snapshot has several chunks.
 const CHUNK_ITEMS: usize = 4;
@@ -34,8 +34,8 @@ pub(crate) fn snapshot(bytes: &[u8]) {
         assert_eq!(manifest.encode(), bytes);
         drop(load(manifest, &[]));
     }
-    let mut take = Take::new(bytes);
-    let chunks = chunks(&mut take);
+    let mut choices = Choices::new(bytes);
+    let chunks = chunks(&mut choices);
     let manifest = manifest(&chunks);
     let Ok(disk) = load(manifest.clone(), &chunks) else { return };
     let ledger = Ledger::open_in_memory(&disk, &IDENTITY).expect("a finished ledger opens");
@@ -95,38 +95,38 @@ fn check(view: &LedgerView) -> Result<(), StorageError> {
 }
 
 /// Generates chunks with sorted items, unsorted items or arbitrary bytes.
-fn chunks(take: &mut Take<'_>) -> Vec<Vec<u8>> {
-    let mut items = take.list(MOST_ITEMS, item);
-    if take.below(4) != 3 {
+fn chunks(choices: &mut Choices<'_>) -> Vec<Vec<u8>> {
+    let mut items = choices.list(MAX_ITEMS, item);
+    if choices.below(4) != 3 {
         items.sort();
         items.dedup_by(|(kind, key, _), (before, former, _)| (kind, key) == (before, former));
     }
     let mut chunks: Vec<Vec<u8>> =
         items.chunks(CHUNK_ITEMS).map(|items| cbor::encode(&items.to_vec())).collect();
-    if take.below(8) == 7 {
-        chunks.push(take.bytes(64));
+    if choices.below(8) == 7 {
+        chunks.push(choices.bytes(64));
     }
     chunks
 }
 
-fn item(take: &mut Take<'_>) -> Item {
+fn item(choices: &mut Choices<'_>) -> Item {
     let key =
-        StateKey::new(2).component(&[take.below(4) as u8]).expect("short").as_bytes().to_vec();
-    let (kind, key, value) = match take.below(4) {
-        0 => (0, key, take.bytes(8)),
+        StateKey::new(2).component(&[choices.below(4) as u8]).expect("short").as_bytes().to_vec();
+    let (kind, key, value) = match choices.below(4) {
+        0 => (0, key, choices.bytes(8)),
         1 => {
             let mut log = Frontier::new();
-            let count = take.below(4);
-            (0..count).for_each(|_| log.append(Hash(take.any())));
+            let count = choices.below(4);
+            (0..count).for_each(|_| log.append(Hash(choices.any())));
             let head = RecordLogHead { count: count as u64, commitment: cbor::encode(&log) };
             (1, key, cbor::encode(&head))
         }
         2 => {
-            let index = take.below(4) as u64;
+            let index = choices.below(4) as u64;
             let key = [&[key.len() as u8][..], &key, &index.to_be_bytes()].concat();
-            (2, key, take.bytes(8))
+            (2, key, choices.bytes(8))
         }
-        _ => (take.below(4) as u8, take.bytes(12), take.bytes(12)),
+        _ => (choices.below(4) as u8, choices.bytes(12), choices.bytes(12)),
     };
     (kind, key.into(), value.into())
 }

@@ -11,7 +11,7 @@ use std::{
 use precinto_fuzzing::{TARGETS, run};
 
 /// Maximum total size of the corpus, which keeps the repository small and the tests fast.
-const MOST_BYTES: u64 = 1024 * 1024;
+const MAX_BYTES: u64 = 1024 * 1024;
 
 fn fuzz() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz")
@@ -89,5 +89,5 @@ fn the_corpus_is_small() {
     let folders = fs::read_dir(fuzz().join("corpus")).unwrap();
     let files = folders.flat_map(|folder| fs::read_dir(folder.unwrap().path()).unwrap());
     let bytes: u64 = files.map(|file| file.unwrap().metadata().unwrap().len()).sum();
-    assert!(bytes <= MOST_BYTES, "{bytes} bytes");
+    assert!(bytes <= MAX_BYTES, "{bytes} bytes");
 }

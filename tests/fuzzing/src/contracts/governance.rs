@@ -20,7 +20,7 @@ use precinto_protocol::{
 };
 
 use super::{MEMBERS, Step, compare};
-use crate::take::Take;
+use crate::choices::Choices;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -99,89 +99,90 @@ fn secret(number: usize) -> SigningKey {
     SigningKey::from_seed(&[number as u8 + 1; 32])
 }
 
-fn any_key(take: &mut Take<'_>) -> SigningKey {
-    secret(take.below(KEYS))
+fn any_key(choices: &mut Choices<'_>) -> SigningKey {
+    secret(choices.below(KEYS))
 }
 
 /// Returns a time at or around ledger time.
-fn time(take: &mut Take<'_>, now_ms: u64) -> u64 {
-    match take.below(6) {
+fn time(choices: &mut Choices<'_>, now_ms: u64) -> u64 {
+    match choices.below(6) {
         0 => now_ms,
         1 => now_ms - 1,
         2 => now_ms + DAY_MS,
         3 => now_ms + 50 * DAY_MS,
         4 => now_ms + 10_000 * DAY_MS,
-        _ => take.any(),
+        _ => choices.any(),
     }
 }
 
-fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
+fn step(choices: &mut Choices<'_>, ledger: &MockLedger) -> Step {
     let now_ms = ledger.time_ms;
     let channel = ledger.channel();
-    let member = take.one(&MEMBERS);
+    let member = choices.one(&MEMBERS);
     let possession = |key: &SigningKey| {
         let message = key_possession(&channel, member, &key.public().to_bytes());
         key.sign(message.as_bytes())
     };
     let call = |method, args| Step { method, args, query: false };
     let query = |method, args| Step { method, args, query: true };
-    match take.below(16) {
+    match choices.below(16) {
         0 | 1 => {
-            let key = any_key(take);
+            let key = any_key(choices);
             call(
                 "enrol",
                 cbor::encode(&Enrol {
                     public_key: key.public().to_bytes(),
                     possession: possession(&key),
-                    roles: take.list(3, |take| take.one(&Role::ALL)),
-                    valid_from_ms: time(take, now_ms),
-                    valid_until_ms: time(take, now_ms),
+                    roles: choices.list(3, |choices| choices.one(&Role::ALL)),
+                    valid_from_ms: time(choices, now_ms),
+                    valid_until_ms: time(choices, now_ms),
                 }),
             )
         }
         2 => {
-            let key = any_key(take);
+            let key = any_key(choices);
             call(
                 "rotate",
                 cbor::encode(&Rotate {
-                    old: any_key(take).key_id(),
+                    old: any_key(choices).key_id(),
                     public_key: key.public().to_bytes(),
                     possession: possession(&key),
-                    old_until_ms: time(take, now_ms),
-                    valid_until_ms: time(take, now_ms),
+                    old_until_ms: time(choices, now_ms),
+                    valid_until_ms: time(choices, now_ms),
                 }),
             )
         }
         3 => {
-            let reason = take.one(&["", "lost", "x"]).repeat(1 + take.below(300));
-            call("revoke", cbor::encode(&Revoke { key_id: any_key(take).key_id(), reason }))
+            let reason = choices.one(&["", "lost", "x"]).repeat(1 + choices.below(300));
+            call("revoke", cbor::encode(&Revoke { key_id: any_key(choices).key_id(), reason }))
         }
-        4 => call("replace-node", cbor::encode(&replacement(take, now_ms, &channel))),
-        5 => call("promote-node", cbor::encode(&PromoteNode { node: take.below(6) as u64 })),
-        6 => query(take.one(&["members", "contracts", "parameters"]), cbor::encode(&())),
+        4 => call("replace-node", cbor::encode(&replacement(choices, now_ms, &channel))),
+        5 => call("promote-node", cbor::encode(&PromoteNode { node: choices.below(6) as u64 })),
+        6 => query(choices.one(&["members", "contracts", "parameters"]), cbor::encode(&())),
         7 => query("nodes", cbor::encode(&())),
         10 => {
             let terms = Propose {
-                actions: take.list(3, action),
+                actions: choices.list(3, action),
                 reason: "fuzzed".into(),
-                expires_ms: time(take, now_ms),
-                not_before_ms: take.one(&[0, now_ms + 5_000]),
+                expires_ms: time(choices, now_ms),
+                not_before_ms: choices.one(&[0, now_ms + 5_000]),
                 not_before_height: 0,
             };
             call("propose", cbor::encode(&terms))
         }
         11..=13 => {
-            let ballot = Vote { proposal: take.below(4) as u64, approve: take.below(4) > 0 };
+            let ballot = Vote { proposal: choices.below(4) as u64, approve: choices.below(4) > 0 };
             call("vote", cbor::encode(&ballot))
         }
-        14 => call(take.one(&["advance", "withdraw"]), cbor::encode(&(take.below(4) as u64))),
+        14 => call(choices.one(&["advance", "withdraw"]), cbor::encode(&(choices.below(4) as u64))),
         15 => {
-            let addresses = take.list(3, |take| take.one(&["a.example:1", "0.0.0.0:1"]).into());
-            call("move-node", cbor::encode(&MoveNode { node: take.below(6) as u64, addresses }))
+            let addresses =
+                choices.list(3, |choices| choices.one(&["a.example:1", "0.0.0.0:1"]).into());
+            call("move-node", cbor::encode(&MoveNode { node: choices.below(6) as u64, addresses }))
         }
         _ => {
-            let after = take.option(|take| any_key(take).key_id());
-            let limit = take.one(&[0, 1, 2, 100, u32::MAX]);
+            let after = choices.option(|choices| any_key(choices).key_id());
+            let limit = choices.one(&[0, 1, 2, 100, u32::MAX]);
             query(
                 "identities",
                 cbor::encode(&IdentitiesQuery { member: member.into(), after, limit }),
@@ -190,31 +191,31 @@ fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
     }
 }
 
-fn action(take: &mut Take<'_>) -> Action {
-    let node = take.below(6) as u64;
-    match take.below(5) {
-        0 => Action::RemoveMember(take.one(&MEMBERS).into()),
+fn action(choices: &mut Choices<'_>) -> Action {
+    let node = choices.below(6) as u64;
+    match choices.below(5) {
+        0 => Action::RemoveMember(choices.one(&MEMBERS).into()),
         1 => Action::RetireNode(node),
-        2 => Action::SetRole { node, role: take.one(&[NodeRole::Voter, NodeRole::Learner]) },
-        3 => Action::ActivateProtocol(take.below(4) as u32),
+        2 => Action::SetRole { node, role: choices.one(&[NodeRole::Voter, NodeRole::Learner]) },
+        3 => Action::ActivateProtocol(choices.below(4) as u32),
         _ => Action::SetParameter(Parameter {
-            name: take.one(&[parameter::ATTEST_MEMBERS, "quorum-nodes", ""]).into(),
-            value: take.one(&[0, 1, 3, 51, 100, u64::MAX]),
+            name: choices.one(&[parameter::ATTEST_MEMBERS, "quorum-nodes", ""]).into(),
+            value: choices.one(&[0, 1, 3, 51, 100, u64::MAX]),
         }),
     }
 }
 
-fn replacement(take: &mut Take<'_>, now_ms: u64, channel: &Hash) -> ReplaceNode {
-    let keys = [any_key(take), any_key(take), any_key(take)];
+fn replacement(choices: &mut Choices<'_>, now_ms: u64, channel: &Hash) -> ReplaceNode {
+    let keys = [any_key(choices), any_key(choices), any_key(choices)];
     let [identity, network, attestation] = keys.each_ref().map(|key| key.public().to_bytes());
     let successor = Successor {
-        id: take.below(6) as u64,
-        replaces: take.below(6) as u64,
+        id: choices.below(6) as u64,
+        replaces: choices.below(6) as u64,
         identity_key: identity,
         network_key: network,
         attestation_key: attestation,
-        addresses: take.list(3, |take| take.one(&["127.0.0.1:1", "", "a b"]).into()),
-        storage_id: [take.below(4) as u8; 16],
+        addresses: choices.list(3, |choices| choices.one(&["127.0.0.1:1", "", "a b"]).into()),
+        storage_id: [choices.below(4) as u8; 16],
     };
     let message = successor.possession(channel);
     let [identity, network, attestation] = keys.map(|key| key.sign(message.as_bytes()));
@@ -223,6 +224,6 @@ fn replacement(take: &mut Take<'_>, now_ms: u64, channel: &Hash) -> ReplaceNode 
         identity_possession: identity,
         network_possession: network,
         attestation_possession: attestation,
-        valid_until_ms: time(take, now_ms),
+        valid_until_ms: time(choices, now_ms),
     }
 }

@@ -18,16 +18,16 @@ use raft::eraftpb::{
     ConfState, Entry, EntryType, Message, MessageType, Snapshot, SnapshotMetadata,
 };
 
-use crate::take::Take;
+use crate::choices::Choices;
 
 /// Maximum number of steps in one run.
-const MOST_STEPS: usize = 60;
+const MAX_STEPS: usize = 60;
 
 const START_MS: u64 = 1_000_000;
 const ORIGIN: Origin = Origin { channel: Hash([7; 32]), epoch: 0 };
 
 /// Node 1 of the voters 1, 2, 3 and the learner 4.
-struct World {
+struct Harness {
     replica: Replica<LogPort>,
     log: RaftLog,
     applied: Applied,
@@ -36,19 +36,19 @@ struct World {
 
 /// Feeds ticks, reads, transactions and plausible Byzantine messages to a replica, in any order.
 pub(crate) fn raft_message(bytes: &[u8]) {
-    let mut take = Take::new(bytes);
-    let mut world = World::new();
-    for _ in 0..MOST_STEPS {
-        if take.is_empty() {
+    let mut choices = Choices::new(bytes);
+    let mut harness = Harness::new();
+    for _ in 0..MAX_STEPS {
+        if choices.is_empty() {
             return;
         }
-        let input = world.input(&mut take);
-        world.feed(input);
+        let input = harness.input(&mut choices);
+        harness.feed(input);
     }
 }
 
-impl World {
-    fn new() -> World {
+impl Harness {
+    fn new() -> Harness {
         let roles = [NodeRole::Voter, NodeRole::Voter, NodeRole::Voter, NodeRole::Learner];
         let nodes: Vec<Node> = (1..).zip(roles).map(|(id, role)| node(id, role)).collect();
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: ORIGIN.channel };
@@ -67,21 +67,21 @@ impl World {
         let applied = Applied { index: 0, term: 0, content: Hash::ZERO, time_ms: START_MS };
         let replica =
             Replica::new(config, LogPort(log.clone()), applied).expect("an empty log is whole");
-        World { replica, log, applied, now_ms: START_MS }
+        Harness { replica, log, applied, now_ms: START_MS }
     }
 
-    fn input(&mut self, take: &mut Take<'_>) -> Input {
-        match take.below(8) {
+    fn input(&mut self, choices: &mut Choices<'_>) -> Input {
+        match choices.below(8) {
             0 => {
-                self.now_ms += take.one(&[1, 50, 5_000]);
+                self.now_ms += choices.one(&[1, 50, 5_000]);
                 Input::Tick
             }
-            1 => Input::Submit(take.bytes(40)),
-            2 => Input::Read(take.any()),
+            1 => Input::Submit(choices.bytes(40)),
+            2 => Input::Read(choices.any()),
             3 => Input::Synced(self.applied.index),
-            4 => Input::Message { from: peer(take), bytes: take.bytes(200) },
+            4 => Input::Message { from: peer(choices), bytes: choices.bytes(200) },
             _ => {
-                let message = self.message(take);
+                let message = self.message(choices);
                 Input::Message { from: message.from, bytes: message.encode_to_vec() }
             }
         }
@@ -142,7 +142,7 @@ impl World {
     }
 
     /// Returns a message that fits the replica's state, with changes that the input selects.
-    fn message(&self, take: &mut Take<'_>) -> Message {
+    fn message(&self, choices: &mut Choices<'_>) -> Message {
         let status = self.replica.status();
         let kinds = [
             MessageType::MsgAppend,
@@ -158,57 +158,57 @@ impl World {
             MessageType::MsgReadIndex,
             MessageType::MsgReadIndexResp,
         ];
-        let kind = take.one(&kinds);
-        let term = near(status.term, take);
-        let index = near(status.last_index, take);
+        let kind = choices.one(&kinds);
+        let term = near(status.term, choices);
+        let index = near(status.last_index, choices);
         let mut message = Message {
             msg_type: kind as i32,
-            from: peer(take),
+            from: peer(choices),
             to: 1,
             term,
             index,
-            log_term: self.log.term(index).unwrap_or_else(|_| near(status.term, take)),
-            commit: near(status.commit, take),
-            reject: take.any(),
-            reject_hint: near(status.last_index, take),
+            log_term: self.log.term(index).unwrap_or_else(|_| near(status.term, choices)),
+            commit: near(status.commit, choices),
+            reject: choices.any(),
+            reject_hint: near(status.last_index, choices),
             ..Message::default()
         };
         match kind {
-            MessageType::MsgAppend => message.entries = self.entries(&message, take),
-            MessageType::MsgSnapshot => message.snapshot = Some(snapshot(&message, take)),
+            MessageType::MsgAppend => message.entries = self.entries(&message, choices),
+            MessageType::MsgSnapshot => message.snapshot = Some(snapshot(&message, choices)),
             MessageType::MsgReadIndex => {
                 message.term = 0;
-                message.entries = vec![context(take)];
+                message.entries = vec![context(choices)];
             }
-            MessageType::MsgReadIndexResp => message.entries = vec![context(take)],
+            MessageType::MsgReadIndexResp => message.entries = vec![context(choices)],
             _ => {}
         }
         message
     }
 
-    fn entries(&self, message: &Message, take: &mut Take<'_>) -> Vec<Entry> {
+    fn entries(&self, message: &Message, choices: &mut Choices<'_>) -> Vec<Entry> {
         let mut previous = self.content_at(message.index);
         let mut entries = Vec::new();
-        for number in 0..take.below(4) as u64 {
+        for number in 0..choices.below(4) as u64 {
             // A peer may name any index, including `u64::MAX`.
             let index = message.index.wrapping_add(1 + number);
             let mut entry = Entry { index, term: message.term, ..Entry::default() };
-            match take.below(4) {
+            match choices.below(4) {
                 0 => {}
                 1 => {
-                    let block = self.block(message, index, previous, take);
+                    let block = self.block(message, index, previous, choices);
                     previous = block.header.content;
                     entry.data = block.encode();
                 }
                 2 => {
                     entry.entry_type = EntryType::EntryConfChange as i32;
-                    entry.data = take
+                    entry.data = choices
                         .one(&[&[0x18, 5][..], &[0x10, 1, 0x18, 3], &[0x10, 2, 0x18, 4]])
                         .to_vec();
                 }
                 _ => {
-                    entry.term = near(message.term, take);
-                    entry.data = take.bytes(40);
+                    entry.term = near(message.term, choices);
+                    entry.data = choices.bytes(40);
                 }
             }
             entries.push(entry);
@@ -216,11 +216,17 @@ impl World {
         entries
     }
 
-    fn block(&self, message: &Message, index: u64, previous: Hash, take: &mut Take<'_>) -> Block {
-        let time_ms = near(self.applied.time_ms.wrapping_add(index), take);
-        let items = take.list(3, |take| take.bytes(20));
+    fn block(
+        &self,
+        message: &Message,
+        index: u64,
+        previous: Hash,
+        choices: &mut Choices<'_>,
+    ) -> Block {
+        let time_ms = near(self.applied.time_ms.wrapping_add(index), choices);
+        let items = choices.list(3, |choices| choices.bytes(20));
         let place = BlockPlace { origin: ORIGIN, term: message.term, raft_index: index, previous };
-        let signer = if take.any() { message.from } else { peer(take) };
+        let signer = if choices.any() { message.from } else { peer(choices) };
         Block::sign(&BlockContent::new(time_ms, items), place, &key(signer))
     }
 
@@ -256,35 +262,35 @@ fn key(id: NodeId) -> SigningKey {
 }
 
 /// Returns a voter, the learner, or an unknown peer.
-fn peer(take: &mut Take<'_>) -> NodeId {
-    take.one(&[2, 3, 4, 9])
+fn peer(choices: &mut Choices<'_>) -> NodeId {
+    choices.one(&[2, 3, 4, 9])
 }
 
 /// Returns a value that is usually close to `number`, and sometimes far from it.
-fn near(number: u64, take: &mut Take<'_>) -> u64 {
-    match take.below(8) {
+fn near(number: u64, choices: &mut Choices<'_>) -> u64 {
+    match choices.below(8) {
         0..=3 => number,
         4 => number.saturating_sub(1),
         5 => number.saturating_add(1),
-        6 => number.saturating_add(u64::from(take.any::<u8>())),
-        _ => take.any(),
+        6 => number.saturating_add(u64::from(choices.any::<u8>())),
+        _ => choices.any(),
     }
 }
 
 /// The context of a read round: node, seed and number.
-fn context(take: &mut Take<'_>) -> Entry {
-    let parts = [peer(take), take.below(3) as u64, take.below(3) as u64];
+fn context(choices: &mut Choices<'_>) -> Entry {
+    let parts = [peer(choices), choices.below(3) as u64, choices.below(3) as u64];
     let data = parts.iter().flat_map(|part| part.to_be_bytes()).collect();
     Entry { data, ..Entry::default() }
 }
 
-fn snapshot(message: &Message, take: &mut Take<'_>) -> Snapshot {
+fn snapshot(message: &Message, choices: &mut Choices<'_>) -> Snapshot {
     let voters = vec![1, 2, 3];
-    let conf_state = ConfState { voters, learners: take.list(2, peer), ..ConfState::default() };
+    let conf_state = ConfState { voters, learners: choices.list(2, peer), ..ConfState::default() };
     let metadata = SnapshotMetadata {
         conf_state: Some(conf_state),
-        index: near(message.index.saturating_add(5), take),
-        term: near(message.term, take),
+        index: near(message.index.saturating_add(5), choices),
+        term: near(message.term, choices),
     };
-    Snapshot { data: take.bytes(20), metadata: Some(metadata) }
+    Snapshot { data: choices.bytes(20), metadata: Some(metadata) }
 }

@@ -38,7 +38,7 @@ struct Step {
 
 /// An accepted transition: when it was recorded, when it takes effect, what it changed.
 #[derive(Clone)]
-struct Accepted {
+struct AcceptedTransition {
     recorded_ms: u64,
     effective_ms: u64,
     action: Action,
@@ -46,7 +46,7 @@ struct Accepted {
 }
 
 #[derive(Default)]
-struct Model(BTreeMap<Id, (u8, Vec<Accepted>)>);
+struct Model(BTreeMap<Id, (u8, Vec<AcceptedTransition>)>);
 
 fn first_day() -> precinto_protocol::aeo::Date {
     date("2025-12-01")
@@ -59,9 +59,9 @@ fn terms_until(validity: u32) -> Terms {
 
 /// Returns the transitions that give the terms, or the status, from a time on: day by day, without
 /// repetitions.
-fn course(history: &[Accepted], of_terms: bool, from_ms: u64) -> Vec<Accepted> {
+fn course(history: &[AcceptedTransition], of_terms: bool, from_ms: u64) -> Vec<AcceptedTransition> {
     let on = |day: u64| {
-        let counts = |it: &Accepted| {
+        let counts = |it: &AcceptedTransition| {
             (it.action == Action::Amend) == of_terms && it.effective_ms <= from_ms + day * DAY_MS
         };
         history.iter().rposition(counts).unwrap_or(0)
@@ -77,7 +77,7 @@ impl Model {
         let starts_ms = first_day().start_ms();
         let annul = step.action == Action::Annul;
         let effective_ms = if annul { starts_ms } else { effective_ms };
-        let accepted = |effective_ms| Accepted {
+        let accepted = |effective_ms| AcceptedTransition {
             recorded_ms: now_ms,
             effective_ms,
             action: step.action,
@@ -101,7 +101,8 @@ impl Model {
         if end_ms.is_some_and(|end_ms| end_ms <= now_ms) {
             return Some(code::TERMINAL_STATUS);
         }
-        let changed_terms = |it: &&Accepted| matches!(it.action, Action::Certify | Action::Amend);
+        let changed_terms =
+            |it: &&AcceptedTransition| matches!(it.action, Action::Certify | Action::Amend);
         let terms = history.iter().rev().find(changed_terms)?.terms.clone();
         let expired = terms.valid_until.is_some_and(|last| last.end_ms() <= now_ms);
         let is_allowed = match step.action {
@@ -130,7 +131,7 @@ impl Model {
                 return Some(code::LATER_AMENDMENT);
             }
         } else if step.action != Action::Amend && !ends(step.action) {
-            let suspends = |it: &Accepted| it.action == Action::Suspend;
+            let suspends = |it: &AcceptedTransition| it.action == Action::Suspend;
             let mut course = course(history, false, effective_ms.max(now_ms));
             let end = course.pop_if(|it| ends(it.action));
             course.dedup_by_key(|it| suspends(it));
@@ -158,22 +159,24 @@ impl Model {
             && matches!(status.action, Action::Certify | Action::Reinstate)
             && status.effective_ms < effective_ms
         {
-            again.push(Accepted { action: Action::Reinstate, ..new.clone() });
+            again.push(AcceptedTransition { action: Action::Reinstate, ..new.clone() });
         }
         history.push(new);
-        history.extend(again.into_iter().map(|it| Accepted { recorded_ms: now_ms, ..it }));
+        history
+            .extend(again.into_iter().map(|it| AcceptedTransition { recorded_ms: now_ms, ..it }));
         None
     }
 
     /// Returns an authorization's status and terms at a time.
     fn standing(&self, id: Id, as_of: AsOf) -> Option<(Standing, Terms)> {
-        let known = |it: &&Accepted| it.recorded_ms <= as_of.recorded_ms;
+        let known = |it: &&AcceptedTransition| it.recorded_ms <= as_of.recorded_ms;
         let history = &self.0.get(&id)?.1;
-        let counts = |it: &&Accepted| {
+        let counts = |it: &&AcceptedTransition| {
             known(it) && (it.action == Action::Certify || it.effective_ms <= as_of.effective_ms)
         };
         history.iter().find(known)?;
-        let amends = |it: &&Accepted| matches!(it.action, Action::Certify | Action::Amend);
+        let amends =
+            |it: &&AcceptedTransition| matches!(it.action, Action::Certify | Action::Amend);
         let terms = history.iter().rev().filter(counts).find(amends)?.terms.clone();
         let status = history.iter().rev().filter(counts).find(|it| it.action != Action::Amend)?;
         let ended = terms.valid_until.is_some_and(|last| as_of.effective_ms >= last.end_ms());

@@ -39,12 +39,12 @@ fn steps() -> impl Strategy<Value = Vec<(u8, Step)>> {
 }
 
 /// A title's holders in order, and the reason why it ended, if it has.
-struct Held {
+struct TitleModel {
     holders: Vec<[u8; 32]>,
     ended: Option<&'static str>,
 }
 
-impl Held {
+impl TitleModel {
     fn try_to_give(&mut self, from: u8, to: [u8; 32], number: i32) -> Option<&'static str> {
         if self.ended.is_some() {
             return self.ended;
@@ -61,7 +61,7 @@ impl Held {
 }
 
 fn check_titles(mut ledger: MockLedger, steps: Vec<(u8, Step)>) -> Result<(), TestCaseError> {
-    let mut titles = [1, 2].map(|_| Held { holders: vec![key(1)], ended: None });
+    let mut titles = [1, 2].map(|_| TitleModel { holders: vec![key(1)], ended: None });
     for number in [1, 2] {
         let args = bill(&ledger, file(number), 1);
         ledger.call(&officer(UY), "issue", &args).expect("issued");
@@ -98,7 +98,7 @@ fn check_titles(mut ledger: MockLedger, steps: Vec<(u8, Step)>) -> Result<(), Te
 }
 
 /// Each title has exactly one holder, in its document and in the index by holder.
-fn check_holders(ledger: &MockLedger, titles: &[Held]) -> Result<(), TestCaseError> {
+fn check_holders(ledger: &MockLedger, titles: &[TitleModel]) -> Result<(), TestCaseError> {
     for (number, title) in (1..).zip(titles) {
         let expected = *title.holders.last().expect("always one");
         let recorded = document(ledger, file(number)).title.expect("a title");

@@ -27,7 +27,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 /// A publication, with its index in the history and the times of its recording and withdrawal.
-struct Published {
+struct Publication {
     number: u64,
     file: u8,
     day: Date,
@@ -38,7 +38,7 @@ struct Published {
 #[derive(Default)]
 struct Model {
     entries: u64,
-    published: Vec<Published>,
+    published: Vec<Publication>,
 }
 
 impl Model {
@@ -49,7 +49,7 @@ impl Model {
             return Some(code::ALREADY_PUBLISHED);
         }
         let number = self.entries;
-        self.published.push(Published { number, file, day, at_ms, withdrawn_ms: None });
+        self.published.push(Publication { number, file, day, at_ms, withdrawn_ms: None });
         self.entries += 1;
         None
     }
@@ -68,7 +68,7 @@ impl Model {
 
     /// Returns the number of the version in force.
     fn version_on(&self, day: Date, known_ms: u64) -> Option<u64> {
-        let counts = |it: &&Published| {
+        let counts = |it: &&Publication| {
             it.day <= day
                 && it.at_ms <= known_ms
                 && it.withdrawn_ms.is_none_or(|withdrawn_ms| withdrawn_ms > known_ms)

@@ -4,11 +4,11 @@
 use arbitrary::{Arbitrary, Unstructured};
 
 /// A source of choices.
-pub(crate) struct Take<'b>(Unstructured<'b>);
+pub(crate) struct Choices<'b>(Unstructured<'b>);
 
-impl<'b> Take<'b> {
-    pub(crate) fn new(bytes: &'b [u8]) -> Take<'b> {
-        Take(Unstructured::new(bytes))
+impl<'b> Choices<'b> {
+    pub(crate) fn new(bytes: &'b [u8]) -> Choices<'b> {
+        Choices(Unstructured::new(bytes))
     }
 
     /// Whether nothing is left to choose from.
