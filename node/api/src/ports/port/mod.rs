@@ -1,21 +1,30 @@
 //! `NodePort`: transactions, queries, blocks, events and status. The server implements it in
 //! `node::port`.
 
-use std::{collections::BTreeMap, fmt, str::FromStr, time::Duration};
+mod blocks;
+mod events;
+mod status;
 
-use super::keyed::{KEY_BYTES, KeyedCalls, Nonce};
+use std::time::Duration;
+
 use precinto_protocol::{
     aeo::Scheme,
     block::BlockRange,
     hash::Hash,
-    identity::{KeyId, MemberId, NodeId},
-    leaf::BlockLeaf,
-    outcome::{Event, Outcome, OutcomeRecord, Status},
-    registry::{ContractEntry, Member, Node, NodeRole},
+    identity::MemberId,
+    outcome::{OutcomeRecord, Status},
+    registry::{ContractEntry, Member},
     statement::OnBehalf,
     transaction::{Transaction, TransactionId},
 };
 use tokio::sync::watch;
+
+pub use self::{
+    blocks::{BlockDetail, BlockItem, BlockSummary},
+    events::{Cursor, EventView, ParseCursorError},
+    status::{CheckpointView, CutOff, EvidenceView, Health, NodeStatus, NodeView, RaftRole},
+};
+use super::keyed::{KEY_BYTES, KeyedCalls, Nonce};
 
 /// A boxed future, so that the port is object safe.
 pub type BoxFuture<'a, T> = futures::future::BoxFuture<'a, T>;
@@ -321,284 +330,5 @@ impl TransactionView {
     /// Creates the view of a transaction that has not been executed.
     pub fn unfinished(id: TransactionId, status: Status) -> TransactionView {
         TransactionView { id, status, outcome: None, attested: false, transaction: None }
-    }
-}
-
-/// A block without its items.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BlockSummary {
-    /// The block's log leaf, which execution derived.
-    pub leaf: BlockLeaf,
-    /// Index of its Raft entry.
-    pub raft_index: u64,
-    /// Identity key of the leader that signed it.
-    pub leader: KeyId,
-}
-
-/// A block with its executed items.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BlockDetail {
-    /// The block.
-    pub summary: BlockSummary,
-    /// Executed transactions in order; void and repeated items are left out.
-    pub items: Vec<BlockItem>,
-}
-
-/// An executed transaction of a block.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BlockItem {
-    /// Index of the item in the block.
-    pub index: u32,
-    /// The transaction.
-    pub id: TransactionId,
-    /// Its outcome.
-    pub outcome: Outcome,
-}
-
-/// A node of the channel as this node sees it.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct NodeView {
-    /// Its registry entry.
-    pub node: Node,
-    /// Whether this entry describes the local node.
-    pub this: bool,
-    /// Whether a connection to the node is open; true for the local node.
-    pub connected: bool,
-    /// Whether the local node regards this node as the leader.
-    pub leader: bool,
-    /// Whether it is a Raft voter, according to the entries that this node has executed.
-    pub votes: bool,
-    /// Number of Raft entries that it is behind. Only the leader knows the lag of other nodes.
-    pub lag: Option<u64>,
-    /// Human-readable reason why its last connection was refused.
-    pub refused: Option<String>,
-    /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this
-    /// node does not know.
-    pub history_from: Option<u64>,
-}
-
-/// A node's current role in its Raft group.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum RaftRole {
-    /// Orders blocks.
-    Leader,
-    /// Follows a leader, as voter or learner.
-    Follower,
-    /// Requests votes in an election.
-    Candidate,
-}
-
-/// The current status of this node.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct NodeStatus {
-    /// Display name of the network and channel.
-    pub network: String,
-    /// Genesis hash of the channel.
-    pub channel: Hash,
-    /// Quorum-loss recoveries so far.
-    pub epoch: u32,
-    /// This node's id.
-    pub node: NodeId,
-    /// Its member.
-    pub member: MemberId,
-    /// Voter or learner.
-    pub role: NodeRole,
-    /// Current Raft role.
-    pub raft_role: RaftRole,
-    /// Raft term.
-    pub term: u64,
-    /// The leader, if known.
-    pub leader: Option<NodeId>,
-    /// Raft commit index.
-    pub commit: u64,
-    /// Raft index of the last executed entry.
-    pub applied: u64,
-    /// Height of the last executed block; 0 before the first.
-    pub height: u64,
-    /// Ledger time of that block, Unix time in milliseconds.
-    pub time_ms: u64,
-    /// Leaves in the log.
-    pub log_size: u64,
-    /// Root of the log.
-    pub log_root: Hash,
-    /// Root of the state tree.
-    pub state_root: Hash,
-    /// Protocol version in force.
-    pub protocol_version: u32,
-    /// Human-readable reason why the node has stopped executing; `None` if it has not.
-    pub halted: Option<String>,
-    /// Whether half of the members, or the leader, have another history than this node.
-    pub disputed: bool,
-    /// Active nodes whose misconduct is proven, ascending.
-    pub convicted: Vec<NodeId>,
-}
-
-/// A node's signature over the log.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct CheckpointView {
-    /// The node that signed it.
-    pub node: NodeId,
-    /// Its member.
-    pub member: MemberId,
-    /// Number of log leaves that the checkpoint covers.
-    pub size: u64,
-    /// Root hash of these leaves.
-    pub root: Hash,
-    /// Time of signing by the signer's clock, Unix time in seconds.
-    pub time_s: u64,
-    /// The signed note (C2SP tlog-checkpoint with a cosignature line).
-    pub note: String,
-}
-
-/// Evidence that a node signed something that the protocol forbids.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct EvidenceView {
-    /// Its number at this node, from 1.
-    pub number: u64,
-    /// The accused node.
-    pub node: NodeId,
-    /// That node's member.
-    pub member: MemberId,
-    /// The misconduct that the evidence proves; `None` if it proves none, or none yet.
-    pub misconduct: Option<&'static str>,
-    /// Ledger time at which this node detected the evidence, Unix time in milliseconds.
-    pub noticed_ms: u64,
-    /// Height of the block in which such misconduct of the node was put on the ledger.
-    pub notarized: Option<u64>,
-    /// Length of the file.
-    pub bytes: usize,
-}
-
-/// The position of an event: the height of its block, and its index among all events of that block.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Cursor {
-    /// Height of the block.
-    pub height: u64,
-    /// Index among the events of the block, over all its transactions in order.
-    pub index: u32,
-}
-
-impl Cursor {
-    /// Returns the next position.
-    pub fn next(self) -> Cursor {
-        match self.index.checked_add(1) {
-            Some(index) => Cursor { index, ..self },
-            None => Cursor { height: self.height.saturating_add(1), index: 0 },
-        }
-    }
-
-    /// Returns the previous position, whether or not it holds an event; `None` before the first.
-    pub fn previous(self) -> Option<Cursor> {
-        match self.index.checked_sub(1) {
-            Some(index) => Some(Cursor { index, ..self }),
-            None => Some(Cursor { height: self.height.checked_sub(1)?, index: u32::MAX }),
-        }
-    }
-}
-
-impl fmt::Display for Cursor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.height, self.index)
-    }
-}
-
-/// The text is neither `<height>` nor `<height>-<index>`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("expected <height> or <height>-<index>")]
-pub struct ParseCursorError;
-
-impl FromStr for Cursor {
-    type Err = ParseCursorError;
-
-    /// Parses a cursor. A height alone means the first event of that block.
-    fn from_str(text: &str) -> Result<Cursor, ParseCursorError> {
-        let (height, index) = text.split_once('-').unwrap_or((text, "0"));
-        // Integer parsing would accept a plus sign.
-        if text.contains('+') {
-            return Err(ParseCursorError);
-        }
-        match (height.parse(), index.parse()) {
-            (Ok(height), Ok(index)) => Ok(Cursor { height, index }),
-            _ => Err(ParseCursorError),
-        }
-    }
-}
-
-/// An event with its position and origin.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct EventView {
-    /// Position of the event.
-    pub cursor: Cursor,
-    /// Ledger time of the block, Unix time in milliseconds.
-    pub time_ms: u64,
-    /// The transaction that emitted it.
-    pub transaction: TransactionId,
-    /// The author's member.
-    pub member: MemberId,
-    /// The event.
-    pub event: Event,
-}
-
-/// Whether a node can serve.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Health {
-    /// Whether it knows a leader.
-    pub leader_known: bool,
-    /// Whether that leader can serve linearizable reads, because it has committed an entry in its
-    /// term.
-    pub leader_settled: bool,
-    /// Committed Raft entries not executed yet.
-    pub lag: u64,
-    /// The reason why the node has stopped executing; `None` if it has not.
-    pub halted: Option<String>,
-    /// Whether half of the members, or the leader, have another history than this node.
-    pub disputed: bool,
-    /// Whether its own misconduct is proven.
-    pub convicted: bool,
-    /// Whether it takes no writes because its disk is full.
-    pub disk_full: bool,
-    /// Whether its clock is wrong, by the clocks of a majority of the voters.
-    pub clock_off: bool,
-    /// The reason why no quorum is in reach.
-    pub obstacle: Option<String>,
-    /// The active nodes whose misconduct is proven.
-    pub misconduct: Vec<NodeId>,
-    /// The problems that the node's parts report, with their details.
-    pub problems: BTreeMap<crate::problems::Code, String>,
-}
-
-/// Present while no quorum confirms the node's copy of the ledger. The response may lack later
-/// changes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, utoipa::ToSchema)]
-pub struct CutOff {
-    /// Time up to which the node has every change, Unix time in milliseconds.
-    pub since_ms: u64,
-    /// Current time by the node's clock, Unix time in milliseconds. The node applies expiries and
-    /// scheduled changes up to this time.
-    pub now_ms: u64,
-    /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
-    pub stale: bool,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cursors_round_trip_and_bad_ones_are_refused() {
-        let cursor = Cursor { height: 12, index: 3 };
-        assert_eq!(cursor.to_string().parse(), Ok(cursor));
-        assert_eq!("12".parse(), Ok(Cursor { height: 12, index: 0 }));
-        for bad in ["", "-", "12-", "-3", "+1", "1-+2", "a", "1-2-3", "99999999999999999999"] {
-            assert_eq!(bad.parse::<Cursor>(), Err(ParseCursorError), "{bad}");
-        }
-    }
-
-    #[test]
-    fn previous_is_the_inverse_of_next_also_across_blocks() {
-        for cursor in [Cursor { height: 5, index: 0 }, Cursor { height: 5, index: 7 }] {
-            assert_eq!(cursor.previous().map(Cursor::next), Some(cursor));
-        }
-        assert_eq!(Cursor { height: 0, index: 0 }.previous(), None);
     }
 }

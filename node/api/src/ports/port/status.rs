@@ -1,0 +1,164 @@
+//! The status of a node and of its peers: roles, checkpoints, evidence and health.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    hash::Hash,
+    identity::{MemberId, NodeId},
+    registry::{Node, NodeRole},
+};
+
+/// A node of the channel as this node sees it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct NodeView {
+    /// Its registry entry.
+    pub node: Node,
+    /// Whether this entry describes the local node.
+    pub this: bool,
+    /// Whether a connection to the node is open; true for the local node.
+    pub connected: bool,
+    /// Whether the local node regards this node as the leader.
+    pub leader: bool,
+    /// Whether it is a Raft voter, according to the entries that this node has executed.
+    pub votes: bool,
+    /// Number of Raft entries that it is behind. Only the leader knows the lag of other nodes.
+    pub lag: Option<u64>,
+    /// Human-readable reason why its last connection was refused.
+    pub refused: Option<String>,
+    /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this
+    /// node does not know.
+    pub history_from: Option<u64>,
+}
+
+/// A node's current role in its Raft group.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RaftRole {
+    /// Orders blocks.
+    Leader,
+    /// Follows a leader, as voter or learner.
+    Follower,
+    /// Requests votes in an election.
+    Candidate,
+}
+
+/// The current status of this node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct NodeStatus {
+    /// Display name of the network and channel.
+    pub network: String,
+    /// Genesis hash of the channel.
+    pub channel: Hash,
+    /// Quorum-loss recoveries so far.
+    pub epoch: u32,
+    /// This node's id.
+    pub node: NodeId,
+    /// Its member.
+    pub member: MemberId,
+    /// Voter or learner.
+    pub role: NodeRole,
+    /// Current Raft role.
+    pub raft_role: RaftRole,
+    /// Raft term.
+    pub term: u64,
+    /// The leader, if known.
+    pub leader: Option<NodeId>,
+    /// Raft commit index.
+    pub commit: u64,
+    /// Raft index of the last executed entry.
+    pub applied: u64,
+    /// Height of the last executed block; 0 before the first.
+    pub height: u64,
+    /// Ledger time of that block, Unix time in milliseconds.
+    pub time_ms: u64,
+    /// Leaves in the log.
+    pub log_size: u64,
+    /// Root of the log.
+    pub log_root: Hash,
+    /// Root of the state tree.
+    pub state_root: Hash,
+    /// Protocol version in force.
+    pub protocol_version: u32,
+    /// Human-readable reason why the node has stopped executing; `None` if it has not.
+    pub halted: Option<String>,
+    /// Whether half of the members, or the leader, have another history than this node.
+    pub disputed: bool,
+    /// Active nodes whose misconduct is proven, ascending.
+    pub convicted: Vec<NodeId>,
+}
+
+/// A node's signature over the log.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct CheckpointView {
+    /// The node that signed it.
+    pub node: NodeId,
+    /// Its member.
+    pub member: MemberId,
+    /// Number of log leaves that the checkpoint covers.
+    pub size: u64,
+    /// Root hash of these leaves.
+    pub root: Hash,
+    /// Time of signing by the signer's clock, Unix time in seconds.
+    pub time_s: u64,
+    /// The signed note (C2SP tlog-checkpoint with a cosignature line).
+    pub note: String,
+}
+
+/// Evidence that a node signed something that the protocol forbids.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct EvidenceView {
+    /// Its number at this node, from 1.
+    pub number: u64,
+    /// The accused node.
+    pub node: NodeId,
+    /// That node's member.
+    pub member: MemberId,
+    /// The misconduct that the evidence proves; `None` if it proves none, or none yet.
+    pub misconduct: Option<&'static str>,
+    /// Ledger time at which this node detected the evidence, Unix time in milliseconds.
+    pub noticed_ms: u64,
+    /// Height of the block in which such misconduct of the node was put on the ledger.
+    pub notarized: Option<u64>,
+    /// Length of the file.
+    pub bytes: usize,
+}
+
+/// Whether a node can serve.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Health {
+    /// Whether it knows a leader.
+    pub leader_known: bool,
+    /// Whether that leader can serve linearizable reads, because it has committed an entry in its
+    /// term.
+    pub leader_settled: bool,
+    /// Committed Raft entries not executed yet.
+    pub lag: u64,
+    /// The reason why the node has stopped executing; `None` if it has not.
+    pub halted: Option<String>,
+    /// Whether half of the members, or the leader, have another history than this node.
+    pub disputed: bool,
+    /// Whether its own misconduct is proven.
+    pub convicted: bool,
+    /// Whether it takes no writes because its disk is full.
+    pub disk_full: bool,
+    /// Whether its clock is wrong, by the clocks of a majority of the voters.
+    pub clock_off: bool,
+    /// The reason why no quorum is in reach.
+    pub obstacle: Option<String>,
+    /// The active nodes whose misconduct is proven.
+    pub misconduct: Vec<NodeId>,
+    /// The problems that the node's parts report, with their details.
+    pub problems: BTreeMap<crate::problems::Code, String>,
+}
+
+/// Present while no quorum confirms the node's copy of the ledger. The response may lack later
+/// changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, utoipa::ToSchema)]
+pub struct CutOff {
+    /// Time up to which the node has every change, Unix time in milliseconds.
+    pub since_ms: u64,
+    /// Current time by the node's clock, Unix time in milliseconds. The node applies expiries and
+    /// scheduled changes up to this time.
+    pub now_ms: u64,
+    /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
+    pub stale: bool,
+}
