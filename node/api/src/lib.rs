@@ -106,7 +106,7 @@ pub use ports::{
         TransactionView, Wait,
     },
     proof::{ProofPort, StateValue},
-    reader::Reader,
+    read_context::ReadContext,
     records::{
         ChangedSince, Checked, Coverage, CoveredRecords, EarlierCopy, FileState, Filed, KeptRecord,
         Mentioning, Mentions, Opened, Pending, PendingPage, Proposed, RecordQuestion, RecordsFound,

@@ -10,7 +10,7 @@ pub(crate) mod library;
 pub(crate) mod loading;
 pub(crate) mod port;
 pub(crate) mod proof;
-pub(crate) mod reader;
+pub(crate) mod read_context;
 pub(crate) mod records;
 pub(crate) mod search;
 pub(crate) mod submission;

@@ -26,7 +26,7 @@ use tokio::sync::watch;
 use utoipa::ToSchema;
 
 use crate::{
-    Reader, Upload,
+    ReadContext, Upload,
     ports::{
         exchange::{ExchangeStatus, Holder, Told},
         feed::{ChangesQuestion, RecordChanges},
@@ -173,7 +173,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// record that describes the file.
     fn published_chunk(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         file: Hash,
         published_ms: u64,
         index: u32,
@@ -183,7 +183,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// [`RecordsPort::published_chunk`].
     fn table_contents(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>>;
 
@@ -191,7 +191,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// second, under the same conditions.
     fn correlation(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         version: TableVersion,
         editions: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>>;
@@ -211,7 +211,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// skipped.
     fn note_reads(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()>;

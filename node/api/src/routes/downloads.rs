@@ -25,7 +25,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    ports::reader::Reader,
+    ports::read_context::ReadContext,
     state::AppState,
 };
 
@@ -105,7 +105,7 @@ pub(crate) async fn download(
         }
     };
     reading.record(asked, None, 1)?;
-    state.records.note_reads(Reader::of(&caller), Content::Attachment, vec![record]).await?;
+    state.records.note_reads(ReadContext::of(&caller), Content::Attachment, vec![record]).await?;
     // A partner chose the content, so a browser must never run it.
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }

@@ -23,7 +23,7 @@ use crate::{
     error::ApiError,
     http::extract::{ApiBytes, ApiPath, ApiQuery},
     ports::{
-        reader::Reader,
+        read_context::ReadContext,
         records::{FileState, RecordsPort},
     },
     state::AppState,
@@ -179,7 +179,8 @@ pub(crate) async fn read(
     let read = (caller.name().to_owned(), record.clone(), digest);
     // A client may start at any chunk, so the read is also reported if none is in progress.
     if chunk == 0 || !state.files_read.is_in_progress(&read) {
-        let reader = if params.training { Reader::training(&caller) } else { Reader::of(&caller) };
+        let reader =
+            if params.training { ReadContext::training(&caller) } else { ReadContext::of(&caller) };
         state.records.note_reads(reader, Content::Attachment, vec![record]).await?;
     }
     state.files_read.touch(read);

@@ -40,7 +40,7 @@ use crate::{
     model::{AsOf, ConsistencyParam::Local},
     ports::{
         loading::{LoadProgress, progress},
-        reader::Reader,
+        read_context::ReadContext,
         records::{KeptRecord, RecordQuestion, Sharing},
     },
     routes::register::{firms, withheld},
@@ -222,7 +222,7 @@ pub(crate) async fn search(
     let names = names.reported(&state, &caller).await;
     for same in records.chunk_by(|a, b| a.0 == b.0) {
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
-        note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
+        note_reads(&*state.records, ReadContext::of(&caller), same[0].0, &read).await?;
     }
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.

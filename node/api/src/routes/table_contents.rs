@@ -22,7 +22,7 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    ports::{port::NodePort, reader::Reader, records::RecordsPort},
+    ports::{port::NodePort, read_context::ReadContext, records::RecordsPort},
 };
 
 /// Maximum number of rows on a page, and of codes in a request.
@@ -119,7 +119,8 @@ pub(crate) async fn rows(
     if !(1..=MAX_ITEMS).contains(&limit) {
         return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_ITEMS}")));
     }
-    let contents = keeper.table_contents(Reader::of(&caller), path.find(&*node).await?).await?;
+    let contents =
+        keeper.table_contents(ReadContext::of(&caller), path.find(&*node).await?).await?;
     if first > contents.row_count() {
         return Err(bad_cursor());
     }
@@ -209,7 +210,7 @@ pub(crate) async fn correlate(
         ));
     }
     let version = path.find(&*node).await?;
-    let table = keeper.correlation(Reader::of(&caller), version, [form.from, form.to]).await?;
+    let table = keeper.correlation(ReadContext::of(&caller), version, [form.from, form.to]).await?;
     // The refusal of a code also discloses a part of the table.
     path.record(reading, form.codes.len())?;
     let mut found = Vec::new();

@@ -35,7 +35,7 @@ use crate::{
     ports::{
         port::{NodePort, OfficerCall, ProofOf},
         proof::{self, ProofParam, Recipient},
-        reader::Reader,
+        read_context::ReadContext,
         records::RecordsPort,
     },
     routes::read_time,
@@ -295,7 +295,8 @@ pub(crate) async fn read(
 ) -> Result<impl IntoResponse, ApiError> {
     let digest = hash("sha256", &sha256).map_err(Wrong::parameter)?;
     let published_ms = first_published(&*node, (&owner, &name), digest).await?;
-    let content = keeper.published_chunk(Reader::of(&caller), digest, published_ms, chunk).await?;
+    let content =
+        keeper.published_chunk(ReadContext::of(&caller), digest, published_ms, chunk).await?;
     let asked = json!({ "owner": owner, "table": name, "file": digest.to_hex(), "chunk": chunk });
     reading.record(asked, None, 1)?;
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))

@@ -318,7 +318,7 @@ impl RecordsPort for FakeRecords {
 
     fn published_chunk(
         &self,
-        _: precinto_api::Reader,
+        _: precinto_api::ReadContext,
         _: Hash,
         _: u64,
         index: u32,
@@ -328,7 +328,7 @@ impl RecordsPort for FakeRecords {
 
     fn table_contents(
         &self,
-        _: precinto_api::Reader,
+        _: precinto_api::ReadContext,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>> {
         let contents = Contents::read(CHANGES, &version.name, &version.edition.source).unwrap();
@@ -337,7 +337,7 @@ impl RecordsPort for FakeRecords {
 
     fn correlation(
         &self,
-        _: precinto_api::Reader,
+        _: precinto_api::ReadContext,
         version: TableVersion,
         [from, to]: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>> {
@@ -359,7 +359,7 @@ impl RecordsPort for FakeRecords {
 
     fn note_reads(
         &self,
-        _: precinto_api::Reader,
+        _: precinto_api::ReadContext,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {

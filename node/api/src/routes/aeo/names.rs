@@ -15,8 +15,8 @@ use utoipa::ToSchema;
 
 use super::answers::{AsKnown, IdentifierAnswer, StandingAnswer};
 use crate::{
-    access::auth::Caller, error::ApiError, ports::reader::Reader, routes::records::check_reader,
-    state::AppState,
+    access::auth::Caller, error::ApiError, ports::read_context::ReadContext,
+    routes::records::check_reader, state::AppState,
 };
 
 /// The operator's name and identifiers, from the private `aeo` record of an authorization.
@@ -95,7 +95,7 @@ impl Names {
             id: it.id,
         };
         let records = self.0.values().map(record).collect();
-        state.records.note_reads(Reader::of(caller), Content::Document, records).await?;
+        state.records.note_reads(ReadContext::of(caller), Content::Document, records).await?;
         Ok(self)
     }
 

@@ -14,7 +14,7 @@ use crate::{
     http::extract::ApiQuery,
     ports::{
         analytics::{ResultsPage, ResultsQuery, TrainingResult},
-        reader::Reader,
+        read_context::ReadContext,
     },
     routes::{filters::check_member, records::check_reader},
     state::AppState,
@@ -132,7 +132,7 @@ pub(crate) async fn list(
     let read = results.iter().filter(|it| it.document.is_some());
     let read = read.map(|it| (it.version.member.clone(), it.version.id));
     let read = read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
-    let reader = Reader { trains: !export, ..Reader::training(&caller) };
+    let reader = ReadContext { trains: !export, ..ReadContext::training(&caller) };
     state.records.note_reads(reader, Content::Document, read).await?;
     let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
     Ok(Json(ResultsAnswer { results, next }))

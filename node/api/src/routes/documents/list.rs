@@ -28,7 +28,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     ports::{
         port::NodePort,
-        reader::Reader,
+        read_context::ReadContext,
         records::{RecordQuestion, RecordsPort},
     },
     routes::{
@@ -268,7 +268,7 @@ async fn search_records(
     text_query: RecordQuestion,
 ) -> Result<(Vec<Document>, String), ApiError> {
     let found = keeper.find(RecordType::Document, text_query).await?;
-    note_reads(keeper, Reader::of(caller), RecordType::Document, &found.records).await?;
+    note_reads(keeper, ReadContext::of(caller), RecordType::Document, &found.records).await?;
     let digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()
     };

@@ -14,7 +14,7 @@ use crate::{
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     ports::{
-        reader::Reader,
+        read_context::ReadContext,
         records::{KeptRecord, RecordQuestion},
     },
     routes::{
@@ -85,8 +85,13 @@ pub(crate) async fn show(
     asked["member"] = found.as_ref().map(|it| it.version.member.as_str()).into();
     reading.record(asked, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
-    note_reads(&*state.records, Reader::of(&caller), ReferenceData, std::slice::from_ref(&found))
-        .await?;
+    note_reads(
+        &*state.records,
+        ReadContext::of(&caller),
+        ReferenceData,
+        std::slice::from_ref(&found),
+    )
+    .await?;
     let tables = state.records.label_tables().await;
     compute(move || reviewed(found, &tables)).await.map(Json)
 }
@@ -144,7 +149,8 @@ pub(crate) async fn training(
     };
     let found = state.records.find(ReferenceData, question).await?;
     reading.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
-    note_reads(&*state.records, Reader::training(&caller), ReferenceData, &found.records).await?;
+    note_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &found.records)
+        .await?;
     let tables = state.records.label_tables().await;
     let records = found.records.into_iter();
     let scans = compute(move || records.map(|it| reviewed(it, &tables)).collect()).await?;

@@ -34,7 +34,7 @@ use crate::{
     ports::{
         port::{NodeError, NodePort},
         proof::{self, ProofParam},
-        reader::Reader,
+        read_context::ReadContext,
         records::{ChangedSince, KeptRecord, RecordQuestion, RecordsPort},
     },
     routes::{
@@ -174,7 +174,7 @@ pub(crate) async fn find(
         return Err(ApiError::parameter("changed_since", rule));
     }
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
-    let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
+    let reader = ReadContext { purpose: question.purpose, ..ReadContext::of(&caller) };
     // Hide external models by default. Clients of earlier releases treat every card without
     // `classifier` as a built-in risk model.
     let hides = record_type == RecordType::Model && !params.external && params.reference.is_none();
@@ -386,7 +386,7 @@ pub(crate) async fn show(
         ),
         None => unknown_record(id),
     })?;
-    let reader = Reader { purpose, ..Reader::of(&caller) };
+    let reader = ReadContext { purpose, ..ReadContext::of(&caller) };
     note_reads(&*keeper, reader, record_type, std::slice::from_ref(&found)).await?;
     let Some(format) = proof else {
         if fields.is_some() {

@@ -19,7 +19,7 @@ use crate::{
     http::extract::{ApiPath, ApiQuery},
     ports::{
         port::NodePort,
-        reader::Reader,
+        read_context::ReadContext,
         records::{KeptRecord, RecordsPort},
     },
     routes::analytics::reasons::ActivationReason,
@@ -169,7 +169,7 @@ pub(crate) async fn versions(
     // Report a single read, however many of the documents this node holds.
     let read = found.iter().find(|it| it.document.is_some());
     let read = read.map(std::slice::from_ref).unwrap_or_default();
-    note_reads(&*keeper, Reader::of(&caller), record_type, read).await?;
+    note_reads(&*keeper, ReadContext::of(&caller), record_type, read).await?;
     let mut versions = Vec::new();
     let mut before = None;
     for kept in found {

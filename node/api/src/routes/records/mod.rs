@@ -32,7 +32,7 @@ use crate::{
     codes,
     error::ApiError,
     ports::{
-        reader::Reader,
+        read_context::ReadContext,
         records::{KeptRecord, RecordsPort},
     },
 };
@@ -49,7 +49,7 @@ pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
 /// Records a read of each record whose document this node holds, for the owners' access reports.
 pub(super) async fn note_reads(
     keeper: &dyn RecordsPort,
-    reader: Reader,
+    reader: ReadContext,
     record_type: RecordType,
     records: &[KeptRecord],
 ) -> Result<(), ApiError> {

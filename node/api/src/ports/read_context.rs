@@ -1,4 +1,4 @@
-//! `Reader`: the facts about a caller that go into the access report for a record's owner.
+//! `ReadContext`: the facts about a caller that go into the access report for a record's owner.
 
 use precinto_protocol::{agreements::Purpose, identity::Role};
 
@@ -6,7 +6,7 @@ use crate::access::auth::Caller;
 
 /// The roles and the stated intent of a read. The node decides what it reports.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Reader {
+pub struct ReadContext {
     /// The caller's roles, sorted.
     pub roles: Vec<Role>,
     /// The purpose that the request names.
@@ -17,13 +17,13 @@ pub struct Reader {
     pub alerts: bool,
 }
 
-impl Reader {
-    pub(crate) fn of(caller: &Caller) -> Reader {
+impl ReadContext {
+    pub(crate) fn of(caller: &Caller) -> ReadContext {
         let roles = caller.roles().iter().copied().collect();
-        Reader { roles, purpose: None, trains: false, alerts: false }
+        ReadContext { roles, purpose: None, trains: false, alerts: false }
     }
 
-    pub(crate) fn training(caller: &Caller) -> Reader {
-        Reader { purpose: Some(Purpose::RiskModels), trains: true, ..Reader::of(caller) }
+    pub(crate) fn training(caller: &Caller) -> ReadContext {
+        ReadContext { purpose: Some(Purpose::RiskModels), trains: true, ..ReadContext::of(caller) }
     }
 }
