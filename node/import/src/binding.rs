@@ -6,8 +6,8 @@ use std::{
 };
 
 use precinto_tabular::{
-    Cell, Error, Evidence, Finding, Head, Misread, Mixture, Remedy, Row, RowKind, Spelling,
-    composed,
+    Cell, ConversionEvidence, Error, Evidence, Finding, Head, Misread, Remedy, Row, RowKind,
+    Spelling, composed,
 };
 use serde_json::Value;
 
@@ -46,9 +46,17 @@ pub struct Binding {
     pub(crate) is_exact: bool,
     shares_lines: bool,
     /// The columns of dates or numbers, by column index.
-    mixtures: BTreeMap<usize, (String, Class, Mixture)>,
+    typed_columns: BTreeMap<usize, TypedColumn>,
     /// Evidence from a workbook's other columns; `None` if the file is not a workbook.
-    others: Option<Mixture>,
+    others: Option<ConversionEvidence>,
+}
+
+/// A column of dates or numbers, which a spreadsheet may have partly converted.
+#[derive(Debug)]
+struct TypedColumn {
+    heading: String,
+    class: Class,
+    evidence: ConversionEvidence,
 }
 
 /// A field with its source.
@@ -186,12 +194,16 @@ impl Mapping {
                     .push(format!("`when` must name a mapped field without `when`, not {other:?}"));
             }
         }
-        let mut mixtures = BTreeMap::new();
+        let mut typed_columns = BTreeMap::new();
         for field in fields.iter().filter(|it| it.steps.class.is_converted()) {
             for &at in field.columns() {
-                mixtures.insert(
+                typed_columns.insert(
                     at,
-                    (label(at, &head.headings[at]), field.steps.class, Mixture::default()),
+                    TypedColumn {
+                        heading: label(at, &head.headings[at]),
+                        class: field.steps.class,
+                        evidence: ConversionEvidence::default(),
+                    },
                 );
             }
         }
@@ -205,8 +217,8 @@ impl Mapping {
                 mapping,
                 is_exact: false,
                 shares_lines: head.shares_lines,
-                mixtures,
-                others: head.format.is_workbook().then(Mixture::default),
+                typed_columns,
+                others: head.format.is_workbook().then(ConversionEvidence::default),
             },
             problems,
         ))
@@ -271,8 +283,8 @@ fn find(column: &str, headings: &[String]) -> Result<usize, String> {
     if let Some(at) = position(column, headings).filter(|at| *at < headings.len()) {
         return Ok(at);
     }
-    let positions = |is_it: &dyn Fn(&str) -> bool| -> Vec<usize> {
-        (0..headings.len()).filter(|at| is_it(&headings[*at])).collect()
+    let positions = |is_match: &dyn Fn(&str) -> bool| -> Vec<usize> {
+        (0..headings.len()).filter(|at| is_match(&headings[*at])).collect()
     };
     let mut found = positions(&|it| it == column);
     if found.is_empty() {
@@ -346,18 +358,26 @@ impl Binding {
         let Some(others) = &self.others else { return Ok(Vec::new()) };
         let mut dates = Vec::new();
         let mut numbers = Vec::new();
-        for (name, class, column) in self.mixtures.values_mut() {
+        for TypedColumn { heading, class, evidence } in self.typed_columns.values_mut() {
             if *class == Class::Date { &mut dates } else { &mut numbers }
-                .push((name.as_str(), column));
+                .push((heading.as_str(), evidence));
         }
-        let findings = Mixture::settle_dates(&mut dates, others, self.mapping.typed_dates)?;
-        Ok([findings, Mixture::settle_numbers(&mut numbers, self.mapping.typed_numbers)?].concat())
+        let findings =
+            ConversionEvidence::settle_dates(&mut dates, others, self.mapping.typed_dates)?;
+        Ok([
+            findings,
+            ConversionEvidence::settle_numbers(&mut numbers, self.mapping.typed_numbers)?,
+        ]
+        .concat())
     }
 
     /// Returns a cell as it was before a spreadsheet converted it, if the user decided so.
     fn original<'r>(&self, row: &'r Row, at: usize) -> Result<Cow<'r, Cell>, Misread> {
-        let original =
-            self.mixtures.get(&at).map(|it| it.2.original(&row.cells[at])).transpose()?;
+        let original = self
+            .typed_columns
+            .get(&at)
+            .map(|column| column.evidence.original(&row.cells[at]))
+            .transpose()?;
         Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[at]), Cow::Owned))
     }
 
@@ -379,9 +399,11 @@ impl Binding {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         if let Some(others) = &mut self.others {
             for (at, cell) in row.cells.iter().enumerate() {
-                match self.mixtures.get_mut(&at) {
-                    Some((_, Class::Date, column)) => column.date(cell, row.line),
-                    Some((.., column)) => column.number(cell, row.line),
+                match self.typed_columns.get_mut(&at) {
+                    Some(column) if column.class == Class::Date => {
+                        column.evidence.date(cell, row.line)
+                    }
+                    Some(column) => column.evidence.number(cell, row.line),
                     None => others.other(cell, row.line),
                 }
             }
@@ -407,8 +429,8 @@ impl Binding {
     /// If the row is malformed or needs a decision, a cell holds no value, or a step of the mapping
     /// fails.
     pub(crate) fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
-        if let Some(objection) = self.objection(row) {
-            return Err(vec![RowError::of_cell(self.place(row), "", "", objection)]);
+        if let Some(row_problem) = self.row_problem(row) {
+            return Err(vec![RowError::of_cell(self.place(row), "", "", row_problem)]);
         }
         let mut cells = Vec::with_capacity(self.fields.len());
         let mut errors = Vec::new();
@@ -422,7 +444,7 @@ impl Binding {
     }
 
     /// Returns the cause if a whole row cannot be read.
-    fn objection(&self, row: &Row) -> Option<Misread> {
+    fn row_problem(&self, row: &Row) -> Option<Misread> {
         if row.kind == RowKind::Title {
             let hint =
                 "move what it says about the rows below into a column, or declare it harmless";

@@ -32,7 +32,7 @@ impl<R: Read + Seek> Table<'_, R> {
         &mut self,
         bind: impl FnOnce(&Head) -> Result<C, Error>,
     ) -> Result<(Head, C, Vec<Notice>), Error> {
-        let mut seen = Seen::default();
+        let mut observations = Observations::default();
         let (head, mut columns, evidence) = self.pass::<_, Error>(
             self.mapping.options()?,
             |head| {
@@ -44,13 +44,17 @@ impl<R: Read + Seek> Table<'_, R> {
                 let binding = columns.as_mut();
                 if binding.is_harmless(&row) || (row.kind == RowKind::Note && !binding.skips(&row))
                 {
-                    seen.notes.add(format_args!("line {} {:?}", row.line, shortened(&row.text())));
+                    observations.notes.add(format_args!(
+                        "line {} {:?}",
+                        row.line,
+                        shortened(&row.text())
+                    ));
                 } else if binding.skips(&row) {
-                    seen.skipped.add(row.line);
+                    observations.skipped.add(row.line);
                 } else if row.problem.is_none() {
                     binding.observe(&row, evidence);
                     if head.encoding_guessed {
-                        seen.sample(binding, &row);
+                        observations.sample(binding, &row);
                     }
                 }
                 Ok(())
@@ -59,17 +63,17 @@ impl<R: Read + Seek> Table<'_, R> {
         let binding = columns.as_mut();
         let (spelling, reasons) = evidence.decide();
         binding.spelling = spelling;
-        let mut notices = seen.notices(&head, binding);
+        let mut notices = observations.notices(&head, binding);
         let typed = binding.settle_typed()?;
         notices.extend(reasons.into_iter().chain(typed).map(Notice::from));
         Ok((head, columns, notices))
     }
 
-    /// Passes every row to `see`, including those that the survey reported as skipped.
+    /// Passes every row to `on_row`, including those that the survey reported as skipped.
     pub(crate) fn rows<E: From<Error>>(
         &mut self,
         head: &Head,
-        mut see: impl FnMut(Row) -> Result<(), E>,
+        mut on_row: impl FnMut(Row) -> Result<(), E>,
     ) -> Result<(), E> {
         let start = |again: Head| match again.headings == head.headings {
             true => Ok(()),
@@ -80,14 +84,14 @@ impl<R: Read + Seek> Table<'_, R> {
         };
         let width = Some(head.headings.len());
         let options = Options { width, ignores_sheets: true, ..self.mapping.options()? };
-        self.pass(options, start, |(), row| see(row))
+        self.pass(options, start, |(), row| on_row(row))
     }
 
     fn pass<S, E: From<Error>>(
         &mut self,
         options: Options,
         start: impl FnOnce(Head) -> Result<S, E>,
-        mut see: impl FnMut(&mut S, Row) -> Result<(), E>,
+        mut on_row: impl FnMut(&mut S, Row) -> Result<(), E>,
     ) -> Result<S, E> {
         let Table { input, mapping, field, parsed } = self;
         let empty: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
@@ -99,7 +103,7 @@ impl<R: Read + Seek> Table<'_, R> {
                     .filter(|it| empty.contains(it.text()))
                     .for_each(|it| *it = Cell::Empty);
             }
-            see(state, row)
+            on_row(state, row)
         };
         let Some((head, rows)) = *parsed else {
             return precinto_tabular::read(input, &options, is_known, start, visit);
@@ -112,13 +116,13 @@ impl<R: Read + Seek> Table<'_, R> {
 
 /// Observations of the first pass, which become notices for the user.
 #[derive(Default)]
-struct Seen {
+struct Observations {
     skipped: Examples,
     notes: Examples,
     decoded: Vec<String>,
 }
 
-impl Seen {
+impl Observations {
     /// Collects values that contain a non-ASCII letter which no earlier sample has.
     fn sample(&mut self, binding: &Binding, row: &Row) {
         let columns = binding.fields.iter().flat_map(|it| it.columns());

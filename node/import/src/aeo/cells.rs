@@ -19,16 +19,16 @@ use super::{
     labels,
     remarks::{marks_name, marks_number},
     row::{ListedTerms, Omissions, Row},
-    status::{Listed, Since, Status},
+    status::{Since, StatedStatus, Status},
 };
 use crate::{Place, RowError, placeholder::is_placeholder, steps::is_bare_number};
 
 /// Hint for a value that a spreadsheet converted.
-const AS_TEXT: &str =
+const FORMAT_AS_TEXT_HINT: &str =
     "a spreadsheet changed the value: format the column as text and enter the value again";
 
 /// Error code for a value that a spreadsheet converted.
-const CHANGED: &str = "changed-by-spreadsheet";
+const CHANGED_BY_SPREADSHEET: &str = "changed-by-spreadsheet";
 
 /// Hint for a Mexican RFC whose check digit does not fit.
 pub(super) const IRREGULAR_RFC: &str = "check the RFC, and accept it if it was issued like this";
@@ -79,8 +79,8 @@ impl Checker {
         let status = fields.status();
         let since = fields.since();
         if status.is_none() {
-            fields.unmarked("number", marks_number);
-            fields.unmarked("name", marks_name);
+            fields.check_no_status("number", marks_number);
+            fields.check_no_status("name", marks_name);
         }
         let name = fields.words("name");
         let city = fields.words("city");
@@ -114,13 +114,13 @@ impl Checker {
                 operator,
                 number: number?,
                 valid_from: valid_from?,
-                terms: shared(&mut self.terms, terms),
-                status: status.map(|it| shared(&mut self.statuses, it)),
+                terms: intern(&mut self.terms, terms),
+                status: status.map(|it| intern(&mut self.statuses, it)),
                 since,
                 decision: None,
                 omissions,
                 name,
-                address: address.map(|it| shared(&mut self.addresses, it)),
+                address: address.map(|it| intern(&mut self.addresses, it)),
             })
         };
         Ok(read().expect("a field that cannot be read is an error"))
@@ -128,7 +128,7 @@ impl Checker {
 }
 
 /// Interns a value, so that all rows share one copy.
-fn shared<T: Ord>(known: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
+fn intern<T: Ord>(known: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
     if let Some(found) = known.get(&value) {
         return Arc::clone(found);
     }
@@ -158,12 +158,18 @@ impl<'a> Fields<'a> {
     }
 
     /// Records an error of a field's value.
-    fn wrong<T>(&mut self, field: &str, code: &'static str, reason: &str, hint: &str) -> Option<T> {
+    fn reject<T>(
+        &mut self,
+        field: &str,
+        code: &'static str,
+        reason: &str,
+        hint: &str,
+    ) -> Option<T> {
         let value = self.get(field).map_or("", Cell::text);
-        self.wrong_part(field, value, Misread::new(reason, hint).coded(code))
+        self.reject_value(field, value, Misread::new(reason, hint).coded(code))
     }
 
-    fn wrong_part<T>(&mut self, field: &str, value: &str, misread: Misread) -> Option<T> {
+    fn reject_value<T>(&mut self, field: &str, value: &str, misread: Misread) -> Option<T> {
         // The error has the field's name, unless the file calls the column something else.
         let is_other = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
         let column = self.heading(field).filter(is_other).unwrap_or(field);
@@ -172,7 +178,7 @@ impl<'a> Fields<'a> {
     }
 
     fn required(&mut self, field: &str, hint: &str) -> Option<&'a Cell> {
-        self.get(field).or_else(|| self.wrong(field, "missing", "is empty", hint))
+        self.get(field).or_else(|| self.reject(field, "missing", "is empty", hint))
     }
 
     /// Returns a text with single spaces between its words.
@@ -180,7 +186,7 @@ impl<'a> Fields<'a> {
         let text = plain(self.get(field)?.text());
         let Some(character) = first_invisible(&text) else { return Some(text) };
         let reason = format!("contains the invisible character {character:?}");
-        self.wrong(field, "invisible", &reason, "retype the value")
+        self.reject(field, "invisible", &reason, "retype the value")
     }
 
     /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded
@@ -192,7 +198,12 @@ impl<'a> Fields<'a> {
             Cell::Number(text) if is_digits(text) && text.len() <= MAX_EXACT_DIGITS => {
                 Some(text.as_str())
             }
-            _ => self.wrong(field, CHANGED, "is not stored as text", AS_TEXT),
+            _ => self.reject(
+                field,
+                CHANGED_BY_SPREADSHEET,
+                "is not stored as text",
+                FORMAT_AS_TEXT_HINT,
+            ),
         }
     }
 
@@ -209,15 +220,15 @@ impl<'a> Fields<'a> {
         if text.is_empty() && self.checker.columns.is_json {
             return None;
         }
-        let Some(listed) = Listed::read(text) else {
+        let Some(listed) = StatedStatus::read(text) else {
             let hint = "write valid, suspended, expired or revoked, or ignore the column if it is not a status";
             let misread = Misread::new("is not a known status", hint).coded("unknown-value");
-            return self.wrong_part(field, text, misread.with(Remedy::new("ignore", &[column])));
+            return self.reject_value(field, text, misread.with(Remedy::new("ignore", &[column])));
         };
         let shown = self.get("status").map(Cell::text).filter(|it| *it != text);
-        if shown.is_some_and(|it| it != ISSUER_LEFT && Listed::read(it) != Some(listed)) {
+        if shown.is_some_and(|it| it != ISSUER_LEFT && StatedStatus::read(it) != Some(listed)) {
             let hint = "write the same status in status and own_status";
-            return self.wrong("status", "contradiction", "differs from own_status", hint);
+            return self.reject("status", "contradiction", "differs from own_status", hint);
         }
         Some(Status { column: column.into(), text: text.into(), listed })
     }
@@ -234,10 +245,10 @@ impl<'a> Fields<'a> {
 
     /// Records an error if the field's value seems to include a status. Applies to rows that state
     /// no status.
-    fn unmarked(&mut self, field: &str, is_marked: fn(&str) -> bool) {
+    fn check_no_status(&mut self, field: &str, is_marked: fn(&str) -> bool) {
         if self.get(field).is_some_and(|it| is_marked(it.text())) {
             let hint = "move the status into a column named status; if the value is correct, write valid there";
-            self.wrong::<()>(field, "status-in-value", "may include a status", hint);
+            self.reject::<()>(field, "status-in-value", "may include a status", hint);
         }
     }
 
@@ -245,7 +256,7 @@ impl<'a> Fields<'a> {
         let tag = self.get(OPERATOR)?.text().to_ascii_lowercase().parse::<Hash>().ok();
         let hint =
             "leave it empty, or write 64 hex digits; a company name belongs in the column name";
-        tag.or_else(|| self.wrong(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
+        tag.or_else(|| self.reject(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
     }
 
     /// Reads the identifier. An XML message or a row with a lookup tag may come from an export, so
@@ -264,11 +275,11 @@ impl<'a> Fields<'a> {
         if is_number && scheme == Scheme::Aeo {
             // This scheme has neither a fixed length nor a check digit that would reveal lost
             // zeros.
-            return self.wrong(
+            return self.reject(
                 "identifier",
-                CHANGED,
+                CHANGED_BY_SPREADSHEET,
                 "is a number, which has no leading zeros",
-                AS_TEXT,
+                FORMAT_AS_TEXT_HINT,
             );
         }
         let whole = self.with_check_digit(scheme, written)?;
@@ -286,13 +297,13 @@ impl<'a> Fields<'a> {
         let hint = if is_irregular {
             IRREGULAR_RFC
         } else if is_number || written.contains("E+") || written.contains("e+") {
-            AS_TEXT
+            FORMAT_AS_TEXT_HINT
         } else {
             "correct the identifier; the import never guesses one"
         };
         let reason = error.strip_prefix(&format!("{whole:?} ")).unwrap_or(&error);
         let remedy = is_irregular.then(|| Remedy::open("accept_irregular_rfc"));
-        self.wrong_part(
+        self.reject_value(
             "identifier",
             &whole,
             Misread { remedy, ..Misread::new(reason, hint).coded(code) },
@@ -312,7 +323,7 @@ impl<'a> Fields<'a> {
             // number.
             let schemes = [Scheme::ClRut, Scheme::CoNit, Scheme::GtNit, Scheme::PyRuc];
             if schemes.contains(&scheme) && suffix.is_none() {
-                return self.wrong(
+                return self.reject(
                     FIELD,
                     "missing",
                     "is empty",
@@ -326,7 +337,7 @@ impl<'a> Fields<'a> {
             let hint =
                 "write the check digit alone, or ignore the column if it holds something else";
             let misread = Misread::new("is not a check digit", hint).coded("wrong-form");
-            return self.wrong_part(
+            return self.reject_value(
                 FIELD,
                 digit,
                 misread.with(Remedy::new("ignore", &[self.heading(FIELD)?])),
@@ -337,7 +348,7 @@ impl<'a> Fields<'a> {
             Some(own) if own.eq_ignore_ascii_case(&digit) => Some(written.into()),
             Some(_) => {
                 let hint = "correct the identifier or the check digit";
-                self.wrong(
+                self.reject(
                     FIELD,
                     "check-digit",
                     "differs from the check digit in the identifier",
@@ -360,7 +371,7 @@ impl<'a> Fields<'a> {
             let hint = format!(
                 "write 1 to {MAX_NUMBER_BYTES} letters and digits, with hyphens, spaces or slashes between them"
             );
-            self.wrong("number", "wrong-form", "is not a valid authorization number", &hint)
+            self.reject("number", "wrong-form", "is not a valid authorization number", &hint)
         })
     }
 
@@ -379,7 +390,7 @@ impl<'a> Fields<'a> {
         });
         found.copied().or_else(|| {
             let names: Vec<&str> = all.iter().map(|it| name(*it)).collect();
-            self.wrong_part(field, written, unknown(&suggestion(written, &names)))
+            self.reject_value(field, written, unknown(&suggestion(written, &names)))
         })
     }
 
@@ -398,7 +409,7 @@ impl<'a> Fields<'a> {
             set.extend(read(self, name)?);
         }
         if set.is_empty() {
-            return self.wrong(
+            return self.reject(
                 field,
                 "missing",
                 "is empty",
@@ -413,7 +424,8 @@ impl<'a> Fields<'a> {
     fn types(&mut self) -> Option<Vec<AeoType>> {
         self.set("types", |fields, name| {
             let types = parse_types(&fold(name).to_uppercase()).map(<[AeoType]>::to_vec);
-            types.or_else(|| fields.wrong_part("types", name, unknown("write AEOC, AEOS or AEOF")))
+            types
+                .or_else(|| fields.reject_value("types", name, unknown("write AEOC, AEOS or AEOF")))
         })
     }
 
@@ -430,9 +442,9 @@ impl<'a> Fields<'a> {
         match self.checker.columns.binding.spelling.date(cell) {
             Ok(day) => Date::parse(&day).or_else(|| {
                 let hint = format!("write a date from {} to {}", Date(0), Date::LAST);
-                self.wrong(field, "out-of-range", "is out of range", &hint)
+                self.reject(field, "out-of-range", "is out of range", &hint)
             }),
-            Err(misread) => self.wrong_part(field, cell.text(), misread),
+            Err(misread) => self.reject_value(field, cell.text(), misread),
         }
     }
 
@@ -444,7 +456,7 @@ impl<'a> Fields<'a> {
         let until = self.date("valid_until")?;
         if valid_from.is_some_and(|from| until < from) {
             let hint = "the last day of validity must not be before the first day";
-            return self.wrong("valid_until", "too-early", "is before valid_from", hint);
+            return self.reject("valid_until", "too-early", "is before valid_from", hint);
         }
         Some(Some(until))
     }
@@ -453,7 +465,7 @@ impl<'a> Fields<'a> {
         let cell = self.required(field, "write yes or no")?;
         match self.checker.columns.binding.spelling.boolean(cell) {
             Ok(value) => Some(value),
-            Err(misread) => self.wrong_part(field, cell.text(), misread),
+            Err(misread) => self.reject_value(field, cell.text(), misread),
         }
     }
 }

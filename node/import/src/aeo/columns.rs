@@ -8,7 +8,7 @@ use precinto_tabular::{Cell, Format, Head, Remedy, Row, fold};
 
 use super::{
     labels, status,
-    unread::{Watch, is_adverse, status_error},
+    unread::{UnreadColumn, is_adverse, status_error},
     vocabulary::words,
 };
 use crate::{Binding, Error, Mapping, RowError, sheets, steps::Class};
@@ -86,7 +86,7 @@ const FIELDS: [(&str, &str); 19] = [
 ];
 
 /// Headings that match a field only if no other column suggests that they mean something else.
-pub(super) struct Rivals {
+pub(super) struct AmbiguousHeadings {
     field: &'static str,
     vague: &'static str,
     /// Parts of the other column's folded heading.
@@ -95,7 +95,7 @@ pub(super) struct Rivals {
 
 /// If the file also has a column for a surname or a company name, "name" probably means a person's
 /// name.
-const NAME_RIVALS: Rivals = Rivals {
+const AMBIGUOUS_NAME: AmbiguousHeadings = AmbiguousHeadings {
     field: "name",
     vague: "name nombre nome nom",
     others: "surname lastname firstname familyname apellido sobrenome prenom cognome vorname denomina razonsocial \
@@ -104,8 +104,11 @@ const NAME_RIVALS: Rivals = Rivals {
 };
 
 /// Applies if the values of the column "number" look like row numbers.
-pub(super) const NUMBER_RIVALS: Rivals =
-    Rivals { field: "number", vague: "number", others: "cert authori autori licen aeo oea" };
+pub(super) const AMBIGUOUS_NUMBER: AmbiguousHeadings = AmbiguousHeadings {
+    field: "number",
+    vague: "number",
+    others: "cert authori autori licen aeo oea",
+};
 
 /// Returns the fields that a person may assign to columns, and whether each is required.
 pub fn fields() -> Vec<(String, bool)> {
@@ -123,10 +126,15 @@ pub fn field(heading: &str) -> Option<String> {
         return Some(heading.to_owned());
     }
     let folded = fold(heading);
-    let is_it = |(name, others): &&(&str, &str)| {
+    let is_match = |(name, others): &&(&str, &str)| {
         fold(name) == folded || others.split_whitespace().any(|it| it == folded)
     };
-    FIELDS.iter().find(is_it).map(|it| it.0).or_else(|| labels::column(heading)).map(str::to_owned)
+    FIELDS
+        .iter()
+        .find(is_match)
+        .map(|it| it.0)
+        .or_else(|| labels::column(heading))
+        .map(str::to_owned)
 }
 
 /// Like [`field`], but also recognizes the check digit and the status from a single word of the
@@ -163,7 +171,7 @@ pub(super) struct Columns {
     /// Whether the rows come from an XML message, which has neither consent nor publication.
     pub(super) is_message: bool,
     /// The unread columns that the user did not ignore.
-    pub(super) watched: Vec<Watch>,
+    pub(super) watched: Vec<UnreadColumn>,
 }
 
 impl AsMut<Binding> for Columns {
@@ -218,7 +226,7 @@ impl Columns {
         let unread = head.headings.iter().enumerate().filter(is_unread);
         let unread = unread.map(|(_, heading)| heading.clone()).collect();
         let is_json = matches!(head.format, Format::Json | Format::JsonLines);
-        let watched = binding.unread.iter().map(|(at, _)| Watch::new(head, *at)).collect();
+        let watched = binding.unread.iter().map(|(at, _)| UnreadColumn::new(head, *at)).collect();
         let is_message = head.format == Format::Xml;
         let columns = Columns { binding, unread, is_json, is_message, watched };
         columns.check().map_err(|error| error.at(head.line))?;
@@ -246,7 +254,7 @@ impl Columns {
             return Err(Error::new("bad-columns", problems.join("; "), hint)
                 .with(Remedy::new("fields", &missing)));
         }
-        self.check_rivals(&NAME_RIVALS)?;
+        self.check_ambiguous(&AMBIGUOUS_NAME)?;
         let mut marks = others.filter(|it| status::is_heading(it) || status::is_mark(it));
         match marks.next() {
             Some(heading) if !self.is_json => Err(status_error(heading, "looks like a status")),
@@ -256,17 +264,17 @@ impl Columns {
 
     /// Returns the positions of a field among the bound cells; a JSON array has several.
     pub(super) fn places(&self, name: &str) -> impl Iterator<Item = usize> {
-        let is_it = move |bound: &str| {
+        let is_match = move |bound: &str| {
             bound.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
         let fields = self.binding.fields.iter().enumerate();
-        fields.filter(move |(_, it)| is_it(&it.name)).map(|(at, _)| at)
+        fields.filter(move |(_, it)| is_match(&it.name)).map(|(at, _)| at)
     }
 
     /// Refuses a field that a vague heading matched, if an unread column casts doubt on the match.
-    pub(super) fn check_rivals(
+    pub(super) fn check_ambiguous(
         &self,
-        Rivals { field, vague, others }: &Rivals,
+        AmbiguousHeadings { field, vague, others }: &AmbiguousHeadings,
     ) -> Result<(), Error> {
         let bound = self.binding.fields.iter().find(|it| it.name == *field && it.is_guessed());
         let column =
@@ -324,7 +332,8 @@ impl Columns {
     /// # Errors
     /// If such a cell may hold a status that the import would lose.
     pub(super) fn check_unread(&mut self, row: &Row) -> Result<(), Error> {
-        let check = |watch: &mut Watch| watch.check(&row.cells[watch.at], &self.binding.spelling);
+        let check =
+            |watch: &mut UnreadColumn| watch.check(&row.cells[watch.at], &self.binding.spelling);
         self.watched.iter_mut().try_for_each(check).map_err(|error| error.at(row.line))
     }
 }

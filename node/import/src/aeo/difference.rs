@@ -12,12 +12,12 @@ use super::{
     Ledger,
     cells::IRREGULAR_RFC,
     row::{ListedTerms, Row},
-    status::Listed,
+    status::StatedStatus,
 };
 
 /// The current state of one of the member's authorizations on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Recorded {
+pub struct RecordedAuthorization {
     /// The operator's lookup tag.
     pub operator: Hash,
     /// First day of validity.
@@ -47,11 +47,11 @@ impl From<&Terms> for ListedTerms {
     }
 }
 
-impl From<&StandingAuthorization> for Recorded {
-    fn from(standing: &StandingAuthorization) -> Recorded {
+impl From<&StandingAuthorization> for RecordedAuthorization {
+    fn from(standing: &StandingAuthorization) -> RecordedAuthorization {
         let authorization = &standing.authorization;
         let terms = &standing.authorization.terms;
-        Recorded {
+        RecordedAuthorization {
             operator: authorization.operator,
             valid_from: authorization.valid_from,
             terms: terms.into(),
@@ -124,7 +124,7 @@ impl Amendment {
     }
 }
 
-impl Recorded {
+impl RecordedAuthorization {
     /// Returns the first day and the terms that were recorded last.
     pub(super) fn last(&self) -> (Date, &ListedTerms) {
         self.later.as_ref().map_or((self.valid_from, &self.terms), |it| (it.0, &it.1))
@@ -167,7 +167,7 @@ impl Verdict {
             (tag, written) => tag.or(written),
         };
         let Some(recorded) = ledger.get(&row.number) else {
-            if let Some(twin) = operator.and_then(|it| ledger.twin(it, &row.number)) {
+            if let Some(twin) = operator.and_then(|it| ledger.similar_number(it, &row.number)) {
                 let reason = format!(
                     "the operator has the number {twin}, which differs only by leading zeros or a prefix"
                 );
@@ -204,7 +204,11 @@ impl Verdict {
         Self::of_known(row, recorded, first_day)
     }
 
-    fn of_known(row: &Row, recorded: &Recorded, first_day: Option<FirstDay>) -> Verdict {
+    fn of_known(
+        row: &Row,
+        recorded: &RecordedAuthorization,
+        first_day: Option<FirstDay>,
+    ) -> Verdict {
         let differences = |(valid_from, terms): (Date, &ListedTerms)| {
             changes((row.valid_from, &row.terms_over(terms)), (valid_from, terms))
         };
@@ -217,7 +221,7 @@ impl Verdict {
         {
             let hint = "an ended authorization cannot be reinstated: grant one with a new number";
             return withdrawal().unwrap_or_else(|| match row.status.as_ref().map(|it| it.listed) {
-                Some(Listed::Ended) => Verdict::Unchanged,
+                Some(StatedStatus::Ended) => Verdict::Unchanged,
                 _ => Verdict::conflict(
                     "ended",
                     format!("the authorization is {}", recorded.standing),
@@ -369,10 +373,10 @@ mod tests {
         checked(GOOD)
     }
 
-    fn recorded(row: &Row, standing: Standing) -> Recorded {
+    fn recorded(row: &Row, standing: Standing) -> RecordedAuthorization {
         let terms = ListedTerms::clone(&row.terms);
         let valid_from = row.valid_from;
-        Recorded {
+        RecordedAuthorization {
             operator: TAG,
             valid_from,
             terms,
@@ -383,7 +387,7 @@ mod tests {
         }
     }
 
-    fn verdict(row: &Row, recorded: Recorded) -> Verdict {
+    fn verdict(row: &Row, recorded: RecordedAuthorization) -> Verdict {
         Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), recorded)]), None)
     }
 
@@ -415,7 +419,7 @@ mod tests {
 
     #[test]
     fn what_cannot_be_done_is_a_conflict() {
-        let reason = |row: &Row, recorded: Recorded| match verdict(row, recorded) {
+        let reason = |row: &Row, recorded: RecordedAuthorization| match verdict(row, recorded) {
             Verdict::Conflict { reason, .. } => reason,
             other => panic!("{other:?}"),
         };
@@ -425,9 +429,9 @@ mod tests {
         let revoked = there(Standing::Revoked);
         let expired = there(Standing::Expired);
         assert_eq!(reason(&row, revoked), "the authorization is revoked");
-        let other = Recorded { operator: Hash([8; 32]), ..valid.clone() };
+        let other = RecordedAuthorization { operator: Hash([8; 32]), ..valid.clone() };
         assert_eq!(verdict(&row, other), Verdict::OtherOperator);
-        let earlier = Recorded { valid_from: Date(0), ..valid.clone() };
+        let earlier = RecordedAuthorization { valid_from: Date(0), ..valid.clone() };
         assert_eq!(reason(&row, earlier), "valid_from on the ledger is 1970-01-01");
         Arc::make_mut(&mut row.terms).publish ^= true;
         assert_eq!(reason(&row, expired), "the authorization has expired");
@@ -469,7 +473,7 @@ mod tests {
                 [&first, &second].map(|it| (it.valid_from, ListedTerms::clone(&it.terms))).into();
             let ledger = Ledger::from_iter([(
                 row.number.clone(),
-                Recorded { versions, ..recorded(&second, standing) },
+                RecordedAuthorization { versions, ..recorded(&second, standing) },
             )]);
             let found = match Verdict::of(&row, Some(TAG), &ledger, choice) {
                 Verdict::Amend(_, amendment) => Ok(amendment),
@@ -489,7 +493,7 @@ mod tests {
             let present = recorded(&row, Standing::Valid);
             verdict(
                 &row,
-                Recorded {
+                RecordedAuthorization {
                     terms: until("2027-01-01"),
                     later: Some((row.valid_from, later)),
                     ..present

@@ -5,12 +5,12 @@ use std::{borrow::Cow, collections::BTreeMap, ops::Deref};
 
 use precinto_protocol::hash::Hash;
 
-use super::Recorded;
+use super::RecordedAuthorization;
 
 /// The member's authorizations by number.
 #[derive(Default, Debug)]
 pub struct Ledger {
-    by_number: BTreeMap<String, Recorded>,
+    by_number: BTreeMap<String, RecordedAuthorization>,
     /// The numbers with leading zeros, by their operator and their spelling without the zeros.
     padded: BTreeMap<(Hash, String), String>,
 }
@@ -22,7 +22,7 @@ impl Ledger {
     }
 
     /// Adds an authorization.
-    pub fn insert(&mut self, number: String, recorded: Recorded) {
+    pub fn insert(&mut self, number: String, recorded: RecordedAuthorization) {
         if let Cow::Owned(bare) = without_zeros(&number) {
             self.padded.insert((recorded.operator, bare), number.clone());
         }
@@ -30,13 +30,13 @@ impl Ledger {
     }
 
     /// Returns an authorization mutably, so that the caller can add its other versions.
-    pub fn get_mut(&mut self, number: &str) -> Option<&mut Recorded> {
+    pub fn get_mut(&mut self, number: &str) -> Option<&mut RecordedAuthorization> {
         self.by_number.get_mut(number)
     }
 
     /// Finds a recorded number of the operator that differs from `number` only by leading zeros, or
     /// by a prefix that a spreadsheet's display format added.
-    pub(super) fn twin(&self, operator: Hash, number: &str) -> Option<&String> {
+    pub(super) fn similar_number(&self, operator: Hash, number: &str) -> Option<&String> {
         let bare = without_zeros(number);
         let stored = bare.trim_start_matches(|it: char| !it.is_ascii_digit());
         let mut known =
@@ -47,15 +47,15 @@ impl Ledger {
 }
 
 impl Deref for Ledger {
-    type Target = BTreeMap<String, Recorded>;
+    type Target = BTreeMap<String, RecordedAuthorization>;
 
     fn deref(&self) -> &Self::Target {
         &self.by_number
     }
 }
 
-impl FromIterator<(String, Recorded)> for Ledger {
-    fn from_iter<I: IntoIterator<Item = (String, Recorded)>>(all: I) -> Ledger {
+impl FromIterator<(String, RecordedAuthorization)> for Ledger {
+    fn from_iter<I: IntoIterator<Item = (String, RecordedAuthorization)>>(all: I) -> Ledger {
         let mut ledger = Ledger::new();
         all.into_iter().for_each(|(number, recorded)| ledger.insert(number, recorded));
         ledger

@@ -9,9 +9,9 @@ use std::{
 use precinto_tabular::{Cell, Head, RowKind};
 
 use super::{
-    Listed,
+    StatedStatus,
     cells::Checker,
-    columns::{Columns, NUMBER_RIVALS, field},
+    columns::{AMBIGUOUS_NUMBER, Columns, field},
     ledger::without_zeros,
     remarks::Remarks,
     row::Row,
@@ -110,7 +110,7 @@ impl List {
             match cells.and_then(|cells| checker.check(place, &cells)) {
                 Ok(checked) => {
                     // A remark may explain the status that the row states.
-                    if checked.status.as_ref().is_none_or(|it| it.listed == Listed::Valid) {
+                    if checked.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid) {
                         checker.columns.check_unread(&row)?;
                     } else {
                         own.clear();
@@ -142,7 +142,10 @@ impl List {
         if errors.is_empty()
             && (1..).zip(&rows).all(|(count, row): (u64, &Row)| row.number == count.to_string())
         {
-            checker.columns.check_rivals(&NUMBER_RIVALS).map_err(|error| error.at(head.line))?;
+            checker
+                .columns
+                .check_ambiguous(&AMBIGUOUS_NUMBER)
+                .map_err(|error| error.at(head.line))?;
         }
         notices.extend(remove_repeated(&mut rows, &mut errors)?);
         errors.sort_by_key(RowError::place);

@@ -15,11 +15,11 @@ use super::{
 /// lists the authorization again reinstates it.
 pub(super) const NOT_LISTED: &str = "not-listed";
 
-/// Up to this many missing authorizations are exempt from the [`ONE_IN`] check.
-const FEW: usize = 3;
+/// Up to this many missing authorizations are exempt from the [`MISSING_SHARE_DIVISOR`] check.
+const MAX_MISSING_UNCHECKED: usize = 3;
 
 /// A file may be truncated if it lacks more than 1/N of the authorizations in force. This is N.
-const ONE_IN: usize = 10;
+const MISSING_SHARE_DIVISOR: usize = 10;
 
 /// The client's information on whether an import file is complete, and the user's choices about
 /// missing authorizations.
@@ -37,7 +37,7 @@ pub struct Completeness {
 
 /// The authorizations that have not ended or expired, and that a list lacks.
 #[derive(Debug)]
-pub struct Missing {
+pub struct MissingAuthorizations {
     /// The missing authorizations, sorted by number. Each has the batch request that suspends it,
     /// if it is to be suspended.
     pub authorizations: Vec<(StandingAuthorization, Option<Value>)>,
@@ -47,14 +47,14 @@ pub struct Missing {
     pub refusal: Option<Error>,
 }
 
-impl Missing {
+impl MissingAuthorizations {
     /// Compares the numbers in an import file with the member's authorizations. `issued` yields
     /// each authorization with its count of versions.
     pub fn of<'a>(
         numbers: &[String],
         issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
         list: Completeness,
-    ) -> Missing {
+    ) -> MissingAuthorizations {
         let counts = |it: &StandingAuthorization| is_in_force(it.standing);
         let mut unknown: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
         let mut absent = Vec::new();
@@ -102,7 +102,11 @@ impl Missing {
             });
             (it.clone(), request)
         };
-        Missing { authorizations: absent.into_iter().map(suspension).collect(), in_force, refusal }
+        MissingAuthorizations {
+            authorizations: absent.into_iter().map(suspension).collect(),
+            in_force,
+            refusal,
+        }
     }
 }
 
@@ -120,7 +124,8 @@ impl Completeness {
             );
             return Some(Error::new("unread-rows", message, "correct the invalid rows"));
         }
-        let is_many = (due > FEW && due * ONE_IN > in_force) || due * 2 > in_force;
+        let is_many = (due > MAX_MISSING_UNCHECKED && due * MISSING_SHARE_DIVISOR > in_force)
+            || due * 2 > in_force;
         // A lower count than the user confirmed is fine: another import may have made some of the
         // suspensions in the meantime.
         (is_many && self.expected.is_none_or(|it| it < due)).then(|| {

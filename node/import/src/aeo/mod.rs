@@ -33,15 +33,15 @@ pub use columns::{
     field, fields, likely_field,
 };
 pub use details::{Address, Holder};
-pub use difference::{Amendment, Change, FirstDay, Recorded, Verdict};
+pub use difference::{Amendment, Change, FirstDay, RecordedAuthorization, Verdict};
 pub use ledger::Ledger;
 pub use list::List;
-pub use missing::{Completeness, Missing};
+pub use missing::{Completeness, MissingAuthorizations};
 pub use naming::{NameRefusal, NamedRecord, Naming};
 pub use plan::{Facts, Plan, PlanOptions, Refusal};
-pub(crate) use proposing::Lists;
+pub(crate) use proposing::AuthorizationTarget;
 pub use row::{ListedTerms, Omissions, Row};
-pub use status::{Decision, Listed, Since, Status, disagreement};
+pub use status::{Decision, Since, StatedStatus, Status, disagreement};
 pub use transition::{StatusChange, Statuses, Timeline};
 pub use unread::UnknownColumn;
 pub use wire::ListedRow;

@@ -15,8 +15,9 @@ use precinto_tabular::Remedy;
 use serde_json::Value;
 
 use super::{
-    Amendment, Change, FirstDay, Ledger, Listed, Recorded, Row, Since, StatusChange, Statuses,
-    Timeline, Verdict, disagreement, missing::NOT_LISTED, transition::FROM_LIST,
+    Amendment, Change, FirstDay, Ledger, RecordedAuthorization, Row, Since, StatedStatus,
+    StatusChange, Statuses, Timeline, Verdict, disagreement, missing::NOT_LISTED,
+    transition::FROM_LIST,
 };
 use crate::RowError;
 
@@ -58,7 +59,8 @@ pub struct Facts {
     /// The member's authorization with the row's number, and its other authorizations for the row's
     /// operator.
     pub ledger: Ledger,
-    /// The versions of the authorization with the row's number, or else of its [`Facts::twin`].
+    /// The versions of the authorization with the row's number, or else of its
+    /// [`Facts::similar_number`].
     pub timeline: Option<Timeline>,
     /// The history to which the timeline belongs.
     history: Vec<standing::Recorded>,
@@ -118,9 +120,9 @@ impl Facts {
         self.was_mistyped = history.iter().enumerate().any(|(at, it)| {
             it.transition.action == aeo::Action::Annul
                 && it.transition.class == Some(ReasonClass::Correction)
-                && manual_ms(&history[..at], it.recorded_ms).is_none()
+                && manual_suspension_ms(&history[..at], it.recorded_ms).is_none()
         });
-        let manual_ms = manual_ms(history, now_ms);
+        let manual_ms = manual_suspension_ms(history, now_ms);
         self.timeline = Some(Timeline {
             moments,
             now_ms,
@@ -169,17 +171,17 @@ impl Facts {
 
     /// Converts an authorization for comparison with a row. If the row names the operator by an
     /// alias, the result has the alias's lookup tag.
-    fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> Recorded {
-        let recorded = Recorded::from(authorization);
+    fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> RecordedAuthorization {
+        let recorded = RecordedAuthorization::from(authorization);
         let alias = self.listed(row).filter(|_| self.aliased.contains(&recorded.operator));
-        Recorded { operator: alias.unwrap_or(recorded.operator), ..recorded }
+        RecordedAuthorization { operator: alias.unwrap_or(recorded.operator), ..recorded }
     }
 }
 
 /// Returns the start of the latest manual suspension, meaning one that no import made. A suspension
 /// counts if it is in effect at `now_ms`, is scheduled for later, or was replaced without a
 /// reinstatement.
-fn manual_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
+fn manual_suspension_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let at_ms = now_ms.max(moments.first()?.effective_ms);
     let mut relevant = statuses_after(&moments, at_ms);
@@ -266,12 +268,12 @@ impl Refusal {
     /// Adds the suspension that a row states, if the row names an authorization of the ledger.
     #[must_use]
     pub fn with_suspension(self, row: &Row, facts: &Facts, options: PlanOptions) -> Refusal {
-        let number = facts.twin(row).unwrap_or(&facts.number);
+        let number = facts.similar_number(row).unwrap_or(&facts.number);
         let known = facts.ledger.get(number).zip(facts.timeline.as_ref());
         let is_out = row
             .status
             .as_ref()
-            .is_some_and(|it| matches!(it.listed, Listed::Suspended | Listed::Ended));
+            .is_some_and(|it| matches!(it.listed, StatedStatus::Suspended | StatedStatus::Ended));
         let Some(reason) = options.statuses.filter(|_| is_out && known.is_some()) else {
             return self;
         };
@@ -326,14 +328,19 @@ impl Plan {
         let Facts { tag, today, renews, .. } = *facts;
         let known = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
         // Dropping the earlier versions disables the check that a row would undo an amendment.
-        let forgotten = known.filter(|_| options.restore || options.no_amend).map(|(it, _)| {
-            Ledger::from_iter([(
-                row.number.clone(),
-                Recorded { versions: Vec::new(), ..it.clone() },
-            )])
-        });
-        let verdict =
-            Verdict::of(row, tag, forgotten.as_ref().unwrap_or(&facts.ledger), options.first_day);
+        let without_versions =
+            known.filter(|_| options.restore || options.no_amend).map(|(it, _)| {
+                Ledger::from_iter([(
+                    row.number.clone(),
+                    RecordedAuthorization { versions: Vec::new(), ..it.clone() },
+                )])
+            });
+        let verdict = Verdict::of(
+            row,
+            tag,
+            without_versions.as_ref().unwrap_or(&facts.ledger),
+            options.first_day,
+        );
         let amendment =
             if let Verdict::Amend(_, amendment) = verdict { Some(amendment) } else { None };
         let amends = amendment.filter(|_| !options.no_amend);
@@ -345,9 +352,13 @@ impl Plan {
         };
         let is_over = last_day.is_some_and(|last| last < today);
         let standing =
-            known.map(|(it, line)| if is_over { it.standing } else { line.unexpired(it.standing) });
+            known.map(
+                |(it, timeline)| {
+                    if is_over { it.standing } else { timeline.unexpired(it.standing) }
+                },
+            );
         let is_back = known.is_some_and(|it| it.1.was_missing)
-            && row.status.as_ref().is_none_or(|it| it.listed == Listed::Valid);
+            && row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid);
         let reason = options.statuses.or(options.suspend_missing.filter(|_| is_back));
         if let Some(error) = disagreement(row, standing, today).filter(|_| reason.is_none()) {
             return Err(error.into());
@@ -380,7 +391,7 @@ impl Plan {
         let old_end = known
             .and_then(|it| it.0.terms.valid_until)
             .filter(|_| amends == Some(Amendment::Extension));
-        let is_valid = row.status.as_ref().is_some_and(|it| it.listed == Listed::Valid);
+        let is_valid = row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Valid);
         let since_ms =
             row.since.span_ms().filter(|_| is_valid && rules.is_some()).map_or(0, |it| it.0);
         let resumed_ms = since_ms.max(super::transition::earliest_ms(today));

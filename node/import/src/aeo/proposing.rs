@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use precinto_protocol::aeo::{Scheme, SupplyChainRole, parse_types};
 use precinto_tabular::{Cell, Error, Format, fold};
 
-use super::{COLUMNS, List, Listed, labels, likely_field};
+use super::{COLUMNS, List, StatedStatus, labels, likely_field};
 use crate::{
     Mapping, Notice, RowError, Rule,
     draft::{
-        DraftField, Input, Reading, Sources, Subject,
+        DraftField, ImportTarget, Input, Reading, Sources,
         columns::{Column, spelling},
         labels::country,
     },
@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The schemes whose identifiers have a check digit.
-const CHECKED: [Scheme; 9] = [
+const CHECK_DIGIT_SCHEMES: [Scheme; 9] = [
     Scheme::ArCuit,
     Scheme::BrCnpj,
     Scheme::ClRut,
@@ -32,9 +32,9 @@ const CHECKED: [Scheme; 9] = [
 
 /// Minimum number of distinct valid identifiers for inferring their scheme. One number in eleven
 /// passes a check by chance.
-const MIN_CHECKED: usize = 3;
+const MIN_VALID_IDENTIFIERS: usize = 3;
 
-pub(crate) struct Lists;
+pub(crate) struct AuthorizationTarget;
 
 /// Whether the text is a non-empty list of names that all pass `test`.
 fn is_set(text: &str, test: impl Fn(&str) -> bool) -> bool {
@@ -56,7 +56,9 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
         "types" => is_set(text, |it| parse_types(&fold(it).to_uppercase()).is_some()),
         "roles" => is_set(text, is_role),
         // A draft must not offer to translate a status that may hide a suspension.
-        "status" => Listed::read(text).is_some() || text == precinto_protocol::proof::ISSUER_LEFT,
+        "status" => {
+            StatedStatus::read(text).is_some() || text == precinto_protocol::proof::ISSUER_LEFT
+        }
         "consent" | "publish" => spelling(None).boolean(&Cell::Text(text.into())).is_ok(),
         _ => return None,
     })
@@ -64,14 +66,15 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
 
 /// Infers the scheme of a column: the only scheme whose check digit fits nearly all values, alone
 /// or joined with the column `digits`. If several fit, a heading such as `RUT` decides.
-fn register(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
+fn infer_scheme(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
     let fits = |scheme: &Scheme, digits: Option<&Column>| {
         let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());
         let whole = rows.map(|(at, it)| it.clone() + digits.map_or("", |it| &it.first[at]));
         let (valid, invalid): (Vec<_>, Vec<_>) = whole.partition(|it| scheme.normalize(it).is_ok());
-        BTreeSet::from_iter(&valid).len() >= MIN_CHECKED && valid.len() > 4 * invalid.len()
+        BTreeSet::from_iter(&valid).len() >= MIN_VALID_IDENTIFIERS
+            && valid.len() > 4 * invalid.len()
     };
-    let mut schemes = Vec::from(CHECKED);
+    let mut schemes = Vec::from(CHECK_DIGIT_SCHEMES);
     schemes.retain(|it| fits(it, None) || fits(it, digits));
     if schemes.len() > 1 {
         schemes.retain(|it| fold(&column.heading).contains(&it.name()[3..]));
@@ -79,7 +82,7 @@ fn register(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
     if let [only] = schemes[..] { Some(only) } else { None }
 }
 
-impl Subject for Lists {
+impl ImportTarget for AuthorizationTarget {
     fn field(&self, heading: &str) -> Option<String> {
         likely_field(heading)
     }
@@ -95,9 +98,9 @@ impl Subject for Lists {
         sources.find("number", |it| {
             content(&it.heading) == Some(Content::Number) && !it.counts_rows() && !it.has_dates()
         });
-        sources.find("identifier", |it| register(it, digits).is_some());
+        sources.find("identifier", |it| infer_scheme(it, digits).is_some());
         let identifiers = sources.fields.get("identifier").and_then(|it| it.column);
-        if let Some(scheme) = identifiers.and_then(|it| register(it, digits)) {
+        if let Some(scheme) = identifiers.and_then(|it| infer_scheme(it, digits)) {
             sources.set("scheme", Rule { value: Some(scheme.name().into()), ..Rule::default() });
         }
         sources.find("name", |it| content(&it.heading) == Some(Content::Name) && !it.has_numbers());
@@ -170,10 +173,10 @@ impl Subject for Lists {
         &self,
         input: &mut dyn Input,
         mapping: &Mapping,
-        see: &mut dyn FnMut(RowError),
+        visit: &mut dyn FnMut(RowError),
     ) -> Result<Vec<Notice>, Error> {
         let list = List::read_as(input, mapping, true, true)?;
-        list.errors.into_iter().for_each(see);
+        list.errors.into_iter().for_each(visit);
         Ok(list.notices)
     }
 }

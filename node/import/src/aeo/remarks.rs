@@ -4,7 +4,7 @@
 use precinto_tabular::{Head, Remedy, Row, RowKind};
 
 use super::{
-    Listed,
+    StatedStatus,
     unread::is_adverse,
     vocabulary::{ADVERSE, DOUBTFUL, FILLERS, LEGAL_FORMS, SINCE, words},
 };
@@ -121,7 +121,7 @@ pub(super) fn marks_name(name: &str) -> bool {
     let is_stressed = |word: &str| {
         word.chars().all(char::is_uppercase)
             && name.contains(char::is_lowercase)
-            && Listed::read(word).is_some_and(|it| it != Listed::Valid)
+            && StatedStatus::read(word).is_some_and(|it| it != StatedStatus::Valid)
     };
     let clauses = name.split(|it| "()[]（）*,;:/–—\n".contains(it)).flat_map(|it| it.split(" -"));
     clauses.enumerate().any(is_status) || name.split([' ', '-']).any(is_stressed)

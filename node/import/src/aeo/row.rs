@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{
     details::Address,
-    difference::{Amendment, Recorded, texts},
+    difference::{Amendment, RecordedAuthorization, texts},
     status::{Decision, Since, Status},
     wire::ListedRow,
 };
@@ -94,7 +94,7 @@ impl Row {
 
     /// Returns the batch request entry for this row: an amendment of `amends` if it is given, and
     /// otherwise a grant.
-    pub fn request(&self, amends: Option<(&Recorded, Amendment)>) -> Value {
+    pub fn request(&self, amends: Option<(&RecordedAuthorization, Amendment)>) -> Value {
         let terms = match amends {
             None => Cow::Borrowed(&*self.terms),
             Some((it, Amendment::Consent)) => {
@@ -118,7 +118,7 @@ impl Row {
             request["valid_until"] = last.to_string().into();
         }
         match amends {
-            Some((Recorded { record, versions, .. }, amendment)) => {
+            Some((RecordedAuthorization { record, versions, .. }, amendment)) => {
                 let dated = match amendment {
                     Amendment::Ahead => Some("effective"),
                     Amendment::Renewal => Some("renew_from"),

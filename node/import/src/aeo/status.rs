@@ -15,7 +15,7 @@ use crate::{RowError, problem::shortened};
 
 /// The status that a row states.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub enum Listed {
+pub enum StatedStatus {
     /// Granted, and neither suspended nor ended; its dates say whether it is in force.
     Valid,
     /// Suspended.
@@ -34,7 +34,7 @@ pub struct Status {
     /// Text of the cell.
     pub text: String,
     /// Its meaning.
-    pub listed: Listed,
+    pub listed: StatedStatus,
 }
 
 /// The time since which a row's status applies. Only a change of status needs it.
@@ -114,19 +114,19 @@ pub(super) fn is_mark(heading: &str) -> bool {
     words(heading).any(marks)
 }
 
-impl Listed {
+impl StatedStatus {
     /// Returns the English name of the status.
     pub fn name(self) -> &'static str {
         match self {
-            Listed::Valid => "valid",
-            Listed::Suspended => "suspended",
-            Listed::Expired => "expired",
-            Listed::Ended => "ended",
+            StatedStatus::Valid => "valid",
+            StatedStatus::Suspended => "suspended",
+            StatedStatus::Expired => "expired",
+            StatedStatus::Ended => "ended",
         }
     }
 
     /// Reads a status.
-    pub fn read(text: &str) -> Option<Listed> {
+    pub fn read(text: &str) -> Option<StatedStatus> {
         vocabulary::status(text)
     }
 }
@@ -138,24 +138,26 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
     let listed = row.status.as_ref()?.listed;
     let is_over = row.terms.valid_until.is_some_and(|last| last < today);
     let hint = match (listed, standing) {
-        (Listed::Valid, None | Some(Valid | NotYetValid | Expired))
-        | (Listed::Suspended, Some(Suspended))
-        | (Listed::Ended, Some(Revoked | Withdrawn | Annulled))
-        | (Listed::Expired, Some(Expired)) => return None,
-        (Listed::Expired, None | Some(Valid | Suspended)) if is_over => return None,
+        (StatedStatus::Valid, None | Some(Valid | NotYetValid | Expired))
+        | (StatedStatus::Suspended, Some(Suspended))
+        | (StatedStatus::Ended, Some(Revoked | Withdrawn | Annulled))
+        | (StatedStatus::Expired, Some(Expired)) => return None,
+        (StatedStatus::Expired, None | Some(Valid | Suspended)) if is_over => return None,
         (_, Some(Revoked | Withdrawn | Annulled)) => {
             "correct the status, or grant an authorization with a new number"
         }
-        (Listed::Expired, _) => "write the last day of validity in valid_until",
-        (Listed::Valid, _) => {
+        (StatedStatus::Expired, _) => "write the last day of validity in valid_until",
+        (StatedStatus::Valid, _) => {
             "correct the status, or have the import reinstate it by applying statuses"
         }
-        (Listed::Suspended, None) => {
+        (StatedStatus::Suspended, None) => {
             "remove the row, or have the import grant and suspend it by applying statuses"
         }
-        (Listed::Suspended, _) => "suspend it, or have the import do so by applying statuses",
-        (Listed::Ended, None) => "remove the row, or have the import skip it by applying statuses",
-        (Listed::Ended, _) => {
+        (StatedStatus::Suspended, _) => "suspend it, or have the import do so by applying statuses",
+        (StatedStatus::Ended, None) => {
+            "remove the row, or have the import skip it by applying statuses"
+        }
+        (StatedStatus::Ended, _) => {
             "end it, or have the import suspend it and propose its revocation by applying statuses"
         }
     };
@@ -163,8 +165,8 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
         Some(standing) => format!("disagrees with the ledger, where {} is {standing}", row.number),
         None => format!("cannot be imported: {} would become valid", row.number),
     };
-    let is_settled =
-        listed != Listed::Expired && !matches!(standing, Some(Revoked | Withdrawn | Annulled));
+    let is_settled = listed != StatedStatus::Expired
+        && !matches!(standing, Some(Revoked | Withdrawn | Annulled));
     let remedy = is_settled.then(|| Remedy::open("statuses"));
     Some(RowError { remedy, ..status_error(row, "status-differs", reason, hint) })
 }
@@ -214,9 +216,14 @@ mod tests {
             "",
             "invalid",
         ];
-        let expected =
-            [Listed::Valid, Listed::Valid, Listed::Suspended, Listed::Ended, Listed::Expired];
-        assert_eq!(read.map(Listed::read)[..5], expected.map(Some));
-        assert_eq!(read.map(Listed::read)[5..], [None; 3]);
+        let expected = [
+            StatedStatus::Valid,
+            StatedStatus::Valid,
+            StatedStatus::Suspended,
+            StatedStatus::Ended,
+            StatedStatus::Expired,
+        ];
+        assert_eq!(read.map(StatedStatus::read)[..5], expected.map(Some));
+        assert_eq!(read.map(StatedStatus::read)[5..], [None; 3]);
     }
 }

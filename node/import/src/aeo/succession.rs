@@ -11,7 +11,7 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use super::{Facts, Listed, Row};
+use super::{Facts, Row, StatedStatus};
 
 /// Returns the number of an authorization's successor: `T-1-R1` for `T-1`, and then `T-1-R2`.
 /// Returns `None` if that number is too long.
@@ -59,23 +59,24 @@ impl Facts {
 
     /// If the row's number is unknown, returns a recorded number of the same operator that a
     /// spreadsheet may have altered into it.
-    pub fn twin(&self, row: &Row) -> Option<&String> {
+    pub fn similar_number(&self, row: &Row) -> Option<&String> {
         let is_unknown = !self.ledger.contains_key(&self.number);
-        self.ledger.twin(self.listed(row).filter(|_| is_unknown)?, &self.number)
+        self.ledger.similar_number(self.listed(row).filter(|_| is_unknown)?, &self.number)
     }
 
-    /// Returns the successor's number if the row may apply to a successor. [`Facts::yields_to`]
-    /// makes the final decision.
+    /// Returns the successor's number if the row may apply to a successor.
+    /// [`Facts::applies_to_successor`] makes the final decision.
     pub fn successor(&self, row: &Row) -> Option<String> {
         let standing = self.ledger.get(&self.number)?.standing;
-        let is_listed_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
+        let is_listed_ended =
+            row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Ended);
         let is_meant = self.is_own(row) && (is_listed_ended || !has_ended(standing));
         if is_meant || is_in_force(standing) { None } else { successor(&self.number) }
     }
 
     /// Whether the row applies to `successor` instead of this authorization. The successor need not
     /// exist yet; the import then grants it.
-    pub fn yields_to(&self, row: &Row, successor: &Facts) -> bool {
+    pub fn applies_to_successor(&self, row: &Row, successor: &Facts) -> bool {
         match successor.operator {
             Some(operator) => Some(operator) != self.operator,
             None => self.was_mistyped && !self.is_own(row),

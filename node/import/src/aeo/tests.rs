@@ -84,7 +84,7 @@ fn a_former_members_row_has_its_own_status_or_is_refused() {
     let old = csv(",status", &format!("{GOOD},issuer-left"));
     for mapping in [Mapping::default(), ignoring] {
         let row = read_with(&new, &mapping).unwrap().rows.remove(0);
-        assert_eq!(row.status.unwrap().listed, Listed::Suspended);
+        assert_eq!(row.status.unwrap().listed, StatedStatus::Suspended);
         assert_eq!(row.since, Since::Day(Date::parse("2026-03-02").unwrap()));
         let List { rows, errors, .. } = read_with(&old, &mapping).unwrap();
         assert_eq!((rows.len(), &*errors[0].code), (0, "no-own-status"));

@@ -13,8 +13,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{
-    Recorded, Row,
-    status::{Decision, Listed, Since, disagreement, status_error},
+    RecordedAuthorization, Row,
+    status::{Decision, Since, StatedStatus, disagreement, status_error},
 };
 use crate::RowError;
 
@@ -134,7 +134,7 @@ impl Statuses {
     pub fn decide(
         self,
         row: &Row,
-        known: Option<(&Recorded, &Timeline)>,
+        known: Option<(&RecordedAuthorization, &Timeline)>,
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
         let last_day = match known {
@@ -143,8 +143,12 @@ impl Statuses {
         };
         let is_over = last_day.is_some_and(|last| last < self.today);
         let standing =
-            known.map(|(it, line)| if is_over { it.standing } else { line.unexpired(it.standing) });
-        let listed = row.status.as_ref().map_or(Listed::Valid, |it| it.listed);
+            known.map(
+                |(it, timeline)| {
+                    if is_over { it.standing } else { timeline.unexpired(it.standing) }
+                },
+            );
+        let listed = row.status.as_ref().map_or(StatedStatus::Valid, |it| it.listed);
         let is_back = row.status.is_none() && known.is_some_and(|it| it.1.was_missing) && !is_over;
         let differs = match disagreement(row, standing, self.today) {
             Some(differs) => differs,
@@ -158,7 +162,7 @@ impl Statuses {
         };
         let has_ended =
             matches!(standing, Some(Standing::Revoked | Standing::Withdrawn | Standing::Annulled));
-        if has_ended || listed == Listed::Expired {
+        if has_ended || listed == StatedStatus::Expired {
             return Err(differs);
         }
         // An expired authorization still needs the change if the row's status began before its last
@@ -169,7 +173,7 @@ impl Statuses {
                 .is_some_and(|it| self.renews && it.0.max(earliest_ms(self.today)) < last.end_ms())
         };
         let change = match known {
-            None if listed == Listed::Ended => {
+            None if listed == StatedStatus::Ended => {
                 StatusChange::new(NOT_GRANTED, "not granted, because the authorization has ended")
             }
             _ if is_over && !last_day.is_some_and(began_in_time) => {
@@ -177,7 +181,7 @@ impl Statuses {
             }
             None => {
                 let change = StatusChange::new("grant-suspended", "to grant, and then to suspend");
-                self.due(
+                self.with_request(
                     row,
                     change,
                     (Action::Suspend, 1),
@@ -192,12 +196,12 @@ impl Statuses {
     /// Decides the status change for an existing authorization. Returns `None` if no change leads
     /// to the listed status.
     ///
-    /// Only the timeline is used. It may be newer than [`Recorded::standing`], and the request's
-    /// `follows` field guards it against concurrent changes.
+    /// Only the timeline is used. It may be newer than [`RecordedAuthorization::standing`], and the
+    /// request's `follows` field guards it against concurrent changes.
     fn of_known(
         self,
         row: &Row,
-        listed: Listed,
+        listed: StatedStatus,
         timeline: &Timeline,
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
@@ -219,22 +223,23 @@ impl Statuses {
             );
             Ok(Some(StatusChange::new("already-recorded", detail)))
         };
-        let wanted = if listed == Listed::Valid { AeoStatus::Valid } else { AeoStatus::Suspended };
+        let wanted =
+            if listed == StatedStatus::Valid { AeoStatus::Valid } else { AeoStatus::Suspended };
         match listed {
-            Listed::Ended if present.is_terminal() => return recorded(&timeline.present()),
+            StatedStatus::Ended if present.is_terminal() => return recorded(&timeline.present()),
             _ if present.is_terminal() => return Ok(None),
-            Listed::Valid | Listed::Suspended if present == wanted => {
+            StatedStatus::Valid | StatedStatus::Suspended if present == wanted => {
                 return recorded(&timeline.present());
             }
-            Listed::Valid if row.decision == Some(Decision::KeepSuspended) => {
+            StatedStatus::Valid if row.decision == Some(Decision::KeepSuspended) => {
                 return Ok(Some(StatusChange::new("kept", "stays suspended, as you decided")));
             }
             _ => {}
         }
         // The time of the status change that the row would undo. An older row is refused, unless
         // the authorization was suspended only for being missing from a file.
-        let undone_ms =
-            (listed != Listed::Ended && deciding_at(moments, at_ms).status > 0).then_some(began_ms);
+        let undone_ms = (listed != StatedStatus::Ended && deciding_at(moments, at_ms).status > 0)
+            .then_some(began_ms);
         let is_older = row.since.span_ms().zip(undone_ms).is_some_and(|(since, it)| since.1 < it);
         if is_older && !was_missing {
             let since = Date::of_ms(row.since.span_ms().map_or(0, |it| it.0));
@@ -258,38 +263,40 @@ impl Statuses {
         let is_scheduled = others.first().filter(|it| it.status == Some(wanted)).filter(is_by_then);
         let began = Date::of_ms(began_ms);
         let follows = moments.len() + usize::from(amends);
-        let due = |code, action, detail: String| {
+        let with_request = |code, action, detail: String| {
             let change = StatusChange {
                 undoes: undone_ms.map(|_| began.to_string()),
                 ..StatusChange::new(code, detail)
             };
-            Ok(Some(self.due(row, change, (action, follows), effective_ms)))
+            Ok(Some(self.with_request(row, change, (action, follows), effective_ms)))
         };
         let is_out = present == AeoStatus::Suspended || is_scheduled.is_some();
         match (listed, ends.first(), is_scheduled) {
-            (Listed::Ended, Some(end), _) if is_out || is_by_then(&end) => recorded(end),
-            (Listed::Ended, Some(end), _) => {
-                due("suspend", Action::Suspend, format!("to suspend until its end on {}", day(end)))
-            }
-            (Listed::Ended, None, _) if *has_proposal && is_out => {
+            (StatedStatus::Ended, Some(end), _) if is_out || is_by_then(&end) => recorded(end),
+            (StatedStatus::Ended, Some(end), _) => with_request(
+                "suspend",
+                Action::Suspend,
+                format!("to suspend until its end on {}", day(end)),
+            ),
+            (StatedStatus::Ended, None, _) if *has_proposal && is_out => {
                 let detail = "stays suspended until the pending proposal is approved";
                 Ok(Some(StatusChange::new("proposal-pending", detail)))
             }
-            (Listed::Ended, None, _) if *has_proposal => due(
+            (StatedStatus::Ended, None, _) if *has_proposal => with_request(
                 "suspend",
                 Action::Suspend,
                 "to suspend until the pending proposal is approved".into(),
             ),
-            (Listed::Ended, None, _) if !self.renews && !is_out => {
+            (StatedStatus::Ended, None, _) if !self.renews && !is_out => {
                 let detail = "to suspend; until the channel's aeo contract is upgraded, only a second import proposes the revocation";
-                due("suspend", Action::Suspend, detail.into())
+                with_request("suspend", Action::Suspend, detail.into())
             }
-            (Listed::Ended, None, _) => {
+            (StatedStatus::Ended, None, _) => {
                 let detail = "to propose its revocation, and to keep it suspended until another person approves";
-                due("revoke", Action::Revoke, detail.into())
+                with_request("revoke", Action::Revoke, detail.into())
             }
             (_, _, Some(change)) => recorded(change),
-            (Listed::Valid, end, None) => {
+            (StatedStatus::Valid, end, None) => {
                 if let Some(next) = others.first().or(end) {
                     let reason =
                         format!("contradicts a change that is scheduled for {}", day(next));
@@ -314,7 +321,7 @@ impl Statuses {
                     return Err(status_error(row, "status-undated", reason, hint));
                 }
                 let cause = if *was_missing { ", when a list lacked it" } else { "" };
-                due(
+                with_request(
                     "reinstate",
                     Action::Reinstate,
                     format!("to reinstate, which ends the suspension of {began}{cause}"),
@@ -325,7 +332,7 @@ impl Statuses {
                 let replaced = others.first().map(|it| {
                     format!("; this replaces the suspension that is scheduled for {}", day(it))
                 });
-                due(
+                with_request(
                     "suspend",
                     Action::Suspend,
                     format!(
@@ -359,7 +366,7 @@ impl Statuses {
     }
 
     /// Adds the request to a change.
-    fn due(
+    fn with_request(
         self,
         row: &Row,
         mut change: StatusChange,

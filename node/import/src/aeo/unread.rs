@@ -3,7 +3,7 @@
 use precinto_tabular::{Cell, Head, Remedy, Spelling, fold};
 
 use super::{
-    Listed, status,
+    StatedStatus, status,
     vocabulary::{ADVERSE, DOUBTFUL, FILLERS, HEADINGS, LEVELS, Phrases, SINCE, words},
 };
 use crate::{Error, mapping::label, placeholder::is_marker, problem::shortened};
@@ -23,7 +23,7 @@ pub struct UnknownColumn {
 
 /// The kind of column that a heading suggests.
 #[derive(Clone, Copy, PartialEq)]
-enum Subject {
+enum ColumnKind {
     /// A status, such as `Condición`.
     Status,
     /// A flag or a date for a suspension or a revocation.
@@ -34,31 +34,30 @@ enum Subject {
 }
 
 /// An unread column whose cells are examined.
-pub(super) struct Watch {
+pub(super) struct UnreadColumn {
     pub at: usize,
     pub column: UnknownColumn,
-    subject: Subject,
+    kind: ColumnKind,
     has_empty: bool,
 }
 
-impl Watch {
-    pub(super) fn new(head: &Head, at: usize) -> Watch {
+impl UnreadColumn {
+    pub(super) fn new(head: &Head, at: usize) -> UnreadColumn {
         let heading = head.headings[at].as_str();
         let group = head.groups.get(at).map_or("", String::as_str);
-        let subject =
-            if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
-                Subject::Mark
-            } else if is_only(&HEADINGS, words(heading)) {
-                Subject::Status
-            } else if words(heading).any(|it| LEVELS.finds(&it)) {
-                Subject::Level
-            } else {
-                Subject::Other
-            };
-        Watch {
+        let kind = if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
+            ColumnKind::Mark
+        } else if is_only(&HEADINGS, words(heading)) {
+            ColumnKind::Status
+        } else if words(heading).any(|it| LEVELS.finds(&it)) {
+            ColumnKind::Level
+        } else {
+            ColumnKind::Other
+        };
+        UnreadColumn {
             at,
             column: UnknownColumn { heading: label(at, heading), samples: Vec::new() },
-            subject,
+            kind,
             has_empty: false,
         }
     }
@@ -72,19 +71,22 @@ impl Watch {
         let samples = &mut self.column.samples;
         self.has_empty |= cell.is_empty();
         let has_value = !cell.is_empty() || !samples.is_empty();
-        if self.subject == Subject::Status && self.has_empty && has_value {
+        if self.kind == ColumnKind::Status && self.has_empty && has_value {
             return Err(status_error(&self.column.heading, "has a status in only some rows"));
         }
         if cell.is_empty() || samples.iter().any(|it| it == text) {
             return Ok(());
         }
-        let is_doubtful = match self.subject {
-            Subject::Status => {
-                Listed::read(text) != Some(Listed::Valid) && spelling.boolean(cell) != Ok(true)
+        let is_doubtful = match self.kind {
+            ColumnKind::Status => {
+                StatedStatus::read(text) != Some(StatedStatus::Valid)
+                    && spelling.boolean(cell) != Ok(true)
             }
-            Subject::Mark => spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text),
-            Subject::Level if fold(text) == "baja" => false,
-            Subject::Level | Subject::Other => is_adverse(text),
+            ColumnKind::Mark => {
+                spelling.boolean(cell) != Ok(false) && text != "-" && !is_marker(text)
+            }
+            ColumnKind::Level if fold(text) == "baja" => false,
+            ColumnKind::Level | ColumnKind::Other => is_adverse(text),
         };
         if is_doubtful {
             return Err(status_error(
@@ -105,7 +107,7 @@ pub(super) fn is_adverse(text: &str) -> bool {
     let is_status =
         |clause: &str| is_only(&DOUBTFUL, words(clause).take_while(|it| !SINCE.finds(it)));
     ADVERSE.finds(&all)
-        || Listed::read(text).is_some_and(|it| it != Listed::Valid)
+        || StatedStatus::read(text).is_some_and(|it| it != StatedStatus::Valid)
         // A comma does not end a clause, because it also separates the parts of an address.
         || (DOUBTFUL.finds(&all) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
 }

@@ -8,12 +8,12 @@ use std::{collections::BTreeMap, sync::LazyLock};
 use aho_corasick::AhoCorasick;
 use precinto_tabular::fold;
 
-use super::Listed;
+use super::StatedStatus;
 
 /// The values of a status column.
-const STATUSES: [(Listed, &str); 4] = [
+const STATUSES: [(StatedStatus, &str); 4] = [
     (
-        Listed::Valid,
+        StatedStatus::Valid,
         "valid,not yet valid,active,in force,certified,authorized,authorised,válido,válida,vigente,activo,activa,\
          habilitado,habilitada,autorizado,autorizada,ativo,ativa,certificado,certificada,valide,actif,en vigueur,\
          ساري,سارية,ساري المفعول,نشط,فعال,действует,действующий,действующее,действительно,активен,активный,чинний,\
@@ -21,19 +21,19 @@ const STATUSES: [(Listed, &str); 4] = [
          érvényes,platné,valabilă,giltigt,gyldig,voimassa,σε ισχύ,валидно",
     ),
     (
-        Listed::Suspended,
+        StatedStatus::Suspended,
         "suspended,suspendido,suspendida,suspenso,suspensa,suspendu,suspendue,معلق,معلقة,موقوف,موقوفة,\
          приостановлен,приостановлено,приостановлена,зупинено,暂停,暫停,中止,停止,一時停止,정지,효력정지,ausgesetzt,suspendiert,\
          sospeso,sospesa,askıda,askıya alındı,geschorst,zawieszone,dibekukan,tạm đình chỉ,निलंबित,ระงับ,\
          felfüggesztve,pozastaveno,pozastavené,suspendat,suspendată,suspenderet,keskeytetty,σε αναστολή,спряно",
     ),
     (
-        Listed::Expired,
+        StatedStatus::Expired,
         "expired,vencido,vencida,caducado,caducada,expirado,expirada,expiré,expirée,منتهي,منتهية,منتهي الصلاحية,истек,\
          истек срок,过期,已过期,期限切れ,만료,abgelaufen,scaduto,scaduta,süresi doldu,verlopen,kedaluwarsa,hết hạn,หมดอายุ",
     ),
     (
-        Listed::Ended,
+        StatedStatus::Ended,
         "revoked,withdrawn,annulled,cancelled,canceled,revocado,revocada,revogado,revogada,retirado,retirada,anulado,\
          anulada,cancelado,cancelada,excluido,excluida,révoqué,révoquée,retiré,retirée,annulé,annulée,ملغى,ملغي,ملغاة,مسحوب,\
          отозвано,аннулировано,исключен,исключено,анульовано,撤销,撤銷,注销,取消,취소,철회,widerrufen,zurückgenommen,revocato,revocata,\
@@ -133,9 +133,9 @@ pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// Returns the status that a whole text names.
-pub(super) fn status(text: &str) -> Option<Listed> {
-    static BY_WORDS: LazyLock<BTreeMap<Vec<String>, Listed>> = LazyLock::new(|| {
-        let entries = |(listed, all): (Listed, &'static str)| {
+pub(super) fn status(text: &str) -> Option<StatedStatus> {
+    static BY_WORDS: LazyLock<BTreeMap<Vec<String>, StatedStatus>> = LazyLock::new(|| {
+        let entries = |(listed, all): (StatedStatus, &'static str)| {
             all.split(',').map(move |it| (words(it).collect(), listed))
         };
         STATUSES.into_iter().flat_map(entries).collect()

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     details::Address,
     row::{ListedTerms, Omissions, Row},
-    status::{Decision, Listed, Since, Status},
+    status::{Decision, Since, StatedStatus, Status},
 };
 use crate::Place;
 
@@ -114,7 +114,12 @@ impl TryFrom<ListedRow> for Row {
             _ => Since::Unstated,
         };
         let status = |ListedStatus { value, column, text, .. }| {
-            let all = [Listed::Valid, Listed::Suspended, Listed::Expired, Listed::Ended];
+            let all = [
+                StatedStatus::Valid,
+                StatedStatus::Suspended,
+                StatedStatus::Expired,
+                StatedStatus::Ended,
+            ];
             let listed = all
                 .into_iter()
                 .find(|it| it.name() == value)

@@ -35,7 +35,7 @@ pub(crate) struct Column {
     /// The column's text in the first rows, for comparing columns row by row.
     pub first: Vec<String>,
     /// Whether the column has values that are not stored in `values`.
-    pub is_cut: bool,
+    pub has_more_values: bool,
     /// Whether the column is empty in any row.
     pub has_gaps: bool,
     indexes: BTreeMap<String, usize>,
@@ -52,7 +52,7 @@ impl Column {
             name,
             values: Vec::new(),
             first: Vec::new(),
-            is_cut: false,
+            has_more_values: false,
             has_gaps: false,
             indexes: BTreeMap::new(),
         }
@@ -70,7 +70,7 @@ impl Column {
             self.indexes.insert(cell.text().into(), self.values.len());
             self.values.push((cell, 1));
         } else {
-            self.is_cut = true;
+            self.has_more_values = true;
         }
     }
 

@@ -21,10 +21,10 @@ pub use self::questions::Question;
 use self::{columns::Column, questions::Questions};
 use crate::{
     Mapping, Notice, RowError, Rule, Source,
-    aeo::Lists,
+    aeo::AuthorizationTarget,
     mapping::{code_key, is_same},
     placeholder::is_placeholder,
-    records::{self, Records},
+    records::{self, RecordTarget},
 };
 
 /// Number of sample values that a draft shows for each column.
@@ -144,7 +144,7 @@ pub(crate) trait Input: Read + Seek {}
 impl<T: Read + Seek> Input for T {}
 
 /// The rules of one kind of import, from which a draft is built.
-pub(crate) trait Subject {
+pub(crate) trait ImportTarget {
     /// Returns the field that the import finds for a heading, or for a key of a mapping.
     fn field(&self, heading: &str) -> Option<String>;
 
@@ -171,17 +171,17 @@ pub(crate) trait Subject {
     /// Reads a value of a field; `None` if the field has no codes.
     fn read(&self, field: &str, value: &str) -> Option<Reading>;
 
-    /// Reads the file as an import would, and passes the errors of its rows to `see`.
+    /// Reads the file as an import would, and passes the errors of its rows to `visit`.
     fn try_reading(
         &self,
         input: &mut dyn Input,
         mapping: &Mapping,
-        see: &mut dyn FnMut(RowError),
+        visit: &mut dyn FnMut(RowError),
     ) -> Result<Vec<Notice>, Error>;
 }
 
 /// The source of a field.
-pub(crate) struct Sourced<'a> {
+pub(crate) struct FieldSource<'a> {
     pub rule: Rule,
     pub column: Option<&'a Column>,
     /// The positions of the field's columns, which may be joined.
@@ -191,7 +191,7 @@ pub(crate) struct Sourced<'a> {
     key: Option<String>,
 }
 
-impl Sourced<'_> {
+impl FieldSource<'_> {
     pub(crate) fn is_proposed(&self) -> bool {
         self.state == State::Proposed
     }
@@ -210,7 +210,7 @@ impl Sourced<'_> {
 pub(crate) struct Sources<'a> {
     pub head: &'a Head,
     pub columns: &'a [Column],
-    pub fields: BTreeMap<String, Sourced<'a>>,
+    pub fields: BTreeMap<String, FieldSource<'a>>,
     /// The columns with values that supply no field and are not ignored.
     pub free: Vec<&'a Column>,
 }
@@ -220,9 +220,9 @@ impl<'a> Sources<'a> {
         head: &'a Head,
         columns: &'a [Column],
         mapping: &Mapping,
-        subject: &dyn Subject,
+        target: &dyn ImportTarget,
     ) -> Result<Sources<'a>, Error> {
-        let binding = mapping.bind_partly(head, |it| subject.field(it))?;
+        let binding = mapping.bind_partly(head, |it| target.field(it))?;
         let is_used = |at: usize| binding.fields.iter().any(|it| it.columns().contains(&at));
         let is_free = |it: &&Column| {
             !it.values.is_empty() && !is_used(it.at) && !mapping.ignores(&head.headings, it.at)
@@ -231,7 +231,7 @@ impl<'a> Sources<'a> {
         let mut fields = BTreeMap::new();
         for bound in &binding.fields {
             let column = if let [at] = bound.columns() { columns.get(*at) } else { None };
-            let names_it = |heading: &str| subject.field(heading).as_ref() == Some(&bound.name);
+            let names_it = |heading: &str| target.field(heading).as_ref() == Some(&bound.name);
             let given = mapping.fields.iter().find(|it| !bound.is_guessed() && names_it(it.0));
             let has_rival = free.iter().any(|it| names_it(&it.heading));
             let (rule, state, key) = match (given, column) {
@@ -241,7 +241,8 @@ impl<'a> Sources<'a> {
                 }
                 (None, _) => (column.map(rule_of).unwrap_or_default(), State::Given, None),
             };
-            let sourced = Sourced { rule, column, positions: bound.columns().to_vec(), state, key };
+            let sourced =
+                FieldSource { rule, column, positions: bound.columns().to_vec(), state, key };
             fields.insert(bound.name.clone(), sourced);
         }
         Ok(Sources { head, columns, fields, free })
@@ -275,7 +276,7 @@ impl<'a> Sources<'a> {
     /// Proposes a rule for a field, unless the field has a source.
     pub(crate) fn set(&mut self, field: &str, rule: Rule) {
         let key = Some(field.to_owned());
-        self.fields.entry(field.into()).or_insert(Sourced {
+        self.fields.entry(field.into()).or_insert(FieldSource {
             rule,
             column: None,
             positions: Vec::new(),
@@ -292,13 +293,13 @@ pub(crate) fn rule_of(column: &Column) -> Rule {
 /// Returns the different values of a coded column with their translations, and adds the known ones
 /// to the rule.
 fn translate(
-    subject: &dyn Subject,
+    target: &dyn ImportTarget,
     name: &str,
-    sourced: &mut Sourced<'_>,
+    sourced: &mut FieldSource<'_>,
 ) -> Vec<(String, Option<String>)> {
     let Rule { codes, pad, take, prefix, .. } = &mut sourced.rule;
     let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
-    let Some(column) = sourced.column.filter(|it| !it.is_cut && !is_reshaped) else {
+    let Some(column) = sourced.column.filter(|it| !it.has_more_values && !is_reshaped) else {
         return Vec::new();
     };
     let by_key: BTreeMap<String, &String> =
@@ -309,7 +310,7 @@ fn translate(
     let mut by_spelling = BTreeMap::new();
     for value in column.values.iter().map(|it| it.0.text()) {
         let given = codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
-        let mut translation = match (given, subject.read(name, value)) {
+        let mut translation = match (given, target.read(name, value)) {
             (Some(given), _) => Some(if given == "*" { value.to_owned() } else { given.clone() }),
             (None, None) if codes.is_empty() => return Vec::new(),
             (None, Some(Reading::Understood)) => Some(value.to_owned()),
@@ -344,8 +345,12 @@ fn translate(
 ///
 /// Returns all values if they are few, or if most of them name the codes of an `open` field.
 /// Otherwise returns only translations for the column's placeholders.
-fn foresee(subject: &dyn Subject, open: &[&str], column: &Column) -> Vec<(String, Option<String>)> {
-    let code = |field: &str, value: &str| match subject.read(field, value)? {
+fn suggest_codes(
+    target: &dyn ImportTarget,
+    open: &[&str],
+    column: &Column,
+) -> Vec<(String, Option<String>)> {
+    let code = |field: &str, value: &str| match target.read(field, value)? {
         Reading::Translated(code) => Some(code),
         Reading::Understood => Some(value.to_owned()),
         Reading::Unknown => None,
@@ -362,7 +367,7 @@ fn foresee(subject: &dyn Subject, open: &[&str], column: &Column) -> Vec<(String
     };
     // Any text can be turned into the code of an office.
     let field = open.iter().copied().find(|it| *it != "office" && has_names(it));
-    if !column.is_cut && (field.is_some() || column.values.len() <= MAX_LISTED) {
+    if !column.has_more_values && (field.is_some() || column.values.len() <= MAX_LISTED) {
         return values.map(|it| (it.into(), field.and_then(|field| code(field, it)))).collect();
     }
     let empty = values.filter(|it| is_placeholder(it)).map(|it| (it.into(), Some(String::new())));
@@ -380,37 +385,39 @@ impl Draft {
     pub fn new(mut input: impl Read + Seek, kind: Kind, mapping: &Mapping) -> Result<Draft, Error> {
         let mut input: &mut dyn Input = &mut input;
         match kind {
-            Kind::Authorizations => Draft::of(input, &Lists, mapping),
+            Kind::Authorizations => Draft::of(input, &AuthorizationTarget, mapping),
             Kind::Records(_) if records::is_export(&mut input)? => Err(Error::new(
                 "bad-option",
                 "the file is an export of records",
                 "import it without a mapping",
             )),
-            Kind::Records(record_type) => Draft::of(input, &Records::new(record_type), mapping),
+            Kind::Records(record_type) => {
+                Draft::of(input, &RecordTarget::new(record_type), mapping)
+            }
         }
     }
 
     fn of(
         mut input: &mut dyn Input,
-        subject: &dyn Subject,
+        target: &dyn ImportTarget,
         given: &Mapping,
     ) -> Result<Draft, Error> {
         let mut questions =
             Questions { open: Vec::new(), answers: Mapping { draft: false, ..given.clone() } };
         let (head, columns) = loop {
-            match columns::read(&mut input, &questions.answers, &|it| subject.field(it)) {
+            match columns::read(&mut input, &questions.answers, &|it| target.field(it)) {
                 Err(error) if Question::of_file(&error).is_some_and(|it| questions.add(it)) => {}
                 read => break read?,
             }
         };
-        let mut sources = Sources::new(&head, &columns, &questions.answers, subject)?;
+        let mut sources = Sources::new(&head, &columns, &questions.answers, target)?;
         let found = sources.fields.len();
-        subject.propose(&mut sources);
+        target.propose(&mut sources);
         let adds_sources = sources.fields.len() > found;
         let mut mapping = Mapping { draft: true, ..given.clone() };
         let mut fields = Vec::new();
         for (name, sourced) in &mut sources.fields {
-            let codes = translate(subject, name, sourced);
+            let codes = translate(target, name, sourced);
             mapping
                 .fields
                 .extend(sourced.key.clone().map(|key| (key, Source(sourced.rule.clone()))));
@@ -435,19 +442,19 @@ impl Draft {
                     codes => codes.iter().map(|it| it.1.clone()).collect(),
                 },
             };
-        fields.extend(subject.required(&sources, &values));
+        fields.extend(target.required(&sources, &values));
         let optional =
-            subject.optional().iter().filter(|it| fields.iter().all(|field| field.name != **it));
+            target.optional().iter().filter(|it| fields.iter().all(|field| field.name != **it));
         let mut optional: Vec<_> =
             optional.map(|it| DraftField { name: (*it).into(), ..DraftField::default() }).collect();
         for field in fields.iter_mut().chain(&mut optional) {
-            field.allowed = subject.allowed(&field.name);
-            field.note = subject.note(&field.name);
+            field.allowed = target.allowed(&field.name);
+            field.note = target.note(&field.name);
         }
         questions.answers.fields.clone_from(&mapping.fields);
         let required =
             fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
-        let notices = questions.find(&mut input, subject, required);
+        let notices = questions.find(&mut input, target, required);
         // Record the detected conventions in the mapping, because the next file may lack the values
         // that reveal them.
         for cause in notices.iter().filter(|it| it.remedy.is_none()).filter_map(|it| it.cause) {
@@ -465,7 +472,7 @@ impl Draft {
         let column = |it: &Column| DraftColumn {
             name: it.name.clone(),
             is_read: is_read(it),
-            codes: if is_read(it) { Vec::new() } else { foresee(subject, &open, it) },
+            codes: if is_read(it) { Vec::new() } else { suggest_codes(target, &open, it) },
             samples: it
                 .values
                 .iter()

@@ -9,7 +9,7 @@ use precinto_tabular::{Error, Remedy};
 
 use serde_json::{Value, json};
 
-use super::Subject;
+use super::ImportTarget;
 use crate::{Mapping, Notice, RowError, Rule, Source};
 
 /// Maximum number of trial imports. Each settles at least one option or one column.
@@ -123,7 +123,7 @@ impl Questions {
     pub(super) fn find<'a>(
         &mut self,
         input: &mut (impl Read + Seek),
-        subject: &dyn Subject,
+        target: &dyn ImportTarget,
         required: impl Iterator<Item = &'a str>,
     ) -> Vec<Notice> {
         // An error of one field would hide the errors of the row's other fields.
@@ -147,8 +147,9 @@ impl Questions {
         for _ in 0..MAX_TRIALS {
             let mapping = self.answers.clone();
             let mut has_new = false;
-            let mut see = |error| has_new |= Question::of_row(error).is_some_and(|it| self.add(it));
-            match subject.try_reading(input, &mapping, &mut see) {
+            let mut visit =
+                |error| has_new |= Question::of_row(error).is_some_and(|it| self.add(it));
+            match target.try_reading(input, &mapping, &mut visit) {
                 Ok(notices) if !has_new => return notices,
                 Ok(_) => {}
                 Err(error) => {

@@ -253,7 +253,7 @@ impl Sheet {
         let chosen = if named.is_some() { None } else { self.choose_party(role)? };
         let column =
             self.choose(named, |at| chosen.is_none_or(|it| owners[at] == Some(it.word)))?;
-        let (columns, unclear) = self.companions(column, parts)?;
+        let (columns, unclear) = self.assign_parts(column, parts)?;
         let owner = owners[column].or_else(|| columns.iter().find_map(|it| owners[it.1]));
         let party = self.parties().into_iter().find(|it| Some(it.word) == owner);
         let own_role = owner.and_then(headings::role);
@@ -323,7 +323,7 @@ impl Sheet {
 
     /// Assigns `column` and the related columns to the parts of an entry. Also returns the headings
     /// that were too ambiguous to assign.
-    fn companions(
+    fn assign_parts(
         &self,
         column: usize,
         named: &BTreeMap<String, String>,
@@ -420,12 +420,12 @@ impl Sheet {
         let used = used_columns(&self.lines[self.heading.unwrap_or(0)..]);
         let (found, cause): (Vec<usize>, String) = match named {
             Some(named) => {
-                let is_it = |at: &usize| match position(named) {
+                let is_match = |at: &usize| match position(named) {
                     Some(index) => index == *at,
                     None => is_same(named, &headings[*at]),
                 };
                 let cause = format!("{:?} does not name exactly one column", shortened(named));
-                (used.iter().copied().filter(is_it).collect(), cause)
+                (used.iter().copied().filter(is_match).collect(), cause)
             }
             None if used.len() == 1 => return Ok(used[0]),
             None => {

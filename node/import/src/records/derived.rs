@@ -14,7 +14,7 @@ const DIGITS: usize = 20;
 /// Derives the reference of each row from its values. The reference therefore survives sorting,
 /// added rows and another file format. Rows with equal values are numbered, so that each is a
 /// record of its own.
-pub(super) struct Derived {
+pub(super) struct ReferenceGenerator {
     columns: Vec<usize>,
     counts: BTreeMap<[u8; DIGITS / 2], u32>,
 }
@@ -54,9 +54,9 @@ pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     unread.notice("unread-in-reference", warning)
 }
 
-impl Derived {
-    pub(super) fn new(columns: &[usize]) -> Derived {
-        Derived { columns: columns.to_vec(), counts: BTreeMap::new() }
+impl ReferenceGenerator {
+    pub(super) fn new(columns: &[usize]) -> ReferenceGenerator {
+        ReferenceGenerator { columns: columns.to_vec(), counts: BTreeMap::new() }
     }
 
     /// Appends the reference to a row, as its last cell.

@@ -89,17 +89,17 @@ impl Export {
     }
 }
 
-fn each_value(pointer: &str, value: &Value, see: &mut impl FnMut(&str, &Value)) {
+fn each_value(pointer: &str, value: &Value, visit: &mut impl FnMut(&str, &Value)) {
     match value {
         Value::Array(all) if !all.is_empty() => {
             all.iter()
                 .enumerate()
-                .for_each(|(at, it)| each_value(&format!("{pointer}/{at}"), it, see));
+                .for_each(|(at, it)| each_value(&format!("{pointer}/{at}"), it, visit));
         }
         Value::Object(all) if !all.is_empty() => {
-            all.iter().for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, see));
+            all.iter().for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, visit));
         }
-        _ => see(pointer.trim_start_matches('/'), value),
+        _ => visit(pointer.trim_start_matches('/'), value),
     }
 }
 

@@ -10,12 +10,12 @@ use precinto_tabular::{Error, Format, Head, MAX_FILE_BYTES, MAX_ROW_BYTES, json_
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::value::RawValue;
 
-use super::{Record, RecordType, Refused, Summary, rivals, tree::Tree};
+use super::{Record, RecordType, RefusedRecord, Summary, rivals, tree::Tree};
 use crate::{Place, RowError};
 
 /// One line of an export.
 #[derive(Deserialize)]
-pub struct Listed {
+pub struct ExportLine {
     member: String,
     #[serde(rename = "transaction")]
     _transaction: IgnoredAny,
@@ -27,9 +27,9 @@ pub struct Listed {
     record: Option<Box<RawValue>>,
 }
 
-impl Listed {
+impl ExportLine {
     /// Parses a line of an export. Returns `None` for any other text.
-    pub fn read(text: &str) -> Option<Listed> {
+    pub fn read(text: &str) -> Option<ExportLine> {
         text.contains("\"transaction\"").then(|| serde_json::from_str(text).ok()).flatten()
     }
 
@@ -88,20 +88,20 @@ pub(super) fn documents(
     }
     // This prefix may end in the middle of a line, which only makes its last document invalid.
     let start = json_documents(&read(2 * MAX_ROW_BYTES as u64)?).unwrap_or_default();
-    if start.first().and_then(|it| Listed::read(&it.1)).is_none() {
+    if start.first().and_then(|it| ExportLine::read(&it.1)).is_none() {
         return Ok(None);
     }
     json_documents(&read(MAX_FILE_BYTES + 1)?).map(Some)
 }
 
-/// Passes each document of an export to `see`, as it was filed.
+/// Passes each document of an export to `visit`, as it was filed.
 pub(super) fn read<E>(
     lines: &[(u64, String)],
     record_type: RecordType,
-    mut see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
+    mut visit: impl FnMut(Result<Record, RefusedRecord>) -> Result<(), E>,
 ) -> Result<Summary, E> {
     let listed: Vec<_> =
-        lines.iter().map(|(line, text)| (Place::from(*line), Listed::read(text))).collect();
+        lines.iter().map(|(line, text)| (Place::from(*line), ExportLine::read(text))).collect();
     // Check each owner separately, because two members may use the same reference.
     let owners: BTreeSet<&str> =
         listed.iter().filter_map(|it| Some(it.1.as_ref()?.member.as_str())).collect();
@@ -142,7 +142,7 @@ pub(super) fn read<E>(
                 columns: [].into(),
             })
         };
-        see(record().map_err(Refused::of))?;
+        visit(record().map_err(RefusedRecord::of))?;
     }
     Ok(Summary {
         head: Head { format: Format::JsonLines, line: 1, ..Head::default() },
@@ -150,6 +150,6 @@ pub(super) fn read<E>(
         unread: Vec::new(),
         notices: Vec::new(),
         rows: lines.len() as u64,
-        spoiled: BTreeSet::new(),
+        incomplete: BTreeSet::new(),
     })
 }

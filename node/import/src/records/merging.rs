@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde_json::Value;
 
 use super::{
-    Record, Refused,
+    Record, RefusedRecord,
     shape::Step,
     tree::{LINES, Merge, Origin, Source, Tree},
 };
@@ -65,7 +65,7 @@ impl Group {
         columns: &Arc<[String]>,
         equal_rows: Option<Decision>,
         repeated: &mut Repeats,
-    ) -> Result<Record, Refused> {
+    ) -> Result<Record, RefusedRecord> {
         self.remove_copies(columns);
         self.number_lines(equal_rows, &mut repeated.further);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
@@ -109,7 +109,7 @@ impl Group {
         if !self.errors.is_empty() {
             self.errors.sort_by_key(RowError::place);
             let Group { reference, place, lines, errors, .. } = self;
-            return Err(Refused { reference, place, lines, errors });
+            return Err(RefusedRecord { reference, place, lines, errors });
         }
         let mut document = tree.value();
         if document["kind"] == "dismissal" && document.get("controls").is_none() {

@@ -30,8 +30,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::{
-    declarations::strays::Strays,
-    derived::Derived,
+    declarations::strays::StrayRowDetector,
+    derived::ReferenceGenerator,
     layout::Layout,
     merging::{Group, Repeats},
     shape::Shape,
@@ -39,7 +39,7 @@ use self::{
 };
 pub use self::{
     exported::{Export, ExportedRow},
-    listing::Listed,
+    listing::ExportLine,
     rivals::rivals,
 };
 use crate::{
@@ -47,7 +47,7 @@ use crate::{
     problem::{Examples, misread},
     survey::Table,
 };
-pub(crate) use proposing::Records;
+pub(crate) use proposing::RecordTarget;
 
 /// A document that was built from one row or from several. It has not been checked against its
 /// schema.
@@ -70,10 +70,10 @@ impl Record {
     ///
     /// # Errors
     /// If the record belongs to another member.
-    pub fn of_member(self, member: &str) -> Result<Record, Refused> {
+    pub fn of_member(self, member: &str) -> Result<Record, RefusedRecord> {
         let checked =
             self.owner.as_ref().map_or(Ok(()), |it| listing::check_owner(self.place, it, member));
-        checked.map(|()| self).map_err(Refused::of)
+        checked.map(|()| self).map_err(RefusedRecord::of)
     }
 
     /// Returns the cells from which the document's values come.
@@ -120,7 +120,7 @@ impl Origins {
 
 /// The rows of a record that cannot be built.
 #[derive(Debug)]
-pub struct Refused {
+pub struct RefusedRecord {
     /// The reference, if it is known.
     pub reference: Option<String>,
     /// Place of the first row.
@@ -131,9 +131,9 @@ pub struct Refused {
     pub errors: Vec<RowError>,
 }
 
-impl Refused {
-    fn of(error: RowError) -> Refused {
-        Refused {
+impl RefusedRecord {
+    fn of(error: RowError) -> RefusedRecord {
+        RefusedRecord {
             reference: None,
             place: error.place(),
             lines: vec![error.line],
@@ -157,7 +157,7 @@ pub struct Summary {
     pub rows: u64,
     /// Places of the records whose reference appears again further down. These records are
     /// incomplete, and must not be filed.
-    pub spoiled: BTreeSet<Place>,
+    pub incomplete: BTreeSet<Place>,
 }
 
 /// Whether a file holds the JSON Lines of an export, which take no mapping.
@@ -172,60 +172,64 @@ pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     shape.names().into_iter().map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
-/// Passes each record of a table to `see`. Adjacent rows with one reference are one record. The
+/// Passes each record of a table to `visit`. Adjacent rows with one reference are one record. The
 /// caller applies [`Record::of_member`] before it files a record.
 ///
 /// # Errors
-/// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `see`.
+/// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `visit`.
 pub fn read<E: From<Error>>(
     mut input: impl Read + Seek,
     record_type: RecordType,
     mapping: &Mapping,
-    see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
+    visit: impl FnMut(Result<Record, RefusedRecord>) -> Result<(), E>,
 ) -> Result<Summary, E> {
     mapping.options()?;
     if mapping.fields.is_empty()
         && let Some(lines) = listing::documents(&mut input)?
     {
-        return listing::read(&lines, record_type, see);
+        return listing::read(&lines, record_type, visit);
     }
     let shape = Shape::of(record_type);
     let field = |it: &str| shape.find(it).map(|it| shape::name(&it.0));
     let table = Table { input, mapping, field: &field, parsed: None };
-    read_rows(table, |head| Layout::new(record_type, &shape, mapping, head), see)
+    read_rows(table, |head| Layout::new(record_type, &shape, mapping, head), visit)
 }
 
 fn read_rows<E: From<Error>>(
     mut table: Table<'_, impl Read + Seek>,
     bind: impl FnOnce(&Head) -> Result<Layout, Error>,
-    mut see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
+    mut visit: impl FnMut(Result<Record, RefusedRecord>) -> Result<(), E>,
 ) -> Result<Summary, E> {
     let (head, layout, notices) = table.survey(bind)?;
-    let mut reader = Reader::new(layout, head.clone(), notices);
-    table.rows(&head, |row| reader.add(row).map_or(Ok(()), &mut see))?;
-    let Some(last) = reader.group.take() else {
+    let mut assembler = RecordAssembler::new(layout, head.clone(), notices);
+    table.rows(&head, |row| assembler.add(row).map_or(Ok(()), &mut visit))?;
+    let Some(last) = assembler.group.take() else {
         return Err(
             Error::new("no-rows", "the table has no rows", "add rows below the headings").into()
         );
     };
-    see(reader.finish(last))?;
+    visit(assembler.finish(last))?;
     let repeated = "these lines repeat values of their record, which count once ";
     let decide = |it: Notice| it.with(Decision::remedy("equal_rows"));
-    reader.summary.notices.extend(reader.repeated.once.notice("equal-rows", repeated).map(decide));
-    let further = "these lines repeat a declaration line, and count as a further one ";
-    reader
+    assembler
         .summary
         .notices
-        .extend(reader.repeated.further.notice("equal-lines", further).map(decide));
+        .extend(assembler.repeated.once.notice("equal-rows", repeated).map(decide));
+    let further = "these lines repeat a declaration line, and count as a further one ";
+    assembler
+        .summary
+        .notices
+        .extend(assembler.repeated.further.notice("equal-lines", further).map(decide));
     let formatted = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
-    if !reader.layout.has_declarations {
-        reader.summary.notices.extend(reader.formatted.notice("shown-references", formatted));
+    if !assembler.layout.has_declarations {
+        assembler.summary.notices.extend(assembler.formatted.notice("shown-references", formatted));
     }
-    Ok(reader.summary)
+    Ok(assembler.summary)
 }
 
-struct Reader {
+/// Groups the rows of a table into records.
+struct RecordAssembler {
     layout: Layout,
     columns: Arc<[String]>,
     group: Option<Group>,
@@ -235,13 +239,13 @@ struct Reader {
     repeated: Repeats,
     /// References that a spreadsheet displays differently from their stored number.
     formatted: Examples,
-    strays: Option<Strays>,
-    derived: Option<Derived>,
+    strays: Option<StrayRowDetector>,
+    derived: Option<ReferenceGenerator>,
     summary: Summary,
 }
 
-impl Reader {
-    fn new(layout: Layout, head: Head, mut notices: Vec<Notice>) -> Reader {
+impl RecordAssembler {
+    fn new(layout: Layout, head: Head, mut notices: Vec<Notice>) -> RecordAssembler {
         notices.extend(derived::notice(&layout.binding, &head.headings));
         let fields = &layout.binding.fields;
         let unread = &layout.binding.unread;
@@ -251,12 +255,12 @@ impl Reader {
             unread: unread.iter().map(|it| it.1.clone()).filter(|it| !it.is_empty()).collect(),
             notices,
             rows: 0,
-            spoiled: BTreeSet::new(),
+            incomplete: BTreeSet::new(),
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
-        Reader {
-            derived: fields[layout.key].digested().map(Derived::new),
-            strays: layout.has_declarations.then(|| Strays::new(&layout)),
+        RecordAssembler {
+            derived: fields[layout.key].digested().map(ReferenceGenerator::new),
+            strays: layout.has_declarations.then(|| StrayRowDetector::new(&layout)),
             layout,
             columns,
             group: None,
@@ -268,7 +272,7 @@ impl Reader {
     }
 
     /// Adds a row. Returns the previous record if this row starts another.
-    fn add(&mut self, mut row: Row) -> Option<Result<Record, Refused>> {
+    fn add(&mut self, mut row: Row) -> Option<Result<Record, RefusedRecord>> {
         if row.kind == RowKind::Note || self.layout.binding.skips(&row) {
             return None;
         }
@@ -284,8 +288,9 @@ impl Reader {
             }
         }
         let reference = self.layout.reference(row);
-        let doubts = self.strays.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
-        let [of_previous, of_this] = doubts.unwrap_or_default();
+        let stray_errors =
+            self.strays.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
+        let [of_previous, of_this] = stray_errors.unwrap_or_default();
         if let Some(group) = &mut self.group {
             group.errors.extend(of_previous);
         }
@@ -297,7 +302,7 @@ impl Reader {
         finished.map(|it| self.finish(it))
     }
 
-    fn finish(&mut self, group: Group) -> Result<Record, Refused> {
+    fn finish(&mut self, group: Group) -> Result<Record, RefusedRecord> {
         group.finish(&self.columns, self.layout.binding.mapping.equal_rows, &mut self.repeated)
     }
 
@@ -308,7 +313,7 @@ impl Reader {
             *sha256(&[reference.as_bytes()]).as_bytes().first_chunk().expect("a hash has 32 bytes");
         let first = *self.first_lines.entry(digest).or_insert(place);
         if first != place {
-            self.summary.spoiled.insert(first);
+            self.summary.incomplete.insert(first);
             let reason = format!("is also on line {first}, so neither row is used");
             let hint =
                 "sort the table by this column: only adjacent rows are merged into one record";

@@ -13,7 +13,7 @@ use super::{
 use crate::{
     Mapping, Notice, RowError, Rule, currency,
     draft::{
-        DraftField, Input, Reading, Sources, State, Subject,
+        DraftField, ImportTarget, Input, Reading, Sources, State,
         columns::Column,
         labels::{Labels, country},
         rule_of,
@@ -61,7 +61,7 @@ const NOTES: [(&str, &str); 11] = [
 ];
 
 /// The optional fields of a control result that tables often have.
-const USUAL: [&str; 10] = [
+const COMMON_OPTIONAL_FIELDS: [&str; 10] = [
     "office",
     "route/departure",
     "route/destination",
@@ -74,7 +74,7 @@ const USUAL: [&str; 10] = [
     "irregularities/0/note",
 ];
 
-pub(crate) struct Records {
+pub(crate) struct RecordTarget {
     record_type: RecordType,
     shape: Shape,
 }
@@ -86,15 +86,15 @@ fn is_reference(text: &str) -> bool {
 
 /// Whether a field is too specialized to be proposed from a generic label, such as `Type` or
 /// `Identifier`.
-fn is_remote(field: &str) -> bool {
+fn is_specialized(field: &str) -> bool {
     ["/checked/", "/suspicions/", "identifiers/", "operators/", "author/", "entered", "/model"]
         .iter()
         .any(|it| field.contains(it))
 }
 
-impl Records {
-    pub(crate) fn new(record_type: RecordType) -> Records {
-        Records { record_type, shape: Shape::of(record_type) }
+impl RecordTarget {
+    pub(crate) fn new(record_type: RecordType) -> RecordTarget {
+        RecordTarget { record_type, shape: Shape::of(record_type) }
     }
 
     fn kind(&self, field: &str) -> Option<&Kind> {
@@ -131,7 +131,7 @@ impl Records {
                     && !column.counts_rows()
                     && column.share(|it| is_reference(it.text())) > 0.9
             }
-            Some(Kind::Choice(_) | Kind::Capitals(_)) => !column.is_cut,
+            Some(Kind::Choice(_) | Kind::Capitals(_)) => !column.has_more_values,
             Some(_) => true,
         }
     }
@@ -228,7 +228,7 @@ impl Records {
 
     fn propose_results(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
-            self.shape.names().into_iter().filter(|it| !is_remote(it)).collect();
+            self.shape.names().into_iter().filter(|it| !is_specialized(it)).collect();
         self.by_headings(sources, &[HS.to_owned()]);
         if let Some(it) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
@@ -243,7 +243,7 @@ impl Records {
                 FINDING,
                 Rule {
                     value: Some("drugs".into()),
-                    when: anchor(sources, FINDING),
+                    when: when_condition(sources, FINDING),
                     ..Rule::default()
                 },
             );
@@ -263,7 +263,7 @@ impl Records {
                     &name,
                     Rule {
                         value: Some(role.into()),
-                        when: anchor(sources, &name),
+                        when: when_condition(sources, &name),
                         ..Rule::default()
                     },
                 );
@@ -274,7 +274,7 @@ impl Records {
 
 /// Returns the `when` condition for a constant `field`: the nearest field of the same object or
 /// list entry, if that field's column has empty cells. The constant must be omitted in those rows.
-fn anchor(sources: &Sources<'_>, field: &str) -> Option<String> {
+fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);
     // An entry of a list ends the search: the other entries describe other things.
@@ -295,7 +295,7 @@ fn anchor(sources: &Sources<'_>, field: &str) -> Option<String> {
     parents.into_iter().find_map(within).and_then(|(name, has_gaps)| has_gaps.then_some(name))
 }
 
-impl Subject for Records {
+impl ImportTarget for RecordTarget {
     fn field(&self, heading: &str) -> Option<String> {
         self.shape.find(heading).map(|it| name(&it.0))
     }
@@ -335,7 +335,7 @@ impl Subject for Records {
             missing.push("controls/0".into());
         }
         let field = |name: String| DraftField {
-            when: anchor(sources, &name),
+            when: when_condition(sources, &name),
             offers: if name == "reference" { self.references(sources) } else { Vec::new() },
             name,
             ..DraftField::default()
@@ -372,7 +372,7 @@ impl Subject for Records {
     }
 
     fn optional(&self) -> &'static [&'static str] {
-        if self.record_type == RecordType::ControlResult { &USUAL } else { &[] }
+        if self.record_type == RecordType::ControlResult { &COMMON_OPTIONAL_FIELDS } else { &[] }
     }
 
     fn allowed(&self, field: &str) -> Vec<(String, String)> {
@@ -424,10 +424,10 @@ impl Subject for Records {
         &self,
         input: &mut dyn Input,
         mapping: &Mapping,
-        see: &mut dyn FnMut(RowError),
+        visit: &mut dyn FnMut(RowError),
     ) -> Result<Vec<Notice>, Error> {
         let summary = super::read::<Error>(input, self.record_type, mapping, |record| {
-            record.err().into_iter().flat_map(|it| it.errors).for_each(&mut *see);
+            record.err().into_iter().flat_map(|it| it.errors).for_each(&mut *visit);
             Ok(())
         });
         summary.map(|it| it.notices)

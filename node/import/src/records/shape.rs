@@ -45,11 +45,11 @@ impl Shape {
         Shape::read(&root, &root)
     }
 
-    /// Returns the shape of the subschema `place` within the schema `root`.
-    pub(super) fn read(root: &Value, place: &Value) -> Shape {
+    /// Returns the shape of the subschema `schema` within the schema `root`.
+    pub(super) fn read(root: &Value, schema: &Value) -> Shape {
         let definition =
-            place["$ref"].as_str().and_then(|it| it.strip_prefix("#/$defs/")).unwrap_or_default();
-        let base = root["$defs"].get(definition).unwrap_or(place);
+            schema["$ref"].as_str().and_then(|it| it.strip_prefix("#/$defs/")).unwrap_or_default();
+        let base = root["$defs"].get(definition).unwrap_or(schema);
         if let Some(items) = base.get("items") {
             return Shape::List(Box::new(Shape::read(root, items)));
         }
@@ -61,7 +61,7 @@ impl Shape {
                     .as_array()
                     .is_some_and(|it| it.iter().any(|it| it == name)),
                 // A schema with a `$ref` may narrow a property of the referenced definition.
-                shape: Shape::read(root, place["properties"].get(name).unwrap_or(general))
+                shape: Shape::read(root, schema["properties"].get(name).unwrap_or(general))
                     .named(name),
             };
             return Shape::Object(properties.iter().map(property).collect());
@@ -84,7 +84,7 @@ impl Shape {
             }
             ("pseudonym" | "record_id" | "sha256", _) => Kind::Hex,
             ("authorization_number", _) => Kind::Number,
-            _ => choices(place, base).map_or(Kind::Text(Class::Text), Kind::Choice),
+            _ => choices(schema, base).map_or(Kind::Text(Class::Text), Kind::Choice),
         })
     }
 
@@ -181,12 +181,12 @@ impl Shape {
 
 /// Returns the codes of an enumeration or a built-in code list, by the [`code_key`] of each code
 /// and of its text.
-fn choices(place: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
+fn choices(schema: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
     if let Some(values) = base["enum"].as_array() {
         let codes = values.iter().map(|it| Some((code_key(it.as_str()?), it.as_str()?.into())));
         return codes.collect();
     }
-    let list = place["x-codes"].as_str().or(base["x-codes"].as_str());
+    let list = schema["x-codes"].as_str().or(base["x-codes"].as_str());
     let codes = CodeList::named(list.filter(|it| CodeList::NAMES.contains(it))?).codes;
     let is_unique = |text: &str| codes.iter().filter(|it| it.text == text).count() == 1;
     let texts = codes.iter().filter(|it| is_unique(&it.text)).map(|it| (&it.text, &it.code));

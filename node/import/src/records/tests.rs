@@ -18,7 +18,7 @@ fn table(rows: &[(&str, &str)]) -> String {
     HEADINGS.to_owned() + &rows.iter().map(row).collect::<String>()
 }
 
-type Outcome = (Vec<Result<Record, Refused>>, Summary);
+type Outcome = (Vec<Result<Record, RefusedRecord>>, Summary);
 
 fn import(record_type: RecordType, text: &str, mapping: &str) -> Result<Outcome, Error> {
     let mapping = toml::from_str(mapping).unwrap();
@@ -30,7 +30,7 @@ fn import(record_type: RecordType, text: &str, mapping: &str) -> Result<Outcome,
     Ok((all, summary))
 }
 
-fn only(text: &str, mapping: &str) -> Result<Record, Refused> {
+fn only(text: &str, mapping: &str) -> Result<Record, RefusedRecord> {
     let (mut all, _) = import(RecordType::ControlResult, text, mapping).unwrap();
     assert_eq!(all.len(), 1);
     all.remove(0)
@@ -129,7 +129,7 @@ fn rows_of_a_reference_that_disagree_or_are_apart_are_refused_with_both_lines() 
     let text = table(&["A-1", "A-2", "A-1"].map(|it| (it, "A1,640399,,,")));
     let (all, summary) = import(RecordType::ControlResult, &text, "").unwrap();
     assert!(all[2].as_ref().unwrap_err().errors[0].reason.contains("line 2"));
-    assert_eq!((summary.rows, summary.spoiled), (3, BTreeSet::from([2.into()])));
+    assert_eq!((summary.rows, summary.incomplete), (3, BTreeSet::from([2.into()])));
 }
 
 const NATIONAL: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\

@@ -98,7 +98,8 @@ impl Tree {
         match (self, other) {
             // An export's empty list or object is replaced when a later row has values for it.
             (own @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
-                (*own, merge.has_added) = (other, true)
+                *own = other;
+                merge.has_added = true;
             }
             (Tree::Leaf(first, at), Tree::Leaf(second, origin)) if *first != second => {
                 merge.conflicts.push([(first.clone(), *at), (second, origin)]);
@@ -156,10 +157,10 @@ impl Tree {
     }
 
     /// Returns the first origin that meets a condition.
-    pub(super) fn find(&self, is_it: &dyn Fn(&Origin) -> bool) -> Option<Origin> {
+    pub(super) fn find(&self, is_match: &dyn Fn(&Origin) -> bool) -> Option<Origin> {
         match self {
-            Tree::Leaf(_, origin) => Some(*origin).filter(is_it),
-            Tree::Branch(below) => below.values().find_map(|it| it.find(is_it)),
+            Tree::Leaf(_, origin) => Some(*origin).filter(is_match),
+            Tree::Branch(below) => below.values().find_map(|it| it.find(is_match)),
         }
     }
 
@@ -200,17 +201,17 @@ impl Tree {
         }
     }
 
-    /// Passes the JSON pointer and the origin of each value below `pointer` to `see`.
-    pub(super) fn each_origin(&self, pointer: String, see: &mut impl FnMut(String, Origin)) {
+    /// Passes the JSON pointer and the origin of each value below `pointer` to `visit`.
+    pub(super) fn each_origin(&self, pointer: String, visit: &mut impl FnMut(String, Origin)) {
         match self {
-            Tree::Leaf(_, origin) => see(pointer, *origin),
+            Tree::Leaf(_, origin) => visit(pointer, *origin),
             Tree::Branch(below) => {
                 for (at, (step, tree)) in below.iter().enumerate() {
                     let pointer = match step {
                         Step::Name(name) => format!("{pointer}/{name}"),
                         Step::Entry(_) => format!("{pointer}/{at}"),
                     };
-                    tree.each_origin(pointer, see);
+                    tree.each_origin(pointer, visit);
                 }
             }
         }

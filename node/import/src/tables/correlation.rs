@@ -14,9 +14,9 @@ const WHOLE_EDITION: usize = 4000;
 /// A correlation table, read in one direction.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Correlation {
-    became: BTreeMap<String, BTreeSet<String>>,
+    successors: BTreeMap<String, BTreeSet<String>>,
     /// Whether the table also lists the codes that did not change.
-    is_whole: bool,
+    lists_unchanged: bool,
     /// Lines that were not understood.
     pub unread: Vec<u64>,
 }
@@ -39,11 +39,14 @@ impl Correlation {
             );
             return Err(Error::new("no-codes", message, "use the table of these editions"));
         }
-        let mut became: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        let mut successors: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for [from, to] in table.pairs {
             let (from, to) = if backwards { (to, from) } else { (from, to) };
             if !from.is_empty() {
-                became.entry(from).or_default().extend(Some(to).filter(|code| !code.is_empty()));
+                successors
+                    .entry(from)
+                    .or_default()
+                    .extend(Some(to).filter(|code| !code.is_empty()));
             }
         }
         // An accepted bad row may have been about any code that is not listed.
@@ -52,8 +55,8 @@ impl Correlation {
             table.errors.iter().map(|error| error.line).chain(accepted).collect();
         unread.dedup();
         Ok(Correlation {
-            is_whole: editions.is_some() && became.len() >= WHOLE_EDITION,
-            became,
+            lists_unchanged: editions.is_some() && successors.len() >= WHOLE_EDITION,
+            successors,
             unread,
         })
     }
@@ -61,7 +64,7 @@ impl Correlation {
     /// Returns each listed code with the codes that replace it: none if the code ended. A table of
     /// a whole edition also lists the codes that did not change.
     pub fn changes(&self) -> &BTreeMap<String, BTreeSet<String>> {
-        &self.became
+        &self.successors
     }
 
     /// Returns the digits of a code, and the codes that replace it: an empty set if the code
@@ -72,13 +75,15 @@ impl Correlation {
     pub fn of(&self, text: &str) -> Result<(String, Option<&BTreeSet<String>>), Error> {
         let code = code(text)
             .map_err(|it| Error::new("bad-code", format!("{text:?} {}", it.reason), it.hint))?;
-        if let Some(became) = self.became.get(&code) {
-            return Ok((code, Some(became)));
+        if let Some(successors) = self.successors.get(&code) {
+            return Ok((code, Some(successors)));
         }
-        let longer = self.became.range(code.clone()..).next().map(|it| it.0.as_str());
+        let longer = self.successors.range(code.clone()..).next().map(|it| it.0.as_str());
         let mut shorter = (2..code.len()).map(|length| &code[..length]);
         let related = longer.filter(|it| it.starts_with(&code));
-        if let Some(listed) = related.or_else(|| shorter.find(|it| self.became.contains_key(*it))) {
+        if let Some(listed) =
+            related.or_else(|| shorter.find(|it| self.successors.contains_key(*it)))
+        {
             let message = format!("{code} is not listed, but the table lists {listed}");
             let hint = format!("write codes with {} digits, as the table does", listed.len());
             return Err(Error::new("bad-code", message, hint));
@@ -89,7 +94,7 @@ impl Correlation {
             let hint = "publish a corrected version; its dry run shows the errors";
             return Err(Error::new("bad-codes", message, hint));
         }
-        if self.is_whole {
+        if self.lists_unchanged {
             let message = format!("{code} is not in the table, which also lists unchanged codes");
             return Err(Error::new("bad-code", message, "check the code and its edition"));
         }

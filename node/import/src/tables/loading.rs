@@ -11,7 +11,7 @@ use super::{Layout, List, Usage, edition, hs};
 
 /// The codes of a published table.
 #[derive(Debug)]
-pub struct Loaded {
+pub struct LoadedCodes {
     /// Codes that records may have. With an HS code, its heading and chapter are included.
     pub codes: BTreeSet<String>,
     /// The description of each label that has one, in a table of labels.
@@ -34,7 +34,7 @@ pub fn load(
     list: List,
     label: &str,
     layout: Option<&Layout>,
-) -> Result<Loaded, Error> {
+) -> Result<LoadedCodes, Error> {
     let is_year = label.len() == 4 && label.bytes().all(|it| it.is_ascii_digit());
     let edition = match list {
         List::Hs if is_year => Some(label.to_owned()),
@@ -61,7 +61,7 @@ pub fn load(
             (codes, Some(error))
         }
     };
-    Ok(Loaded { codes: list.with_parents(codes), descriptions, edition, warning })
+    Ok(LoadedCodes { codes: list.with_parents(codes), descriptions, edition, warning })
 }
 
 /// Returns the codes that a cell has or may have meant.

@@ -35,7 +35,7 @@ pub use hs::edition;
 pub use layout::Layout;
 use layout::{is_accepted, scan};
 pub use list::List;
-pub use loading::{Loaded, load};
+pub use loading::{LoadedCodes, load};
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Cell, Error, Format, Head, Misread, Remedy, Row, RowKind, fold};
 pub use publishing::{Choices, Publication, prepare};
@@ -152,7 +152,7 @@ impl Usage {
 
     fn read_once(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
         match (self, layout) {
-            (Usage::Checking(list), _) => checking(bytes, list, layout),
+            (Usage::Checking(list), _) => read_code_list(bytes, list, layout),
             (Usage::Correlation, _) => correlation::read(bytes, layout),
             (Usage::Other, Some(_)) => other(bytes, layout),
             (Usage::Other, None) => other_or_document(bytes),
@@ -346,7 +346,7 @@ fn is_remark(row: &Row) -> bool {
 }
 
 /// Reads a table that checks records.
-fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, Error> {
+fn read_code_list(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, Error> {
     if bytes.len() as u64 > list.max_bytes() {
         let limit = list.max_bytes() >> 20;
         let message = format!("nodes do not load a table of this kind that exceeds {limit} MiB");

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::tables::TableKind;
 use precinto_tabular::{
-    Cell, DayOrder, Error, Evidence, Head, Mixture, Remedy, Row, Spelling, fold,
+    Cell, ConversionEvidence, DayOrder, Error, Evidence, Head, Remedy, Row, Spelling, fold,
 };
 use serde::{Deserialize, Serialize};
 
@@ -247,14 +247,14 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     columns.check_unread(&rows)?;
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
     let mut evidence = Evidence::new(spelling);
-    let mut mixture = Mixture::default();
+    let mut mixture = ConversionEvidence::default();
     for row in &rows {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         evidence.number(&row.cells[columns.rate], row.line);
         mixture.number(&row.cells[columns.rate], row.line);
     }
     if columns.head.format.is_workbook() {
-        let settled = Mixture::settle_numbers(
+        let settled = ConversionEvidence::settle_numbers(
             &mut [(&columns.head.headings[columns.rate], &mut mixture)],
             None,
         );

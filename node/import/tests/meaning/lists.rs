@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write};
 
-use precinto_import::aeo::{Ledger, Listed, Recorded, Verdict};
+use precinto_import::aeo::{Ledger, RecordedAuthorization, StatedStatus, Verdict};
 use precinto_protocol::{aeo::Standing, hash::Hash};
 use zip::{ZipWriter, write::SimpleFileOptions};
 
@@ -58,7 +58,7 @@ fn below_the_heading_of_a_status_only_a_valid_one_passes() {
     }
     let text = "number;Статус;Notes\nA;приостановлено;suspended in June";
     let mapped = list(text, "fields.status = 'Статус'").unwrap();
-    assert_eq!(mapped.rows[0].status.as_ref().unwrap().listed, Listed::Suspended);
+    assert_eq!(mapped.rows[0].status.as_ref().unwrap().listed, StatedStatus::Suspended);
     assert_eq!(list(text, "ignore = ['#2', 'Notes']").unwrap().unknown, []);
 }
 
@@ -105,7 +105,7 @@ fn a_prefix_does_not_hide_a_lost_zero() {
 fn other_leading_zeros_do_not_give_a_second_authorization() {
     let is_new = |known: &str, listed: &str, operator: u8| {
         let row = list(&format!("number,consent\n{listed},yes"), "").unwrap().rows.remove(0);
-        let recorded = Recorded {
+        let recorded = RecordedAuthorization {
             operator: Hash([1; 32]),
             valid_from: row.valid_from,
             terms: (*row.terms).clone(),

@@ -95,7 +95,7 @@ fn results_of(file: &[u8], headings: &str, options: &str) -> Results {
             Ok(())
         });
     let summary = summary.unwrap();
-    good.retain(|it| !summary.spoiled.contains(&it.place));
+    good.retain(|it| !summary.incomplete.contains(&it.place));
     Results {
         documents: good.into_iter().map(|it| it.document).collect(),
         errors,

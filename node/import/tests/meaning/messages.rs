@@ -5,8 +5,8 @@ use std::io::Cursor;
 use precinto_import::{
     Error,
     aeo::{
-        Holder, Ledger, List, ListedTerms, NamedRecord, Naming, Recorded, Row, Verdict,
-        disagreement, wco::Writer,
+        Holder, Ledger, List, ListedTerms, NamedRecord, Naming, RecordedAuthorization, Row,
+        Verdict, disagreement, wco::Writer,
     },
 };
 use precinto_protocol::{
@@ -47,8 +47,8 @@ fn with_parties(edits: &[&[(&str, &str)]]) -> String {
     edited("</AIP>", &(edits.iter().map(copy).collect::<String>() + "</AIP>"))
 }
 
-fn recorded(row: &Row) -> Recorded {
-    Recorded {
+fn recorded(row: &Row) -> RecordedAuthorization {
+    RecordedAuthorization {
         operator: TAG,
         valid_from: row.valid_from,
         terms: ListedTerms { consent: true, publish: true, ..(*row.terms).clone() },
@@ -64,7 +64,7 @@ fn whole(parties: &str) -> String {
     Writer::start("UY", "BR", 1).unwrap() + parties + Writer::END
 }
 
-fn verdict(row: &Row, known: &Recorded) -> Verdict {
+fn verdict(row: &Row, known: &RecordedAuthorization) -> Verdict {
     Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), known.clone())]), None)
 }
 
@@ -206,7 +206,7 @@ fn a_written_message_is_read_as_unchanged() {
     let types = [vec![AeoType::C], vec![AeoType::S], vec![AeoType::C, AeoType::S]];
     for (at, &standing) in Standing::ALL.iter().enumerate() {
         let identifier = (identifiers[at % 3].0, identifiers[at % 3].1.to_owned());
-        let mut known = Recorded { standing, ..recorded(&only_row(MESSAGE, "")) };
+        let mut known = RecordedAuthorization { standing, ..recorded(&only_row(MESSAGE, "")) };
         known.terms.types = types[at % 3].clone();
         known.terms.roles = SupplyChainRole::ALL.to_vec();
         let mut writer = Writer::default();

@@ -1,6 +1,6 @@
 //! The changes of status that a list causes.
 
-use precinto_import::aeo::{Recorded, Row, Statuses, Timeline};
+use precinto_import::aeo::{RecordedAuthorization, Row, Statuses, Timeline};
 use precinto_protocol::{
     aeo::{
         Action::{self, Amend, Certify, Reinstate, Revoke, Suspend, Withdraw},
@@ -40,7 +40,7 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
         terms.valid_until = (standing == Standing::Expired).then(|| day("2026-01-31"));
         let operator = Hash([1; 32]);
         let valid_from = row.valid_from;
-        let recorded = Recorded {
+        let recorded = RecordedAuthorization {
             operator,
             valid_from,
             terms,

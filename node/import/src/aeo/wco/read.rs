@@ -43,12 +43,12 @@ const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
 const PARTIAL_FUNCTIONS: [&str; 2] = ["2", "4"];
 
 /// The known child elements of the header. The next constants list them for other parents.
-const OF_HEADER: [&str; 4] =
+const HEADER_ELEMENTS: [&str; 4] =
     ["FunctionalReferenceID", "TypeCode", "PackageTypeCode", "MasterDataRecipient"];
-const OF_PARTY: [&str; 6] =
+const PARTY_ELEMENTS: [&str; 6] =
     ["Name", "ID", "RoleCode", "IdentificationIssuingCountryCode", "Address", "AdditionalDocument"];
-const OF_ADDRESS: [&str; 3] = ["TypeCode", "CityName", "CountryCode"];
-const OF_DOCUMENT: [&str; 5] =
+const ADDRESS_ELEMENTS: [&str; 3] = ["TypeCode", "CityName", "CountryCode"];
+const DOCUMENT_ELEMENTS: [&str; 5] =
     ["EffectiveDateTime", "ExpirationDateTime", "ID", "StatusCode", "TypeCode"];
 
 /// Maximum number of names of ignored elements that are retained.
@@ -58,7 +58,7 @@ const MAX_IGNORED: usize = 100;
 const MAX_BYTES: usize = 512 << 20;
 
 /// Approximate memory overhead of a row or an error, in bytes, without its text.
-const FRAME_BYTES: usize = 512;
+const OVERHEAD_BYTES: usize = 512;
 
 /// A message as a table, with one row for each authorization.
 #[derive(Debug)]
@@ -79,18 +79,28 @@ pub struct Message {
 }
 
 /// An authorization, with the parties that have been merged so far.
-struct Draft {
+struct PendingRow {
     line: u64,
     cells: Vec<Cell>,
-    errors: Vec<(usize, String, Misread)>,
+    errors: Vec<CellError>,
 }
 
-struct Reader<'a> {
+/// An invalid value in a row.
+#[derive(Debug)]
+struct CellError {
+    /// Index in [`HEADINGS`].
+    column: usize,
+    value: String,
+    misread: Misread,
+}
+
+/// Builds a [`Message`] from the children of the XML root.
+struct MessageParser<'a> {
     mapping: &'a Mapping,
     function: Option<String>,
     sender: String,
-    drafts: Vec<Draft>,
-    /// Index of each draft by its scheme, identifier and number.
+    pending_rows: Vec<PendingRow>,
+    /// Index of each pending row, by its scheme, identifier and number.
     indexes: HashMap<[String; 3], usize>,
     ignored: BTreeSet<String>,
     bytes: usize,
@@ -103,27 +113,27 @@ impl Message {
     /// If the file is another XML document, is malformed or too large, or does not state
     /// authorizations.
     pub fn read(input: impl Read + Seek, mapping: &Mapping) -> Result<Option<Message>, Error> {
-        let mut reader = Reader {
+        let mut parser = MessageParser {
             mapping,
             function: None,
             sender: String::new(),
-            drafts: Vec::new(),
+            pending_rows: Vec::new(),
             indexes: HashMap::new(),
             ignored: BTreeSet::new(),
             bytes: 0,
         };
-        let Some(encoding) = xml_elements(input, &mapping.options()?, "AIP", |it| reader.add(&it))?
+        let Some(encoding) = xml_elements(input, &mapping.options()?, "AIP", |it| parser.add(&it))?
         else {
             return Ok(None);
         };
-        if reader.function.is_none() {
+        if parser.function.is_none() {
             return Err(bad_message("the message has no FunctionCode", "write 9 for an original"));
         }
-        Ok(Some(reader.finish(encoding)))
+        Ok(Some(parser.finish(encoding)))
     }
 }
 
-impl Reader<'_> {
+impl MessageParser<'_> {
     /// Processes a child of the root element.
     fn add(&mut self, element: &Element) -> Result<(), Error> {
         match element.name.as_str() {
@@ -141,7 +151,7 @@ impl Reader<'_> {
             }
             "MasterDataSender" => self.sender = text(element, "ID")?.to_ascii_uppercase(),
             "MasterDataParty" => self.add_party(element)?,
-            name if OF_HEADER.contains(&name) => {}
+            name if HEADER_ELEMENTS.contains(&name) => {}
             name => self.ignore("AIP", name),
         }
         Ok(())
@@ -160,13 +170,13 @@ impl Reader<'_> {
     }
 
     fn add_party(&mut self, party: &Element) -> Result<(), Error> {
-        self.ignore_others(party, &OF_PARTY);
+        self.ignore_others(party, &PARTY_ELEMENTS);
         let (scheme, identifier) = self.identifier(party)?;
         let absent = Element { line: party.line, ..Element::default() };
         let mut registered = None;
         for address in party.children.iter().filter(|it| it.name == "Address") {
             if registered.is_none() && ["", REGISTERED].contains(&text(address, "TypeCode")?) {
-                self.ignore_others(address, &OF_ADDRESS);
+                self.ignore_others(address, &ADDRESS_ELEMENTS);
                 registered = Some(address);
             } else {
                 self.ignore(&party.name, "Address other than the registered one");
@@ -190,7 +200,7 @@ impl Reader<'_> {
             let mut errors = Vec::new();
             let mut translated = |at: usize, code: &str, standard: Option<&str>| {
                 self.translate(HEADINGS[at], code, standard).unwrap_or_else(|misread| {
-                    errors.push((at, code.to_owned(), misread));
+                    errors.push(CellError { column: at, value: code.to_owned(), misread });
                     Cell::Empty
                 })
             };
@@ -223,7 +233,7 @@ impl Reader<'_> {
             let key = normalize_number(number).map(|number| {
                 [cells[0].text().to_owned(), normal.unwrap_or_else(|| identifier.clone()), number]
             });
-            self.add_draft(key, Draft { line: document.line, cells, errors })?;
+            self.add_pending_row(key, PendingRow { line: document.line, cells, errors })?;
         }
         Ok(())
     }
@@ -231,9 +241,9 @@ impl Reader<'_> {
     /// Refuses an unknown element that may be a misspelt end date or status, which the import would
     /// lose.
     fn check_document(&mut self, document: &Element) -> Result<(), Error> {
-        self.ignore_others(document, &OF_DOCUMENT);
+        self.ignore_others(document, &DOCUMENT_ELEMENTS);
         let is_unknown = |it: &&Element| {
-            !OF_DOCUMENT.contains(&it.name.as_str())
+            !DOCUMENT_ELEMENTS.contains(&it.name.as_str())
                 && it.name != "CategoryCode"
                 && !self.mapping.ignore.contains(&it.name)
         };
@@ -306,12 +316,16 @@ impl Reader<'_> {
 
     /// Adds an authorization. If one with the same key exists, adds only this party's role to it;
     /// the party need not repeat the name and the address.
-    fn add_draft(&mut self, key: Option<[String; 3]>, draft: Draft) -> Result<(), Error> {
-        let Draft { line, cells, mut errors } = draft;
-        self.bytes += errors.iter().map(|it| FRAME_BYTES + it.1.len()).sum::<usize>();
+    fn add_pending_row(
+        &mut self,
+        key: Option<[String; 3]>,
+        pending: PendingRow,
+    ) -> Result<(), Error> {
+        let PendingRow { line, cells, mut errors } = pending;
+        self.bytes += errors.iter().map(|error| OVERHEAD_BYTES + error.value.len()).sum::<usize>();
         match key.as_ref().and_then(|it| self.indexes.get(it)) {
             Some(&index) => {
-                let first = &mut self.drafts[index];
+                let first = &mut self.pending_rows[index];
                 for (at, new) in cells.into_iter().enumerate().skip(ROLES_AT) {
                     let own = &mut first.cells[at];
                     let is_detail = DETAIL_COLUMNS.contains(&HEADINGS[at]);
@@ -330,19 +344,20 @@ impl Reader<'_> {
                             "differs in the party on line {line}, which has the same authorization"
                         );
                         let hint = "give all parties of an authorization the same values, except for the role";
-                        errors.push((
-                            at,
-                            own.text().to_owned(),
-                            misread(reason, hint).coded("contradiction"),
-                        ));
+                        errors.push(CellError {
+                            column: at,
+                            value: own.text().to_owned(),
+                            misread: misread(reason, hint).coded("contradiction"),
+                        });
                     }
                 }
                 first.errors.append(&mut errors);
             }
             None => {
-                self.bytes += FRAME_BYTES + cells.iter().map(|it| it.text().len()).sum::<usize>();
-                self.indexes.extend(key.map(|it| (it, self.drafts.len())));
-                self.drafts.push(Draft { line, cells, errors });
+                self.bytes +=
+                    OVERHEAD_BYTES + cells.iter().map(|it| it.text().len()).sum::<usize>();
+                self.indexes.extend(key.map(|it| (it, self.pending_rows.len())));
+                self.pending_rows.push(PendingRow { line, cells, errors });
             }
         }
         if self.bytes > MAX_BYTES {
@@ -353,29 +368,31 @@ impl Reader<'_> {
     }
 
     fn finish(self, encoding: &'static str) -> Message {
-        let Reader { mapping, drafts, ignored, sender, function, .. } = self;
-        let has_status = drafts.iter().any(|it| {
-            !it.cells[STATUS_AT].is_empty() || it.errors.iter().any(|it| it.0 == STATUS_AT)
+        let MessageParser { mapping, pending_rows, ignored, sender, function, .. } = self;
+        let has_status = pending_rows.iter().any(|it| {
+            !it.cells[STATUS_AT].is_empty()
+                || it.errors.iter().any(|error| error.column == STATUS_AT)
         });
         let headings = &HEADINGS[..STATUS_AT + usize::from(has_status)];
         let head = Head {
             format: Format::Xml,
             encoding: Some(encoding),
-            line: drafts.first().map_or(1, |it| it.line),
+            line: pending_rows.first().map_or(1, |it| it.line),
             headings: headings.iter().map(|it| (*it).to_owned()).collect(),
-            shares_lines: drafts.windows(2).any(|it| it[0].line == it[1].line),
+            shares_lines: pending_rows.windows(2).any(|it| it[0].line == it[1].line),
             ..Head::default()
         };
         let mut rows = Vec::new();
         let mut errors = Vec::new();
-        for (position, Draft { line, mut cells, errors: found }) in (1_u32..).zip(drafts) {
+        for (position, PendingRow { line, mut cells, errors: found }) in (1_u32..).zip(pending_rows)
+        {
             let place = Place { line, position: head.shares_lines.then_some(position) };
             if found.is_empty() {
                 cells.truncate(headings.len());
                 rows.push(Row { line, position: position.into(), cells, ..Row::default() });
             }
-            for (at, value, misread) in found {
-                errors.push(RowError::of_cell(place, HEADINGS[at], &value, misread));
+            for CellError { column, value, misread } in found {
+                errors.push(RowError::of_cell(place, HEADINGS[column], &value, misread));
             }
         }
         let mut mapping = mapping.clone();

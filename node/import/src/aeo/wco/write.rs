@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     Error, Notice,
-    aeo::{Holder, Recorded},
+    aeo::{Holder, RecordedAuthorization},
     problem::Examples,
 };
 
@@ -50,7 +50,7 @@ impl Writer {
     pub fn parties(
         &mut self,
         number: &str,
-        recorded: &Recorded,
+        recorded: &RecordedAuthorization,
         identifier: &(Scheme, String),
         holder: Option<&Holder>,
     ) -> Result<String, Error> {
@@ -132,7 +132,7 @@ fn identification((scheme, value): &(Scheme, String)) -> Result<(String, String)
     ))
 }
 
-fn document(number: &str, recorded: &Recorded) -> Result<String, Error> {
+fn document(number: &str, recorded: &RecordedAuthorization) -> Result<String, Error> {
     let date = |name: &str, day: Date| {
         let day = day.to_string().replace('-', "");
         format!(

@@ -19,7 +19,7 @@ use precinto_tabular::Error;
 pub(super) use self::headings::currency_of;
 use self::headings::{ROLES, SHAPE};
 pub use self::{headings::field, plan::Plan};
-use super::{Record, Refused, Summary, read_rows, shape::Step, tree::Tree};
+use super::{Record, RefusedRecord, Summary, read_rows, shape::Step, tree::Tree};
 use crate::{Mapping, Place, RowError, survey::Table};
 
 /// The value of each field that is the same in all rows, by the field's name. A default applies
@@ -56,7 +56,7 @@ pub fn read(
     input: impl Read + Seek,
     mapping: &Mapping,
     defaults: &Defaults,
-) -> Result<(Vec<Result<Declaration, Refused>>, Summary), Error> {
+) -> Result<(Vec<Result<Declaration, RefusedRecord>>, Summary), Error> {
     let mut all = Vec::new();
     let mut plan = None;
     let mut summary = read_rows::<Error>(
@@ -70,14 +70,14 @@ pub fn read(
     let plan = plan.expect("a table has headings");
     for outcome in &mut all {
         match outcome {
-            Ok(it) if summary.spoiled.contains(&it.place) => {
+            Ok(it) if summary.incomplete.contains(&it.place) => {
                 let reason = "the declaration's reference appears again further down";
                 let hint = "sort the table by reference: only adjacent rows are one declaration";
                 let errors =
                     vec![RowError::of_row(it.place, reason, hint).coded("repeated-reference")];
                 let reference = it.reference.take();
                 let lines = it.lines.clone();
-                *outcome = Err(Refused { reference, place: it.place, lines, errors });
+                *outcome = Err(RefusedRecord { reference, place: it.place, lines, errors });
             }
             Ok(_) => {}
             Err(refused) => {
@@ -93,7 +93,7 @@ pub fn read(
 }
 
 /// Validates a declaration, and maps each validation error to its row and column.
-fn checked(mut record: Record) -> Result<Declaration, Refused> {
+fn checked(mut record: Record) -> Result<Declaration, RefusedRecord> {
     list_operators(&mut record.tree);
     let document = record.tree.value();
     let place = record.place;
@@ -108,7 +108,7 @@ fn checked(mut record: Record) -> Result<Declaration, Refused> {
     };
     let mut errors: Vec<_> = faults.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);
-    Err(Refused { reference, place, lines: record.lines, errors })
+    Err(RefusedRecord { reference, place, lines: record.lines, errors })
 }
 
 /// Moves the operator of each role's columns into the list `operators`.

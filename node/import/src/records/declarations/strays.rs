@@ -6,7 +6,7 @@ use precinto_tabular::{Row, RowKind};
 use crate::{RowError, records::layout::Layout};
 
 /// Compares each row with the row above it.
-pub(in crate::records) struct Strays {
+pub(in crate::records) struct StrayRowDetector {
     /// Columns of the fields that all rows of a declaration have in common, without the reference.
     common: Vec<usize>,
     /// Index of the column with the declaration's line numbers.
@@ -15,8 +15,8 @@ pub(in crate::records) struct Strays {
     previous: Option<(Row, Option<String>)>,
 }
 
-impl Strays {
-    pub(in crate::records) fn new(layout: &Layout) -> Strays {
+impl StrayRowDetector {
+    pub(in crate::records) fn new(layout: &Layout) -> StrayRowDetector {
         let fields = &layout.binding.fields;
         let common = fields.iter().enumerate().filter(|(at, it)| {
             *at != layout.key
@@ -24,7 +24,7 @@ impl Strays {
                 && !it.name.starts_with("identifiers/")
         });
         let number = fields.iter().find(|it| it.name == "lines/0/line");
-        Strays {
+        StrayRowDetector {
             common: common.flat_map(|(_, it)| it.columns()).copied().collect(),
             number: number.and_then(|it| it.columns().first().copied()),
             previous: None,
