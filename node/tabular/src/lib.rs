@@ -47,11 +47,11 @@ pub use error::Error;
 pub use formula::harmless;
 use kind::{Kind, unsupported, unsupported_xml};
 pub use remedy::Remedy;
-pub use table::{Cell, Format, Head, Options, OtherSheet, Row, RowKind, Shown};
+pub use table::{Cell, Format, FormattedNumber, Head, Options, OtherSheet, Row, RowKind};
 use text::Source;
 pub use values::{
-    DayOrder, DecimalSign, Evidence, Finding, Misread, Mixture, Spelling, TypedDates, TypedNumbers,
-    ascii, composed, fold, typed_number,
+    ConversionEvidence, DayOrder, DecimalSign, Evidence, Finding, Misread, Spelling, TypedDates,
+    TypedNumbers, ascii, composed, fold, typed_number,
 };
 pub use xml::{Element, xml_elements};
 

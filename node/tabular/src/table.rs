@@ -81,7 +81,7 @@ pub enum Cell {
     /// A typed number: plain decimal with a point and no exponent. A whole number has no point.
     Number(String),
     /// A typed number to which its display format adds zeros, text or a scale.
-    Shown(Box<Shown>),
+    Shown(Box<FormattedNumber>),
     /// A typed boolean.
     Bool(bool),
     /// A typed date or time without a zone: `2026-03-14` or `2026-03-14T09:30:00`.
@@ -92,7 +92,7 @@ pub enum Cell {
 
 /// A number of a workbook, with the text that the sheet shows.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Shown {
+pub struct FormattedNumber {
     /// The shown text, such as `85%` or `OEA-0077`, but with a decimal point, and neither grouped
     /// nor rounded.
     pub text: String,
@@ -105,7 +105,7 @@ pub struct Shown {
     pub padded: bool,
 }
 
-impl Shown {
+impl FormattedNumber {
     /// Returns the number in the unit in which it is shown: `85` for `85%`.
     pub fn scaled(&self) -> String {
         let number = crate::values::typed_number(&format!("{}e{}", self.value, self.scale));

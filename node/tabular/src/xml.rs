@@ -62,7 +62,7 @@ pub fn xml_elements(
     let Kind::Xml(marked) = crate::kind_of(&mut input)? else { return Ok(None) };
     let encoding = choose(&mut input, marked, options)?;
     let mut source = Source { input: &mut input, encoding };
-    let mut reader = Reader::from_reader(Bounded { text: source.text()?, start: 0 });
+    let mut reader = Reader::from_reader(BoundedText { text: source.text()?, start: 0 });
     reader.config_mut().expand_empty_elements = true;
     // The open elements, from the root down.
     let mut open: Vec<Element> = Vec::new();
@@ -206,19 +206,19 @@ fn has_utf8(input: &mut dyn Input) -> Result<bool, Error> {
 
 /// A reader of decoded text that fails when one child of the root grows too long. This bounds
 /// memory, because the parser buffers whole tags and texts.
-struct Bounded<'a> {
+struct BoundedText<'a> {
     text: Text<'a>,
     /// Offset at which the current child starts.
     start: u64,
 }
 
-impl Bounded<'_> {
+impl BoundedText<'_> {
     fn is_exceeded(&self) -> bool {
         self.text.offset() - self.start > MAX_ROW_BYTES as u64
     }
 }
 
-impl Read for Bounded<'_> {
+impl Read for BoundedText<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut available = self.fill_buf()?;
         let count = available.read(buffer)?;
@@ -227,7 +227,7 @@ impl Read for Bounded<'_> {
     }
 }
 
-impl BufRead for Bounded<'_> {
+impl BufRead for BoundedText<'_> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         if self.is_exceeded() {
             return Err(io::ErrorKind::FileTooLarge.into());

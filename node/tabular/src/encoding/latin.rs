@@ -71,14 +71,14 @@ impl Words {
         let count = self.words.len();
         let to_beat = self.score(guess, true).0;
         let central = Charset::Web(WINDOWS_1250);
-        let rivals = [
+        let candidates = [
             Charset::Web(WINDOWS_1252),
             central,
             Charset::Dos850,
             Charset::Web(MACINTOSH),
             Charset::Dos852,
         ];
-        let scored = rivals.into_iter().rev().map(|it| (self.score(it, false), it));
+        let scored = candidates.into_iter().rev().map(|it| (self.score(it, false), it));
         // Most Western words also look plausible in windows-1250, so that encoding wins only if all
         // its plausible words fit one language.
         let better = scored.filter(|((plausible, alike, _), it)| {

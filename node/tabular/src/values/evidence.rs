@@ -13,11 +13,11 @@ const MAX_BYTES: usize = 100;
 pub struct Evidence {
     spelling: Spelling,
     /// Evidence for a decimal point (index 0) and for a decimal comma (index 1).
-    decimal: Witnesses,
+    decimal: Examples,
     /// Evidence for day-first (index 0) and for month-first (index 1) dates.
-    days: Witnesses,
+    days: Examples,
     /// A number with a decimal comma in a column that need not hold numbers.
-    stray_comma: Option<Witness>,
+    stray_comma: Option<Example>,
 }
 
 /// A decision about a file's conventions that the user should check.
@@ -39,17 +39,20 @@ pub struct Finding {
 
 /// An example value, with its line number.
 #[derive(Clone, Debug)]
-pub(super) struct Witness(pub(super) String, pub(super) u64);
+pub(super) struct Example {
+    pub(super) text: String,
+    pub(super) line: u64,
+}
 
-impl Witness {
+impl Example {
     pub(super) fn finding(&self, cause: &'static str, detail: String) -> Finding {
-        Finding { cause, value: self.0.clone(), line: self.1, detail, remedy: None }
+        Finding { cause, value: self.text.clone(), line: self.line, detail, remedy: None }
     }
 }
 
-impl fmt::Display for Witness {
+impl fmt::Display for Example {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} on line {}", self.0, self.1)
+        write!(f, "{:?} on line {}", self.text, self.line)
     }
 }
 
@@ -57,12 +60,12 @@ impl fmt::Display for Witness {
 /// convention with that index. `ambiguous` has the first value that fits both, with different
 /// results.
 #[derive(Debug, Default)]
-struct Witnesses {
-    only: [Option<Witness>; 2],
-    ambiguous: Option<Witness>,
+struct Examples {
+    only: [Option<Example>; 2],
+    ambiguous: Option<Example>,
 }
 
-impl Witnesses {
+impl Examples {
     fn add(&mut self, readings: [bool; 2], text: &str, line: u64) {
         let first = match readings {
             [true, false] => &mut self.only[0],
@@ -70,7 +73,7 @@ impl Witnesses {
             [true, true] => &mut self.ambiguous,
             [false, false] => return,
         };
-        first.get_or_insert_with(|| Witness(text.into(), line));
+        first.get_or_insert_with(|| Example { text: text.into(), line });
     }
 
     /// Returns the convention that the values support, unless they support both or neither. Adds a
@@ -84,10 +87,10 @@ impl Witnesses {
         mixed: &'static str,
         notes: &mut Vec<Finding>,
     ) -> Option<T> {
-        let ((convention, name, cause), witness) = match &self.only {
+        let ((convention, name, cause), example) = match &self.only {
             [None, None] => return None,
-            [Some(witness), None] => (conventions[0], witness),
-            [None, Some(witness)] => (conventions[1], witness),
+            [Some(example), None] => (conventions[0], example),
+            [None, Some(example)] => (conventions[1], example),
             [Some(one), Some(other)] => {
                 let [(_, first, _), (_, second, _)] = conventions;
                 let detail = format!(
@@ -98,7 +101,7 @@ impl Witnesses {
             }
         };
         if let Some(it) = &self.ambiguous {
-            notes.push(it.finding(cause, format!("{it} is read with {name}, like {witness}")));
+            notes.push(it.finding(cause, format!("{it} is read with {name}, like {example}")));
         }
         Some(convention)
     }
@@ -113,8 +116,8 @@ impl Evidence {
     pub fn new(spelling: Spelling) -> Evidence {
         Evidence {
             spelling,
-            decimal: Witnesses::default(),
-            days: Witnesses::default(),
+            decimal: Examples::default(),
+            days: Examples::default(),
             stray_comma: None,
         }
     }
@@ -145,7 +148,7 @@ impl Evidence {
     pub fn other(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
         if text.contains(',') && number::readings(&ascii(text)) == [false, true] {
-            self.stray_comma = Some(Witness(text.into(), line));
+            self.stray_comma = Some(Example { text: text.into(), line });
         }
     }
 
@@ -168,7 +171,7 @@ impl Evidence {
         spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut notes);
         spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
         if let Some(value) =
-            decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.0.contains('.'))
+            decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.text.contains('.'))
         {
             notes.push(match &stray_comma {
     Some(other) => value.finding("mixed-decimals", format!("{value} is ambiguous, because {other} may have a decimal comma")),

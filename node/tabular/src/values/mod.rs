@@ -14,7 +14,7 @@ use icu_normalizer::DecomposingNormalizerBorrowed;
 use jiff::tz::TimeZone;
 pub use number::typed_number;
 use serde::{Deserialize, Serialize};
-pub use typed::{Mixture, TypedDates, TypedNumbers};
+pub use typed::{ConversionEvidence, TypedDates, TypedNumbers};
 
 use crate::{Cell, Error, Format, Remedy};
 

@@ -13,7 +13,7 @@ use crate::{Cell, Error, Remedy};
 const MAX_BYTES: usize = 200;
 
 /// A date and time as a cell has it.
-struct Written {
+struct ParsedTime {
     /// Midnight if the cell has no time of day.
     at: DateTime,
     /// The digits after the seconds.
@@ -22,10 +22,10 @@ struct Written {
     offset: Option<String>,
 }
 
-impl Written {
-    fn new(at: DateTime, offset: Option<String>) -> Written {
+impl ParsedTime {
+    fn new(at: DateTime, offset: Option<String>) -> ParsedTime {
         let fraction = format!("{:09}", at.subsec_nanosecond()).trim_end_matches('0').to_owned();
-        Written { at, fraction, offset }
+        ParsedTime { at, fraction, offset }
     }
 }
 
@@ -36,7 +36,7 @@ impl Spelling {
     /// # Errors
     /// If the cell is not a date, is ambiguous, or has another time of day.
     pub fn date(&self, cell: &Cell) -> Result<String, Misread> {
-        let Written { at, fraction, .. } = self.written(cell, self.days)?;
+        let ParsedTime { at, fraction, .. } = self.parse_date_time(cell, self.days)?;
         match (at.hour(), at.minute(), at.second()) {
             (0, 0, 0) if fraction.bytes().all(|it| it == b'0') => Ok(at.date().to_string()),
             (23, 59, 59) => Ok(at.date().to_string()),
@@ -55,7 +55,7 @@ impl Spelling {
     /// If the cell is not a time, or if it has no offset and the time zone does not determine a
     /// unique offset.
     pub fn time(&self, cell: &Cell) -> Result<String, Misread> {
-        let Written { at, offset, .. } = self.written(cell, self.days)?;
+        let ParsedTime { at, offset, .. } = self.parse_date_time(cell, self.days)?;
         let (at, offset) = match offset {
             Some(offset) => (at, offset),
             None => self.in_zone(at)?,
@@ -70,13 +70,13 @@ impl Spelling {
 
     /// Returns the date and the time of day as they are written, with the offset if there is one.
     pub fn local_time(&self, cell: &Cell) -> Option<String> {
-        let Written { at, offset, .. } = self.written(cell, self.days).ok()?;
+        let ParsedTime { at, offset, .. } = self.parse_date_time(cell, self.days).ok()?;
         Some(format!("{at}{}", offset.unwrap_or_default()))
     }
 
     /// Returns the day that a cell has with this order of day and month.
     pub(super) fn day(&self, cell: &Cell, order: DayOrder) -> Option<Date> {
-        self.written(cell, order).ok().map(|it| it.at.date())
+        self.parse_date_time(cell, order).ok().map(|it| it.at.date())
     }
 
     fn in_zone(&self, mut at: DateTime) -> Result<(DateTime, String), Misread> {
@@ -97,7 +97,7 @@ impl Spelling {
             offset = AmbiguousOffset::Unambiguous { offset: zone.to_offset(first) };
         }
         let reason = match offset {
-            AmbiguousOffset::Unambiguous { offset } => match written_offset(offset) {
+            AmbiguousOffset::Unambiguous { offset } => match format_offset(offset) {
                 Some(offset) => return Ok((at, offset)),
                 None => "is earlier than the zone's standard time",
             },
@@ -115,7 +115,7 @@ impl Spelling {
         .coded("ambiguous-time"))
     }
 
-    fn written(&self, cell: &Cell, order: DayOrder) -> Result<Written, Misread> {
+    fn parse_date_time(&self, cell: &Cell, order: DayOrder) -> Result<ParsedTime, Misread> {
         let text = match cell {
             Cell::Shown(shown) if self.date_format.as_deref() == Some(date::SERIAL) => &shown.value,
             _ => cell.text(),
@@ -130,7 +130,10 @@ impl Spelling {
             return Ok(written);
         }
         let Some(colon) = text.find(':') else {
-            return Ok(Written::new(date::read(text, order)?.to_datetime(Time::midnight()), None));
+            return Ok(ParsedTime::new(
+                date::read(text, order)?.to_datetime(Time::midnight()),
+                None,
+            ));
         };
         let (day, clock) =
             text.split_at(text[..colon].trim_end_matches(|it: char| it.is_ascii_digit()).len());
@@ -143,24 +146,24 @@ impl Spelling {
             )
             .coded("bad-time")
         })?;
-        Ok(Written { at: day.to_datetime(time), fraction, offset })
+        Ok(ParsedTime { at: day.to_datetime(time), fraction, offset })
     }
 }
 
-fn by_pattern(pattern: &str, text: &str) -> Option<Written> {
+fn by_pattern(pattern: &str, text: &str) -> Option<ParsedTime> {
     if pattern == date::SERIAL {
-        return Some(Written::new(
+        return Some(ParsedTime::new(
             date::serial_date(text.replace(',', ".").parse().ok()?, false)?,
             None,
         ));
     }
     let parsed = BrokenDownTime::parse(pattern, text).ok()?;
     let written = match (parsed.timestamp(), parsed.offset()) {
-        (Some(instant), _) => Written::new(Offset::UTC.to_datetime(instant), Some("Z".into())),
+        (Some(instant), _) => ParsedTime::new(Offset::UTC.to_datetime(instant), Some("Z".into())),
         (None, Some(offset)) => {
-            Written::new(parsed.to_datetime().ok()?, Some(written_offset(offset)?))
+            ParsedTime::new(parsed.to_datetime().ok()?, Some(format_offset(offset)?))
         }
-        (None, None) => Written::new(parsed.to_datetime().ok()?, None),
+        (None, None) => ParsedTime::new(parsed.to_datetime().ok()?, None),
     };
     // `%Y` also matches a two-digit year.
     (written.at.year() >= 1000).then_some(written)
@@ -195,7 +198,7 @@ fn read_clock(text: &str) -> Option<(Time, String, Option<String>)> {
         "" => None,
         // RFC 3339 distinguishes these two from `Z`.
         "+00:00" | "-00:00" => Some(rest.to_owned()),
-        _ => Some(written_offset(read_offset(rest)?)?),
+        _ => Some(format_offset(read_offset(rest)?)?),
     };
     Some((
         Time::new(hour, minute.parse().ok()?, second.parse().ok()?, 0).ok()?,
@@ -227,7 +230,7 @@ fn read_offset(text: &str) -> Option<Offset> {
 
 /// Formats an offset for RFC 3339. Returns `None` if the offset has seconds, which RFC 3339 cannot
 /// express.
-fn written_offset(offset: Offset) -> Option<String> {
+fn format_offset(offset: Offset) -> Option<String> {
     let sign = if offset.is_negative() { '-' } else { '+' };
     let seconds = offset.seconds().abs();
     match seconds {

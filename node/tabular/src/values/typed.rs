@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Finding, Misread, ascii,
-    evidence::{Witness, text_of},
+    evidence::{Example, text_of},
     is_digits, number, typed_number,
 };
 use crate::{Cell, Error, Remedy};
@@ -36,14 +36,14 @@ pub enum TypedNumbers {
 
 /// Evidence of whether a column of dates or numbers mixes text cells with typed cells.
 #[derive(Clone, Debug, Default)]
-pub struct Mixture {
+pub struct ConversionEvidence {
     /// A text whose meaning depends on a convention: a date that ends with its year, or a number
     /// with a decimal sign.
-    text: Option<Witness>,
+    text: Option<Example>,
     /// A typed value that has another meaning under the other convention.
-    typed: Option<Witness>,
+    typed: Option<Example>,
     /// A typed whole number, which may have been `12.000` or `1,250`.
-    whole: Option<Witness>,
+    whole: Option<Example>,
     /// Whether a text cell has a date that a spreadsheet could have converted.
     has_convertible_text: bool,
     /// Whether a typed date has a day above 12. Such a date cannot come from a swap, so a person
@@ -127,11 +127,11 @@ fn may_be_thousands(value: &str) -> bool {
     parts.is_some_and(|(whole, decimals)| whole != "0" && whole.len() <= 3 && decimals.len() <= 3)
 }
 
-fn keep(witness: &mut Option<Witness>, text: &str, line: u64) {
-    witness.get_or_insert_with(|| Witness(text.into(), line));
+fn keep(example: &mut Option<Example>, text: &str, line: u64) {
+    example.get_or_insert_with(|| Example { text: text.into(), line });
 }
 
-impl Mixture {
+impl ConversionEvidence {
     /// Adds a cell of a column of dates or times.
     pub fn date(&mut self, cell: &Cell, line: u64) {
         self.has_dates = true;
@@ -180,23 +180,24 @@ impl Mixture {
     /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column
     /// cannot be swapped.
     pub fn settle_dates(
-        columns: &mut [(&str, &mut Mixture)],
-        others: &Mixture,
+        columns: &mut [(&str, &mut ConversionEvidence)],
+        others: &ConversionEvidence,
         decision: Option<TypedDates>,
     ) -> Result<Vec<Finding>, Error> {
         settle(columns, others, &DATES, decision.map(|it| it == TypedDates::Swap))
     }
 
-    /// Decides how to read the number columns of one file, like [`Mixture::settle_dates`].
+    /// Decides how to read the number columns of one file, like
+    /// [`ConversionEvidence::settle_dates`].
     ///
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided.
     pub fn settle_numbers(
-        columns: &mut [(&str, &mut Mixture)],
+        columns: &mut [(&str, &mut ConversionEvidence)],
         decision: Option<TypedNumbers>,
     ) -> Result<Vec<Finding>, Error> {
         let undoes = decision.map(|it| it == TypedNumbers::Thousands);
-        settle(columns, &Mixture::default(), &NUMBERS, undoes)
+        settle(columns, &ConversionEvidence::default(), &NUMBERS, undoes)
     }
 
     /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell
@@ -226,8 +227,8 @@ impl Mixture {
 /// Applies the user's decision `undoes` to each column with typed values. Fails if the file shows a
 /// partial conversion and the user has not decided.
 fn settle(
-    columns: &mut [(&str, &mut Mixture)],
-    others: &Mixture,
+    columns: &mut [(&str, &mut ConversionEvidence)],
+    others: &ConversionEvidence,
     conversion: &Conversion,
     undoes: Option<bool>,
 ) -> Result<Vec<Finding>, Error> {

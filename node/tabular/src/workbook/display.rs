@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 
 use calamine::ExcelDateTimeType;
 
-use crate::{Cell, Shown, table::trim};
+use crate::{Cell, FormattedNumber, table::trim};
 
 /// Longest format, in bytes. Excel allows 255 characters.
 pub(super) const MAX_CODE_BYTES: usize = 1024;
@@ -173,7 +173,7 @@ impl DisplayFormat {
             return None;
         }
         let scale = (*scale).clamp(-MAX_SCALE, MAX_SCALE);
-        let mut shown = Shown { text: String::new(), value: value.into(), scale, padded };
+        let mut shown = FormattedNumber { text: String::new(), value: value.into(), scale, padded };
         let text = write(tokens.split_at(point), shown.scaled().trim_start_matches('-'));
         let needs_sign = number < 0.0 && (at == 0 || !text.contains(['-', '(']));
         shown.text = [if needs_sign { "-" } else { "" }, trim(&text)].concat();

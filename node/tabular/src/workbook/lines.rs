@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{damaged, look::Look};
+use super::{appearance::Appearance, damaged};
 use crate::{
     Cell, Error, MAX_COLUMNS, MAX_ROW_BYTES,
     grid::{Area, Line},
@@ -19,11 +19,11 @@ const MERGED_CELL_BYTES: usize = 8;
 /// at most `max_text` bytes of text.
 pub(super) fn assemble<E: From<Error>>(
     cells: impl Iterator<Item = Result<(u32, u32, Cell), Error>>,
-    look: &Look,
+    appearance: &Appearance,
     max_text: u64,
     mut visit: impl FnMut(Line) -> Result<bool, E>,
 ) -> Result<(), E> {
-    let mut merges = Merges { waiting: look.merges(), open: BTreeMap::new(), added: 0 };
+    let mut merges = Merges { waiting: appearance.merges(), open: BTreeMap::new(), added: 0 };
     let mut finish = |mut line: Line, formatted: u64| {
         if line.number == 0 {
             return Ok(true);
@@ -45,7 +45,7 @@ pub(super) fn assemble<E: From<Error>>(
     for found in cells {
         let (row, column, stored) = found?;
         let length = stored.text().len();
-        let (cell, struck) = look.show(row, column, stored);
+        let (cell, struck) = appearance.show(row, column, stored);
         let number = u64::from(row) + 1;
         let column = column as usize;
         if cell.is_empty() {
@@ -55,7 +55,7 @@ pub(super) fn assemble<E: From<Error>>(
             return Err(damaged("the cells are out of order").at(number).into());
         }
         if number > line.number {
-            let next = Line { number, hidden: look.hides_row(row), ..Line::default() };
+            let next = Line { number, hidden: appearance.hides_row(row), ..Line::default() };
             if !finish(std::mem::replace(&mut line, next), formatted)? {
                 return Ok(());
             }
@@ -81,20 +81,29 @@ struct Merges<'a> {
     /// The ranges that start further down, in order.
     waiting: &'a [Area],
     /// The ranges that cover the current line, keyed by their first column.
-    open: BTreeMap<u32, (Area, Cell, bool)>,
+    open: BTreeMap<u32, OpenMerge>,
     added: u64,
+}
+
+/// A merged range that covers the current line.
+struct OpenMerge {
+    area: Area,
+    value: Cell,
+    /// Whether the value is struck through.
+    struck: bool,
 }
 
 impl Merges<'_> {
     /// Puts each range's value into its first column, and removes the values that the range hides.
     fn fill(&mut self, line: &mut Line) -> Result<(), Error> {
         let row = (line.number - 1) as u32;
-        self.open.retain(|_, it| it.0.bottom >= row);
+        self.open.retain(|_, merge| merge.area.bottom >= row);
         let started;
         (started, self.waiting) =
             self.waiting.split_at(self.waiting.partition_point(|it| it.top <= row));
         for area in started.iter().filter(|it| it.bottom >= row) {
-            if let Some((_, (other, ..))) = self.open.range(..=area.right).next_back()
+            if let Some((_, OpenMerge { area: other, .. })) =
+                self.open.range(..=area.right).next_back()
                 && other.right >= area.left
             {
                 return Err(damaged(format!("the merged ranges {other} and {area} overlap")));
@@ -102,12 +111,13 @@ impl Merges<'_> {
             let left = area.left as usize;
             let value =
                 line.cells.get(left).filter(|_| area.top == row).cloned().unwrap_or_default();
-            self.open.insert(area.left, (*area, value, line.struck.binary_search(&left).is_ok()));
+            let struck = line.struck.binary_search(&left).is_ok();
+            self.open.insert(area.left, OpenMerge { area: *area, value, struck });
         }
         if self.open.is_empty() {
             return Ok(());
         }
-        for (area, ..) in self.open.values() {
+        for OpenMerge { area, .. } in self.open.values() {
             line.cells
                 .iter_mut()
                 .take(area.right as usize + 1)
@@ -115,7 +125,7 @@ impl Merges<'_> {
                 .for_each(|it| *it = Cell::Empty);
         }
         line.struck.retain(|at| !line.cells[*at].is_empty());
-        for (area, value, struck) in self.open.values() {
+        for OpenMerge { area, value, struck } in self.open.values() {
             self.added += (value.text().len() + MERGED_CELL_BYTES * area.columns().count()) as u64;
             if value.is_empty() {
                 continue;

@@ -1,12 +1,12 @@
-//! XLSX, ODS and XLS workbooks. Each format supplies the stored values of a sheet and its [`Look`],
-//! from which [`assemble`] builds the lines that the author sees. Calamine reads the values of XLSX
-//! and ODS.
+//! XLSX, ODS and XLS workbooks. Each format supplies the stored values of a sheet and its
+//! [`Appearance`], from which [`assemble`] builds the lines that the author sees. Calamine reads
+//! the values of XLSX and ODS.
 
+mod appearance;
 mod archive;
 mod cell;
 mod display;
 mod lines;
-mod look;
 mod ods;
 mod others;
 mod xls;
@@ -19,10 +19,10 @@ use std::{
     io::{self, Read, Seek, SeekFrom},
 };
 
+use appearance::Appearance;
 pub(crate) use archive::kind;
 use calamine::{Data, DataRef, Ods, Reader, Sheet, SheetType, SheetVisible, Xlsx};
 use lines::assemble;
-use look::Look;
 use xls::Xls;
 
 use crate::{
@@ -64,10 +64,11 @@ pub(crate) fn read<S, E: From<Error>>(
     if !options.as_stored {
         headings.widen(width);
     }
-    let is_hidden = |at: &usize| book.look.as_ref().is_some_and(|it| it.hides_column(*at as u32));
+    let is_hidden =
+        |at: &usize| book.appearance.as_ref().is_some_and(|it| it.hides_column(*at as u32));
     let hidden_columns = (0..headings.names.len()).filter(is_hidden).collect();
     let comments =
-        book.look.as_mut().map(|it| std::mem::take(&mut it.comments)).unwrap_or_default();
+        book.appearance.as_mut().map(|it| std::mem::take(&mut it.comments)).unwrap_or_default();
     let mut state = start(Head {
         sheet: Some(sheet.clone()),
         hidden_columns,
@@ -102,50 +103,50 @@ fn open<'a, R: Read + Seek>(
     format: Format,
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
-) -> Result<(Book<Shared<'a, R>>, String, u64), Error> {
+) -> Result<(Book<SharedInput<'a, R>>, String, u64), Error> {
     let (inflated, longest) = match format {
         Format::Xls => (0, 0),
-        _ => archive::check(&mut Shared(input), format)?,
+        _ => archive::check(&mut SharedInput(input), format)?,
     };
     let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
-    Shared(input).rewind().map_err(Error::io)?;
+    SharedInput(input).rewind().map_err(Error::io)?;
     let values = match format {
-        Format::Xls => Values::Xls(Box::new(Xls::open(Shared(input))?)),
-        Format::Ods => Values::Ods(Box::new(Ods::new(Shared(input)).map_err(damaged)?)),
-        _ => Values::Xlsx(Box::new(Xlsx::new(Shared(input)).map_err(damaged)?)),
+        Format::Xls => Values::Xls(Box::new(Xls::open(SharedInput(input))?)),
+        Format::Ods => Values::Ods(Box::new(Ods::new(SharedInput(input)).map_err(damaged)?)),
+        _ => Values::Xlsx(Box::new(Xlsx::new(SharedInput(input)).map_err(damaged)?)),
     };
-    let mut book = Book { values, look: None, max_text, others: Vec::new() };
+    let mut book = Book { values, appearance: None, max_text, others: Vec::new() };
     let sheet = book.choose(options, is_known)?;
     if !options.as_stored && !options.ignores_sheets {
         book.others = book.describe_others(&sheet);
     }
     if !options.as_stored {
-        let look = match &book.values {
-            Values::Xlsx(_) => xlsx::look(Shared(input), &sheet)?,
-            Values::Ods(_) => ods::look(Shared(input), &sheet)?,
-            Values::Xls(book) => book.sheet(&sheet, max_text)?.look,
+        let appearance = match &book.values {
+            Values::Xlsx(_) => xlsx::appearance(SharedInput(input), &sheet)?,
+            Values::Ods(_) => ods::appearance(SharedInput(input), &sheet)?,
+            Values::Xls(book) => book.sheet(&sheet, max_text)?.appearance,
         };
-        book.look = Some(look.sorted());
+        book.appearance = Some(appearance.sorted());
     }
     Ok((book, sheet, longest))
 }
 
 /// A file that two readers of its archive use in turn. Each seeks when it opens a part.
-struct Shared<'a, R>(&'a RefCell<R>);
+struct SharedInput<'a, R>(&'a RefCell<R>);
 
-impl<R: Read> Read for Shared<'_, R> {
+impl<R: Read> Read for SharedInput<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.0.borrow_mut().read(buffer)
     }
 }
 
-impl<R: Seek> Seek for Shared<'_, R> {
+impl<R: Seek> Seek for SharedInput<'_, R> {
     fn seek(&mut self, position: SeekFrom) -> io::Result<u64> {
         self.0.borrow_mut().seek(position)
     }
 }
 
-fn expanded(limit: u64) -> Error {
+fn too_much_text(limit: u64) -> Error {
     let message = format!(
         "the cells repeat more than {} MiB of text, the limit for a workbook of this size",
         limit >> 20
@@ -170,7 +171,7 @@ enum Values<R> {
 struct Book<R> {
     values: Values<R>,
     /// The appearance of the chosen sheet. Without it, the stored values are read.
-    look: Option<Look>,
+    appearance: Option<Appearance>,
     /// Maximum number of bytes of repeated text in the cells of a sheet.
     max_text: u64,
     /// The visible sheets with values, other than the chosen one.
@@ -269,9 +270,9 @@ impl<R: Read + Seek> Book<R> {
         sheet: &str,
         visit: impl FnMut(Line) -> Result<bool, E>,
     ) -> Result<(), E> {
-        let plain = Look::default();
+        let plain = Appearance::default();
         let max_text = self.max_text;
-        let look = self.look.as_ref().unwrap_or(&plain);
+        let appearance = self.appearance.as_ref().unwrap_or(&plain);
         match &mut self.values {
             Values::Xlsx(book) => {
                 let mut text = 0;
@@ -286,7 +287,7 @@ impl<R: Read + Seek> Book<R> {
                     if let DataRef::SharedString(shared) = found.value {
                         text += shared.len() as u64;
                         if text > max_text {
-                            return Err(expanded(max_text).at(u64::from(found.pos.0) + 1));
+                            return Err(too_much_text(max_text).at(u64::from(found.pos.0) + 1));
                         }
                     }
                     let cell = match found.value {
@@ -295,11 +296,11 @@ impl<R: Read + Seek> Book<R> {
                     };
                     Ok((found.pos.0, found.pos.1, cell))
                 });
-                assemble(cells, look, max_text, visit)
+                assemble(cells, appearance, max_text, visit)
             }
             Values::Ods(book) => {
                 let values = book.worksheet_range(sheet).map_err(damaged)?;
-                let formulas = match self.look {
+                let formulas = match self.appearance {
                     Some(_) => book.worksheet_formula(sheet).map_err(damaged)?,
                     None => Default::default(),
                 };
@@ -314,15 +315,17 @@ impl<R: Read + Seek> Book<R> {
                         Some(value) if *value != Data::Empty => cell::of(value),
                         _ if formulas.get_value(at)?.is_empty() => return None,
                         // LibreOffice saves no value if the result is an empty text.
-                        _ if look.results == look::Results::Calculated => return None,
+                        _ if appearance.results == appearance::FormulaResults::Calculated => {
+                            return None;
+                        }
                         _ => Cell::Error(cell::NO_RESULT.into()),
                     };
                     Some(Ok((at.0, at.1, cell)))
                 });
-                assemble(cells, look, max_text, visit)
+                assemble(cells, appearance, max_text, visit)
             }
             Values::Xls(book) => {
-                assemble(book.sheet(sheet, max_text)?.cells().map(Ok), look, max_text, visit)
+                assemble(book.sheet(sheet, max_text)?.cells().map(Ok), appearance, max_text, visit)
             }
         }
     }

@@ -9,61 +9,61 @@ use std::{
 use zip::ZipArchive;
 
 use super::{
+    appearance::{Appearance, Formats, FormulaResults, Style},
     damaged,
     display::built_in,
-    look::{Formats, Look, Results, Style},
     xml::{Node, Tag, walk},
 };
 use crate::{Error, grid::Area};
 
-pub(super) fn look(input: impl Read + Seek, sheet: &str) -> Result<Look, Error> {
+pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appearance, Error> {
     let zip = &mut ZipArchive::new(input).map_err(damaged)?;
     let book = target(zip, "", "", |it| it.text("Type").ends_with("/officeDocument"))?;
     let book = book.as_deref().unwrap_or("xl/workbook.xml");
     let (directory, name) = book.split_at(book.rfind('/').map_or(0, |it| it + 1));
-    let mut look = Look::default();
+    let mut appearance = Appearance::default();
     let mut id = None;
     walk(zip, book, |node| {
         match node {
             Node::Open("sheet", tag) if id.is_none() && tag.text("name") == sheet => {
                 id = Some(tag.text("id"))
             }
-            Node::Open("calcPr", tag) => look.results = results(tag),
+            Node::Open("calcPr", tag) => appearance.results = results(tag),
             _ => {}
         }
         Ok(())
     })?;
     let missing = || damaged("the sheet's part is missing");
     let path = target(zip, directory, name, |it| Some(it.text("Id")) == id)?.ok_or_else(missing)?;
-    let styles = styles(zip, &format!("{directory}styles.xml"), &mut look.formats)?;
+    let styles = styles(zip, &format!("{directory}styles.xml"), &mut appearance.formats)?;
     let mut struck_texts = Vec::new();
     let mut runs = Runs::default();
     walk(zip, &format!("{directory}sharedStrings.xml"), |node| {
         match node {
             Node::Close("si") => struck_texts.push(std::mem::take(&mut runs).any_struck),
-            other => runs.see(&other),
+            other => runs.handle(&other),
         }
         Ok(())
     })?;
-    comments(zip, &path, &mut look)?;
-    let mut sheet = Sheet { look, styles, struck_texts, ..Sheet::default() };
-    walk(zip, &path, |node| sheet.see(node))?.then_some(sheet.look).ok_or_else(missing)
+    comments(zip, &path, &mut appearance)?;
+    let mut sheet = Sheet { appearance, styles, struck_texts, ..Sheet::default() };
+    walk(zip, &path, |node| sheet.handle(node))?.then_some(sheet.appearance).ok_or_else(missing)
 }
 
 /// Reads the comments of a sheet. Excel saves a copy of each threaded comment among them.
 fn comments(
     zip: &mut ZipArchive<impl Read + Seek>,
     sheet: &str,
-    look: &mut Look,
+    appearance: &mut Appearance,
 ) -> Result<(), Error> {
     let (directory, name) = sheet.split_at(sheet.rfind('/').map_or(0, |it| it + 1));
     let path = target(zip, directory, name, |it| it.text("Type").ends_with("/comments"))?;
     let Some(path) = path else { return Ok(()) };
     walk(zip, &path, |node| match node {
         Node::Open("comment", tag) => {
-            look.open_comment(Area::parse(&tag.text("ref")).map_or(0, |it| it.top))
+            appearance.open_comment(Area::parse(&tag.text("ref")).map_or(0, |it| it.top))
         }
-        Node::Text(text) => look.comment(text),
+        Node::Text(text) => appearance.comment(text),
         _ => Ok(()),
     })
     .map(drop)
@@ -74,12 +74,12 @@ fn target(
     zip: &mut ZipArchive<impl Read + Seek>,
     directory: &str,
     name: &str,
-    is_it: impl Fn(Tag<'_>) -> bool,
+    is_match: impl Fn(Tag<'_>) -> bool,
 ) -> Result<Option<String>, Error> {
     let mut found = None;
     walk(zip, &format!("{directory}_rels/{name}.rels"), |node| {
         if let Node::Open("Relationship", tag) = node
-            && is_it(tag)
+            && is_match(tag)
         {
             found.get_or_insert(tag.text("Target"));
         }
@@ -99,16 +99,16 @@ fn target(
     }))
 }
 
-fn results(settings: Tag<'_>) -> Results {
+fn results(settings: Tag<'_>) -> FormulaResults {
     // By default, Excel calculates before it saves, even if calculation is manual.
     let is_manual =
         settings.text("calcMode") == "manual" && settings.flag("calcOnSave") == Some(false);
     if is_manual || settings.flag("calcCompleted") == Some(false) {
-        Results::Outdated
+        FormulaResults::Outdated
     } else if settings.flag("fullCalcOnLoad") == Some(true) {
-        Results::OnLoad
+        FormulaResults::OnLoad
     } else {
-        Results::Calculated
+        FormulaResults::Calculated
     }
 }
 
@@ -162,7 +162,7 @@ struct Runs {
 }
 
 impl Runs {
-    fn see(&mut self, node: &Node<'_>) {
+    fn handle(&mut self, node: &Node<'_>) {
         match node {
             Node::Open("strike", tag) => self.is_struck = tag.flag("val").unwrap_or(true),
             Node::Close("r") => self.is_struck = false,
@@ -174,7 +174,7 @@ impl Runs {
 
 #[derive(Default)]
 struct Sheet {
-    look: Look,
+    appearance: Appearance,
     styles: Vec<Style>,
     /// Whether each shared text has a run that is struck through.
     struck_texts: Vec<bool>,
@@ -201,7 +201,7 @@ impl Sheet {
         self.styles.get(index.unwrap_or(0) as usize).copied().unwrap_or_default()
     }
 
-    fn see(&mut self, node: Node<'_>) -> Result<(), Error> {
+    fn handle(&mut self, node: Node<'_>) -> Result<(), Error> {
         let area = |name: &str| {
             Area::parse(name).ok_or_else(|| damaged(format!("{name:?} names no cells")))
         };
@@ -209,7 +209,7 @@ impl Sheet {
             tag.flag("hidden") == Some(true)
                 || tag.get(size).is_some_and(|it| it.parse() == Ok(0.0))
         };
-        self.cell.runs.see(&node);
+        self.cell.runs.handle(&node);
         match node {
             Node::Open("c", tag) => {
                 let [name, index, kind] = tag.all(["r", "s", "t"]);
@@ -225,7 +225,10 @@ impl Sheet {
                 };
             }
             Node::Open("f", _) => self.cell.style.formula = true,
-            Node::Open("v" | "is", _) => (self.cell.has_value, self.cell.in_value) = (true, true),
+            Node::Open("v" | "is", _) => {
+                self.cell.has_value = true;
+                self.cell.in_value = true;
+            }
             Node::Close("v" | "is") => self.cell.in_value = false,
             Node::Text(text) if self.cell.in_value => {
                 let cell = &mut self.cell;
@@ -239,10 +242,10 @@ impl Sheet {
                     std::mem::take(&mut self.cell);
                 style.struck |= runs.any_struck;
                 if has_value || style.formula {
-                    self.look.set(self.row, self.column, style)?;
+                    self.appearance.set(self.row, self.column, style)?;
                 }
                 if style.formula && has_result {
-                    self.look.calculated.insert(self.column);
+                    self.appearance.calculated.insert(self.column);
                 }
                 self.column = self.column.saturating_add(1);
             }
@@ -253,7 +256,7 @@ impl Sheet {
             }
             Node::Close("row") => {
                 if self.is_row_hidden {
-                    self.look.hide_rows(self.row..=self.row)?;
+                    self.appearance.hide_rows(self.row..=self.row)?;
                 }
                 self.row = self.row.saturating_add(1);
                 self.column = 0;
@@ -262,10 +265,10 @@ impl Sheet {
                 if let (Some(first @ 1..), Some(last @ 1..)) =
                     (tag.number("min"), tag.number("max"))
                 {
-                    self.look.hide_columns(first - 1..=last - 1)?;
+                    self.appearance.hide_columns(first - 1..=last - 1)?;
                 }
             }
-            Node::Open("mergeCell", tag) => self.look.merge(area(&tag.text("ref"))?)?,
+            Node::Open("mergeCell", tag) => self.appearance.merge(area(&tag.text("ref"))?)?,
             _ => {}
         }
         Ok(())

@@ -70,9 +70,9 @@ pub(super) fn walk(
     path: &str,
     mut visit: impl FnMut(Node<'_>) -> Result<(), Error>,
 ) -> Result<bool, Error> {
-    let is_it =
+    let is_match =
         |name: &str| name.replace('\\', "/").trim_start_matches('/').eq_ignore_ascii_case(path);
-    let Some(index) = zip.file_names().position(|it| it.is_ok_and(|it| is_it(&it))) else {
+    let Some(index) = zip.file_names().position(|it| it.is_ok_and(|it| is_match(&it))) else {
         return Ok(false);
     };
     let mut reader = Reader::from_reader(BufReader::with_capacity(

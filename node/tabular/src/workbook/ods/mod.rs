@@ -10,17 +10,17 @@ use styles::Styles;
 use zip::ZipArchive;
 
 use super::{
+    appearance::{Appearance, FormulaResults, Style},
     damaged,
-    look::{Look, Results, Style},
     xml::{Node, Tag, walk},
 };
 use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS, grid::Area};
 
 /// Reads a workbook that has passed [`check`].
-pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
+pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearance, Error> {
     let zip = &mut ZipArchive::new(input).map_err(damaged)?;
     let mut sheet = Sheet::default();
-    walk(zip, "styles.xml", |node| sheet.styles.see(&node))?;
+    walk(zip, "styles.xml", |node| sheet.styles.handle(&node))?;
     let mut setting = String::new();
     let mut is_manual = false;
     walk(zip, "settings.xml", |node| {
@@ -39,12 +39,12 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
         match node {
             Node::Open("annotation", _) if depth == 1 && is_chosen => {
                 in_comment = true;
-                sheet.look.open_comment(sheet.rows.start)?;
+                sheet.appearance.open_comment(sheet.rows.start)?;
             }
             Node::Close("annotation") => in_comment = false,
-            Node::Text(text) if in_comment => sheet.look.comment(text)?,
-            Node::Close("s" | "tab") if in_comment => sheet.look.comment(" ")?,
-            Node::Close(name) if in_comment && name != "span" => sheet.look.comment("\n")?,
+            Node::Text(text) if in_comment => sheet.appearance.comment(text)?,
+            Node::Close("s" | "tab") if in_comment => sheet.appearance.comment(" ")?,
+            Node::Close(name) if in_comment && name != "span" => sheet.appearance.comment("\n")?,
             _ => {}
         }
         match node {
@@ -53,8 +53,8 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
                 depth += 1;
             }
             Node::Close("table" | "annotation") => depth = depth.saturating_sub(1),
-            _ if depth == 0 => sheet.styles.see(&node)?,
-            _ if depth == 1 && is_chosen => sheet.see(node)?,
+            _ if depth == 0 => sheet.styles.handle(&node)?,
+            _ if depth == 1 && is_chosen => sheet.handle(node)?,
             _ => {}
         }
         Ok(())
@@ -70,17 +70,17 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
         }
         Ok(())
     })?;
-    sheet.look.results = match (is_manual, is_office) {
-        (true, _) => Results::Outdated,
-        (false, true) => Results::Calculated,
-        (false, false) => Results::OnLoad,
+    sheet.appearance.results = match (is_manual, is_office) {
+        (true, _) => FormulaResults::Outdated,
+        (false, true) => FormulaResults::Calculated,
+        (false, false) => FormulaResults::OnLoad,
     };
-    Ok(sheet.look)
+    Ok(sheet.appearance)
 }
 
 #[derive(Default)]
 struct Sheet {
-    look: Look,
+    appearance: Appearance,
     styles: Styles,
     /// The default style of each column, for cells without a style of their own.
     column_styles: Vec<Option<Style>>,
@@ -108,10 +108,10 @@ struct OpenCell {
 
 impl Sheet {
     fn style(&mut self, tag: Tag<'_>, attribute: &str) -> Result<Option<Style>, Error> {
-        tag.get(attribute).map(|it| self.styles.get(&it, &mut self.look.formats)).transpose()
+        tag.get(attribute).map(|it| self.styles.get(&it, &mut self.appearance.formats)).transpose()
     }
 
-    fn see(&mut self, node: Node<'_>) -> Result<(), Error> {
+    fn handle(&mut self, node: Node<'_>) -> Result<(), Error> {
         let is_hidden = |tag: Tag<'_>| tag.get("visibility").is_some_and(|it| it != "visible");
         match node {
             Node::Open("table-column", tag) => {
@@ -120,7 +120,7 @@ impl Sheet {
                 let style = self.style(tag, "default-cell-style-name")?;
                 self.column_styles.resize(MAX_COLUMNS.min(end as usize), style);
                 if is_hidden(tag) {
-                    self.look.hide_columns(first..=end - 1)?;
+                    self.appearance.hide_columns(first..=end - 1)?;
                 }
             }
             Node::Open("table-row", tag) => {
@@ -128,7 +128,7 @@ impl Sheet {
                 self.columns = 0..0;
                 self.row_style = self.style(tag, "default-cell-style-name")?;
                 if is_hidden(tag) {
-                    self.look.hide_rows(self.rows.start..=self.rows.end - 1)?;
+                    self.appearance.hide_rows(self.rows.start..=self.rows.end - 1)?;
                 }
             }
             Node::Open("table-cell" | "covered-table-cell", tag) => self.open(tag)?,
@@ -182,7 +182,7 @@ impl Sheet {
             for top in rows {
                 for shift in 0..if right == left { self.columns.end - left } else { 1 } {
                     let bottom = top.saturating_add(below);
-                    self.look.merge(Area {
+                    self.appearance.merge(Area {
                         top,
                         left: left + shift,
                         bottom,
@@ -206,11 +206,11 @@ impl Sheet {
             style.struck |= cell.has_struck_text;
             style.formula = cell.is_formula;
             if cell.is_percentage && style.format == 0 {
-                style.format = self.look.formats.add("0%")?;
+                style.format = self.appearance.formats.add("0%")?;
             }
-            self.look.set(self.rows.start, column, style)?;
+            self.appearance.set(self.rows.start, column, style)?;
             if cell.is_formula && cell.has_result {
-                self.look.calculated.insert(column);
+                self.appearance.calculated.insert(column);
             }
         }
         Ok(())

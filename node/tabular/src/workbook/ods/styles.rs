@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::{
     Error,
     workbook::{
+        appearance::{Formats, Style},
         display::MAX_CODE_BYTES,
-        look::{Formats, Style},
         xml::{Node, Tag},
     },
 };
@@ -21,7 +21,7 @@ const MAX_PLACES: u32 = 100;
 
 /// A style of cells or text.
 #[derive(Default)]
-struct Named {
+struct NamedStyle {
     parent: String,
     number: Option<String>,
     struck: Option<bool>,
@@ -29,7 +29,7 @@ struct Named {
 
 /// A style of numbers.
 #[derive(Default)]
-struct Number {
+struct NumberStyle {
     code: String,
     /// Conditions, each with the style of the numbers that meet it.
     cases: Vec<(String, String)>,
@@ -44,16 +44,16 @@ struct Number {
 
 #[derive(Default)]
 pub(super) struct Styles {
-    named: BTreeMap<String, Named>,
-    numbers: BTreeMap<String, Number>,
+    named: BTreeMap<String, NamedStyle>,
+    numbers: BTreeMap<String, NumberStyle>,
     resolved: BTreeMap<String, Style>,
-    open_named: Option<(String, Named)>,
-    open_number: Option<(String, Number)>,
+    open_named: Option<(String, NamedStyle)>,
+    open_number: Option<(String, NumberStyle)>,
     bytes: usize,
 }
 
 impl Styles {
-    pub(super) fn see(&mut self, node: &Node<'_>) -> Result<(), Error> {
+    pub(super) fn handle(&mut self, node: &Node<'_>) -> Result<(), Error> {
         let is_number = |name| {
             matches!(name, "number-style" | "percentage-style" | "currency-style" | "text-style")
         };
@@ -65,7 +65,7 @@ impl Styles {
                 let parent = tag.text("parent-style-name");
                 let number = tag.get("data-style-name").map(String::from);
                 self.bytes += name.len() + parent.len() + number.as_ref().map_or(0, String::len);
-                self.open_named = Some((name, Named { parent, number, struck: None }));
+                self.open_named = Some((name, NamedStyle { parent, number, struck: None }));
             }
             Node::Open("text-properties", tag) => {
                 if let Some((_, style)) = &mut self.open_named {
@@ -75,16 +75,19 @@ impl Styles {
             }
             Node::Close("style") => self.named.extend(self.open_named.take()),
             Node::Open(name, tag) if is_number(name) => {
-                let number =
-                    Number { is_percentage: name == "percentage-style", ..Number::default() };
+                let number = NumberStyle {
+                    is_percentage: name == "percentage-style",
+                    ..NumberStyle::default()
+                };
                 self.open_number = Some((tag.text("name"), number));
             }
             Node::Close(name) if is_number(name) => {
-                if let Some((name, Number { code, cases, .. })) = self.open_number.take() {
+                if let Some((name, NumberStyle { code, cases, .. })) = self.open_number.take() {
                     self.bytes += name.len()
                         + code.len()
                         + cases.iter().map(|it| it.0.len() + it.1.len()).sum::<usize>();
-                    self.numbers.insert(name, Number { code, cases, ..Number::default() });
+                    self.numbers
+                        .insert(name, NumberStyle { code, cases, ..NumberStyle::default() });
                 }
             }
             _ => {
@@ -92,7 +95,7 @@ impl Styles {
                 if let Some((_, number)) = &mut self.open_number
                     && number.code.len() <= MAX_CODE_BYTES
                 {
-                    number.see(node);
+                    number.handle(node);
                 }
             }
         }
@@ -132,8 +135,8 @@ impl Styles {
     }
 }
 
-impl Number {
-    fn see(&mut self, node: &Node<'_>) {
+impl NumberStyle {
+    fn handle(&mut self, node: &Node<'_>) {
         match *node {
             Node::Open("number", tag) => self.digits(tag),
             Node::Close("number") => {

@@ -17,9 +17,10 @@ use cfb::CompoundFile;
 use record::BOF;
 
 use super::{
-    MAX_SHEETS, damaged,
+    MAX_SHEETS,
+    appearance::{Formats, Style},
+    damaged,
     display::built_in,
-    look::{Formats, Style},
 };
 use crate::{Error, MAX_XLS_BYTES, kind::unsupported};
 
@@ -77,11 +78,11 @@ impl Xls {
         file.open_stream(name)
             .and_then(|it| it.take(MAX_XLS_BYTES).read_to_end(&mut stream))
             .map_err(damaged)?;
-        record::each(&stream, |record| book.see(record))?;
+        record::each(&stream, |record| book.handle(record))?;
         Ok(Xls { stream, ..book })
     }
 
-    fn see(&mut self, mut record: record::Record<'_>) -> Result<(), Error> {
+    fn handle(&mut self, mut record: record::Record<'_>) -> Result<(), Error> {
         match record.kind {
             BOF if !record.data.starts_with(&[0, 6]) => {
                 return Err(unsupported("a workbook of Excel 95 or earlier", SAVE));

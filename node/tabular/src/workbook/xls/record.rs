@@ -52,7 +52,10 @@ impl<'a> Record<'a> {
     pub(super) fn has_more(&mut self) -> bool {
         while self.data.is_empty() {
             match Record::first(self.rest) {
-                Ok(Record { kind: CONTINUE, data, rest }) => (self.data, self.rest) = (data, rest),
+                Ok(Record { kind: CONTINUE, data, rest }) => {
+                    self.data = data;
+                    self.rest = rest;
+                }
                 _ => return false,
             }
         }

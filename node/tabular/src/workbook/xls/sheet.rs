@@ -10,8 +10,8 @@ use crate::{
     Cell, Error,
     grid::Area,
     workbook::{
-        cell, damaged, expanded,
-        look::{Look, Results, Style},
+        appearance::{Appearance, FormulaResults, Style},
+        cell, damaged, too_much_text,
     },
 };
 
@@ -46,7 +46,7 @@ enum Value<'a> {
 /// A parsed sheet.
 pub(in crate::workbook) struct Content<'a> {
     book: &'a Xls,
-    pub(in crate::workbook) look: Look,
+    pub(in crate::workbook) appearance: Appearance,
     styles: Vec<Style>,
     /// Row, column, style and value of each cell.
     cells: Vec<(u32, u32, Style, Value<'a>)>,
@@ -61,34 +61,35 @@ impl Xls {
         name: &str,
         max_text: u64,
     ) -> Result<Content<'_>, Error> {
-        let mut look = Look::default();
-        look.results = if self.is_calculated { Results::Calculated } else { Results::OnLoad };
-        let styles = self.cell_styles(&mut look.formats)?;
+        let mut appearance = Appearance::default();
+        appearance.results =
+            if self.is_calculated { FormulaResults::Calculated } else { FormulaResults::OnLoad };
+        let styles = self.cell_styles(&mut appearance.formats)?;
         let mut sheet = Content {
             book: self,
-            look,
+            appearance,
             styles,
             cells: Vec::new(),
             is_manual: false,
             calculates_on_save: true,
         };
         let stream = self.substream(name).ok_or_else(|| damaged("an XLS sheet is missing"))?;
-        record::each(stream, |record| sheet.see(record))?;
+        record::each(stream, |record| sheet.handle(record))?;
         if sheet.is_manual && !sheet.calculates_on_save {
-            sheet.look.results = Results::Outdated;
+            sheet.appearance.results = FormulaResults::Outdated;
         }
         sheet.cells.sort_unstable_by_key(|it| (it.0, it.1));
         let mut text = 0;
         for (row, column, style, value) in &sheet.cells {
-            sheet.look.set(*row, *column, *style)?;
+            sheet.appearance.set(*row, *column, *style)?;
             match value {
                 Value::Shared(shared) => text += shared.len() as u64,
                 Value::Number(0.0) => {}
                 Value::Text(text) if text.is_empty() => {}
-                _ => sheet.look.calculated.extend(style.formula.then_some(column)),
+                _ => sheet.appearance.calculated.extend(style.formula.then_some(column)),
             }
         }
-        if text > max_text { Err(expanded(max_text)) } else { Ok(sheet) }
+        if text > max_text { Err(too_much_text(max_text)) } else { Ok(sheet) }
     }
 }
 
@@ -97,14 +98,17 @@ impl<'a> Content<'a> {
     pub(in crate::workbook) fn cells(&self) -> impl Iterator<Item = (u32, u32, Cell)> {
         self.cells.iter().map(|(row, column, style, value)| {
             let cell = match value {
-                Value::Number(number) => {
-                    cell::of(&match self.look.formats.get(style.format).and_then(|it| it.time()) {
-                        Some(kind) => {
-                            Data::DateTime(ExcelDateTime::new(*number, kind, self.book.is_1904))
-                        }
-                        None => Data::Float(*number),
-                    })
-                }
+                Value::Number(number) => cell::of(&match self
+                    .appearance
+                    .formats
+                    .get(style.format)
+                    .and_then(|it| it.time())
+                {
+                    Some(kind) => {
+                        Data::DateTime(ExcelDateTime::new(*number, kind, self.book.is_1904))
+                    }
+                    None => Data::Float(*number),
+                }),
                 Value::Shared(text) => Cell::of_text(text),
                 Value::Text(text) => Cell::of_text(text),
                 Value::Bool(value) => Cell::Bool(*value),
@@ -114,7 +118,7 @@ impl<'a> Content<'a> {
         })
     }
 
-    fn see(&mut self, mut record: Record<'_>) -> Result<(), Error> {
+    fn handle(&mut self, mut record: Record<'_>) -> Result<(), Error> {
         match record.kind {
             NUMBER | RK | MUL_RK | LABEL_SST | LABEL | RICH_LABEL | BOOL_ERR | FORMULA => {
                 let [row, mut column] = record.fields()?;
@@ -132,24 +136,24 @@ impl<'a> Content<'a> {
             ROW => {
                 let [row, _, _, height, _, _, flags] = record.fields()?;
                 if flags & 0x20 != 0 || (height == 0 && flags & 0x40 != 0) {
-                    self.look.hide_rows(row..=row)?;
+                    self.appearance.hide_rows(row..=row)?;
                 }
             }
             COL_INFO => {
                 let [first, last, width, _, flags] = record.fields()?;
                 if flags & 1 != 0 || width == 0 {
-                    self.look.hide_columns(first..=last)?;
+                    self.appearance.hide_columns(first..=last)?;
                 }
             }
             MERGE_CELLS => {
                 for _ in 0..record.u16()? {
                     let [top, bottom, left, right] = record.fields()?;
-                    self.look.merge(Area { top, left, bottom, right })?;
+                    self.appearance.merge(Area { top, left, bottom, right })?;
                 }
             }
             CALC_MODE => self.is_manual = record.u16()? == 0,
             CALC_SAVE_RECALC => self.calculates_on_save = record.u16()? != 0,
-            UNCALCED => self.look.results = Results::Outdated,
+            UNCALCED => self.appearance.results = FormulaResults::Outdated,
             _ => {}
         }
         Ok(())

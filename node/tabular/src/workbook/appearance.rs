@@ -13,7 +13,7 @@ use super::{
 use crate::{Cell, Error, MAX_COLUMNS, MAX_ROW_BYTES, grid::Area};
 
 /// Memory limit, in bytes, for merged ranges, hidden ranges, comments and style changes.
-const MAX_LOOK_BYTES: usize = 96 << 20;
+const MAX_APPEARANCE_BYTES: usize = 96 << 20;
 /// Maximum number of different display formats. Excel allows about 250.
 const MAX_FORMATS: usize = 4096;
 
@@ -63,7 +63,7 @@ impl Formats {
 
 /// The reliability of the saved results of formulas.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(super) enum Results {
+pub(super) enum FormulaResults {
     #[default]
     Calculated,
     /// The workbook is calculated when it is opened. Its writer may have saved 0 or an empty text
@@ -75,9 +75,9 @@ pub(super) enum Results {
 
 /// The appearance of a sheet. Rows and columns are counted from 0.
 #[derive(Default)]
-pub(super) struct Look {
+pub(super) struct Appearance {
     pub(super) formats: Formats,
-    pub(super) results: Results,
+    pub(super) results: FormulaResults,
     /// Columns in which a formula has a result other than 0 or an empty text.
     pub(super) calculated: BTreeSet<u32>,
     /// For each column, the rows at which the style changes.
@@ -91,7 +91,7 @@ pub(super) struct Look {
     bytes: usize,
 }
 
-impl Look {
+impl Appearance {
     /// Sets the style of a cell with a value. The cells of a column come in order.
     pub(super) fn set(&mut self, row: u32, column: u32, style: Style) -> Result<(), Error> {
         let column = column as usize;
@@ -139,7 +139,7 @@ impl Look {
     }
 
     /// Prepares the lists for the queries below.
-    pub(super) fn sorted(mut self) -> Look {
+    pub(super) fn sorted(mut self) -> Appearance {
         self.merges.sort_unstable();
         self.merges.dedup();
         self.hidden_rows.sort_unstable();
@@ -165,10 +165,12 @@ impl Look {
             self.styles.get(column as usize).and_then(|it| last_from(it, row)).unwrap_or_default();
         let cause = match self.results {
             _ if !style.formula => None,
-            Results::Outdated => {
+            FormulaResults::Outdated => {
                 Some("may be outdated, because calculation is manual or incomplete")
             }
-            Results::OnLoad if !self.calculated.contains(&column) => Some("was never calculated"),
+            FormulaResults::OnLoad if !self.calculated.contains(&column) => {
+                Some("was never calculated")
+            }
             _ => None,
         };
         let cell = match (cause, self.formats.get(style.format)) {
@@ -194,7 +196,7 @@ fn push<T>(list: &mut Vec<T>, entry: T, bytes: &mut usize) -> Result<(), Error> 
 
 fn spend(more: usize, bytes: &mut usize) -> Result<(), Error> {
     *bytes += more;
-    if *bytes > MAX_LOOK_BYTES {
+    if *bytes > MAX_APPEARANCE_BYTES {
         return Err(Error::too_large(
             "the sheet has too many merged cells, hidden rows, comments and changes of format",
         ));
