@@ -9,8 +9,8 @@ use precinto_protocol::{
 };
 
 use crate::{
-    Described, History, ModelError, PackedResult, Period, PublishedTables, References, Review,
-    date_imported,
+    History, ModelDescription, ModelError, PackedResult, Period, PublishedTables, References,
+    Review, backdate_imported,
     review::{allows_holdouts, review},
 };
 
@@ -21,7 +21,7 @@ type Aliases = BTreeMap<Scheme, BTreeMap<String, Hash>>;
 pub struct Assignment {
     member: String,
     /// Each model with its file, which is empty for an external model.
-    models: Vec<(Vec<u8>, Described)>,
+    models: Vec<(Vec<u8>, ModelDescription)>,
     period: Period,
     today: Date,
     results: Vec<PackedResult>,
@@ -35,7 +35,7 @@ impl Assignment {
     pub fn new(
         member: &str,
         (history, tables): (&History, &PublishedTables),
-        models: Vec<(Vec<u8>, Described)>,
+        models: Vec<(Vec<u8>, ModelDescription)>,
         (period, today): (Period, Date),
     ) -> Assignment {
         let from = models.iter().map(|it| it.1.unseen_from()).max();
@@ -93,7 +93,7 @@ impl Assignment {
             decoder
                 .decode::<(_, Vec<&ByteSlice>, &str, Option<Date>, Option<Date>, Date, Aliases)>(
                 )?;
-        let (cards, tables): (Vec<Described>, _) =
+        let (cards, tables): (Vec<ModelDescription>, _) =
             serde_json::from_str(json).map_err(decode::Error::message)?;
         let mut results = Vec::new();
         while decoder.position() < bytes.len() {
@@ -116,7 +116,7 @@ impl Assignment {
     /// # Errors
     /// If a model's file is invalid.
     pub fn run(mut self) -> Result<Review, ModelError> {
-        date_imported(self.results.iter_mut());
+        backdate_imported(self.results.iter_mut());
         let candidates = self.models.into_iter().map(|(file, it)| it.load(&file));
         let candidates = candidates.collect::<Result<Vec<_>, _>>()?;
         Ok(review(

@@ -21,7 +21,7 @@ pub struct External {
 /// The metadata of a registered model that a review needs. The file of a built-in model is passed
 /// separately.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum Described {
+pub enum ModelDescription {
     /// The card of a built-in model.
     BuiltIn(Box<Card>),
     /// An external model.
@@ -37,30 +37,31 @@ pub enum Candidate {
 }
 
 /// Returns the day after the training data of a card.
-fn after(card: &Card) -> Date {
+fn day_after_training(card: &Card) -> Date {
     Date::parse(&card.data.until).map_or(Date(0), |it| Date(it.0 + 1))
 }
 
-impl Described {
+impl ModelDescription {
     /// Returns the model. `file` is ignored for an external one.
     ///
     /// # Errors
     /// If a built-in model's file is invalid.
     pub fn load(self, file: &[u8]) -> Result<Candidate, ModelError> {
         Ok(match self {
-            Described::BuiltIn(card) => {
-                let model =
-                    Model::read(file)?.or_in(card.currency).or_of_version(card.feature_version);
+            ModelDescription::BuiltIn(card) => {
+                let model = Model::read(file)?
+                    .with_default_currency(card.currency)
+                    .with_default_version(card.feature_version);
                 Candidate::BuiltIn(Box::new(model), Some(card))
             }
-            Described::External(it) => Candidate::External(it),
+            ModelDescription::External(it) => Candidate::External(it),
         })
     }
 
     pub(crate) fn unseen_from(&self) -> Date {
         match self {
-            Described::BuiltIn(card) => after(card),
-            Described::External(it) => Date(it.unseen_from),
+            ModelDescription::BuiltIn(card) => day_after_training(card),
+            ModelDescription::External(it) => Date(it.unseen_from),
         }
     }
 }
@@ -89,7 +90,7 @@ impl Candidate {
     /// Returns the day after the model's training data.
     pub(crate) fn unseen_from(&self) -> Date {
         let external = self.external().map(|it| Date(it.unseen_from));
-        external.or(self.card().map(after)).unwrap_or(Date(0))
+        external.or(self.card().map(day_after_training)).unwrap_or(Date(0))
     }
 
     /// Returns the holdout model, whose evaluation is on the card, and the first day of its test

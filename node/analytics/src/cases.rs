@@ -81,7 +81,7 @@ struct Search {
     without: Option<Fingerprint>,
     /// Records that are known to be linked with more than [`MAX_RESULTS`] results. The search stops
     /// when it reaches such a record.
-    crowded: BTreeSet<Fingerprint>,
+    oversized: BTreeSet<Fingerprint>,
 }
 
 impl Results {
@@ -139,9 +139,9 @@ impl Results {
             return vec![(Cow::Borrowed(result), sign)];
         }
         let [without, with] = self.cases_around(record, near);
-        let (gone, new) = if sign > 0 { (without, with) } else { (with, without) };
-        let gone = gone.into_iter().map(|it| (Cow::Owned(it), -1));
-        gone.chain(new.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
+        let (removed, new) = if sign > 0 { (without, with) } else { (with, without) };
+        let removed = removed.into_iter().map(|it| (Cow::Owned(it), -1));
+        removed.chain(new.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
     }
 
     /// Returns the other records whose cases a record may change.
@@ -209,7 +209,7 @@ impl Results {
     }
 
     fn case_of(&self, record: Fingerprint, search: &mut Search) -> Records {
-        if search.crowded.contains(&record) {
+        if search.oversized.contains(&record) {
             return vec![record];
         }
         let mut case = vec![record];
@@ -222,8 +222,8 @@ impl Results {
                         continue;
                     }
                     case.push(other.0);
-                    if case.len() > MAX_RESULTS || search.crowded.contains(&other.0) {
-                        search.crowded.extend(case);
+                    if case.len() > MAX_RESULTS || search.oversized.contains(&other.0) {
+                        search.oversized.extend(case);
                         return vec![record];
                     }
                 }

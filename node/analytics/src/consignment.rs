@@ -174,7 +174,7 @@ impl Consignment {
 
     /// Returns the completeness of a line's field, from 0 (absent) to 3 (complete). Only an HS code
     /// can be partial.
-    pub(crate) fn states(&self, line: &Line, field: Field) -> u8 {
+    pub(crate) fn completeness(&self, line: &Line, field: Field) -> u8 {
         let is_stated = match field {
             Field::Hs => return line.hs.map_or(0, |hs| hs.digits() / 2),
             Field::Importer => self.importer.is_some(),

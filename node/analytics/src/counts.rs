@@ -37,14 +37,14 @@ pub(crate) struct Counts {
     /// A member keeps its index after its last result is removed.
     pub(crate) members: Vec<Member>,
     pub(crate) groups: HashMap<Key, Tally>,
-    /// The tally of all results that have a group's fields, by [`compared`] direction and kind of
+    /// The tally of all results that have a group's fields, by [`baseline_direction`] and kind of
     /// group.
     pub(crate) totals: BTreeMap<Option<Key>, [Tally; GROUPS]>,
     pub(crate) medians: Medians,
     /// For the group of a declared HS subheading, the codes that controls found instead.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
     /// The number of findings that recovered an amount, and the sum of their ratios of recovered
-    /// amount to value. The key is a [`recovering`].
+    /// amount to value. The key is a [`recovery_key`].
     pub(crate) recovered: HashMap<Key, (i64, f64)>,
     /// The number of results of each day, by the start of the day.
     days_ms: BTreeMap<u64, i64>,
@@ -102,19 +102,19 @@ pub(crate) fn weight(day_ms: u64) -> f64 {
 
 /// Returns the direction whose results are the baseline for a kind of group. For
 /// [`Group::Direction`] it is `None`: the baseline is all results.
-pub(crate) fn compared(of: &Consignment, group: usize) -> Option<Key> {
-    of.direction.filter(|_| group != Group::Direction as usize)
+pub(crate) fn baseline_direction(consignment: &Consignment, group: usize) -> Option<Key> {
+    consignment.direction.filter(|_| group != Group::Direction as usize)
 }
 
 /// Returns the key of a subheading's median: the median mass if `currency` is `None`, and otherwise
 /// the median value per kilogram.
-pub(crate) fn peers(hs6: Key, currency: Option<Currency>) -> Key {
+pub(crate) fn median_key(hs6: Key, currency: Option<Currency>) -> Key {
     key((hs6, currency))
 }
 
 /// Returns the group in which a member's recovered amounts are compared: one HS subheading and
 /// origin, or all goods.
-pub(crate) fn recovering(member: usize, goods: Option<Key>) -> Key {
+pub(crate) fn recovery_key(member: usize, goods: Option<Key>) -> Key {
     key((member, goods))
 }
 
@@ -186,10 +186,10 @@ impl Counts {
             }
         }
         if let Some(share) = recovered_share(result, revenue, references) {
-            for key in recovering_goods.into_iter().map(|goods| recovering(member, goods)) {
+            for key in recovering_goods.into_iter().map(|goods| recovery_key(member, goods)) {
                 let (findings, sum) = self.recovered.entry(key).or_default();
-                *findings = *findings + sign;
-                *sum = *sum + sign as f64 * share;
+                *findings += sign;
+                *sum += sign as f64 * share;
                 if *findings == 0 {
                     self.recovered.remove(&key);
                 }
@@ -199,7 +199,7 @@ impl Counts {
         let weight = weight(consignment.day_ms);
         for ((group, key), part) in parts {
             let Some(key) = key else {
-                let totals = self.totals.entry(compared(consignment, group)).or_default();
+                let totals = self.totals.entry(baseline_direction(consignment, group)).or_default();
                 totals[group].count(result, &part, (stratum, weight), sign);
                 continue;
             };
@@ -221,12 +221,12 @@ impl Counts {
         sign: i64,
     ) {
         let Some(log_mass) = line.log_mass else { return };
-        self.medians.count(peers(hs6, None), log_mass, sign);
+        self.medians.count(median_key(hs6, None), log_mass, sign);
         let Some(value) = line.value else { return };
         let converted = references.in_base(value, consignment.day);
         for value in converted.filter(|it| it.currency != value.currency).into_iter().chain([value])
         {
-            self.medians.count(peers(hs6, Some(value.currency)), value.log() - log_mass, sign);
+            self.medians.count(median_key(hs6, Some(value.currency)), value.log() - log_mass, sign);
         }
     }
 

@@ -23,7 +23,7 @@ use crate::{
     fields::Presence,
     label::Selection,
     metrics::{BUDGETS, Ranking, estimate},
-    profile::{Known, MIN_CASES, Profile},
+    profile::{DriftInput, MIN_CASES, Profile},
     references::{Currency, Money},
     score::{Scorer, known, predict},
     threat::{HEADS, Heads, OVERALL},
@@ -54,13 +54,13 @@ pub(crate) struct Case<'a> {
 
 /// A model's output for one test case.
 #[derive(Default)]
-pub(crate) struct Ranked {
+pub(crate) struct Prediction {
     /// For each head of the model, the highest score among the lines.
     pub(crate) scores: [f64; HEADS],
     hs_origin: f64,
     at_stake: Option<Money>,
     value: Option<Money>,
-    known: Known,
+    known: DriftInput,
 }
 
 /// A member's test cases from one day on.
@@ -143,12 +143,12 @@ impl Test<'_> {
     pub(crate) fn evaluate(
         &self,
         model: &Model,
-        ranked: &[Ranked],
-        local: Option<&[Ranked]>,
+        ranked: &[Prediction],
+        local: Option<&[Prediction]>,
     ) -> Option<Evaluations> {
         let Test { cases, lookup, from, .. } = self;
         let is_truth = cases.first()?.result.is_none();
-        let column = |ranked: &[Ranked], head: usize| -> Vec<f64> {
+        let column = |ranked: &[Prediction], head: usize| -> Vec<f64> {
             ranked.iter().map(|it| it.scores[head]).collect()
         };
         let pooled = column(ranked, OVERALL);
@@ -195,7 +195,7 @@ impl Test<'_> {
         &self,
         models: &[&Model],
         results: impl Iterator<Item = (Fingerprint, &'r PackedResult)>,
-    ) -> Vec<Vec<Ranked>> {
+    ) -> Vec<Vec<Prediction>> {
         let cases: Vec<_> = self.cases.iter().map(|case| &case.consignment).collect();
         let by_case =
             History::new(self.references.clone()).replay(results, &cases, |history, day| {
@@ -203,13 +203,13 @@ impl Test<'_> {
                     models.iter().map(|it| (*it, history.scorer(it, self.member))).collect();
                 let rank = |at: &usize| {
                     let rank = |(model, scorer): &(&Model, Scorer<'_>)| {
-                        Ranked::new(model, scorer, cases[*at])
+                        Prediction::new(model, scorer, cases[*at])
                     };
                     scorers.iter().map(rank).collect::<Vec<_>>()
                 };
                 day.iter().map(rank).collect()
             });
-        let mut by_model: Vec<Vec<Ranked>> = models.iter().map(|_| Vec::new()).collect();
+        let mut by_model: Vec<Vec<Prediction>> = models.iter().map(|_| Vec::new()).collect();
         for case in by_case {
             by_model.iter_mut().zip(case).for_each(|(all, it)| all.push(it));
         }
@@ -217,7 +217,7 @@ impl Test<'_> {
     }
 
     /// Builds the profile from the unbiased cases, or from all cases if too few are unbiased.
-    fn profile(&self, ranked: &[Ranked]) -> Option<Profile> {
+    fn profile(&self, ranked: &[Prediction]) -> Option<Profile> {
         let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
         let has_enough = self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
         let cases = self.cases.iter().zip(ranked).filter(|it| !has_enough || is_unbiased(it.0));
@@ -228,7 +228,7 @@ impl Test<'_> {
     }
 
     /// Returns the shares of the recovered amounts that the top cases of three rankings hold.
-    fn recovered(&self, ranked: &[Ranked], currency: Currency) -> Option<Recovered> {
+    fn recovered(&self, ranked: &[Prediction], currency: Currency) -> Option<Recovered> {
         let cases = ranked.iter().any(|it| it.at_stake.is_some()).then_some(&self.cases)?;
         let amount = |money: Option<Money>| {
             money.filter(|it| it.currency == currency).map_or(0.0, |it| it.amount)
@@ -238,7 +238,7 @@ impl Test<'_> {
         };
         let amounts: Vec<f64> = cases.iter().map(|case| amount(converted(case))).collect();
         let total = Some(amounts.iter().sum::<f64>()).filter(|it| *it > 0.0)?;
-        let share = |percent: u8, by: &dyn Fn(&Ranked) -> f64| {
+        let share = |percent: u8, by: &dyn Fn(&Prediction) -> f64| {
             let mut order: Vec<usize> = (0..cases.len()).collect();
             order.sort_by(|a, b| by(&ranked[*b]).total_cmp(&by(&ranked[*a])));
             order.truncate((cases.len() * usize::from(percent)).div_ceil(100));
@@ -255,10 +255,10 @@ impl Test<'_> {
     }
 }
 
-impl Ranked {
-    fn new(model: &Model, scorer: &Scorer<'_>, case: &Consignment) -> Ranked {
+impl Prediction {
+    fn new(model: &Model, scorer: &Scorer<'_>, case: &Consignment) -> Prediction {
         let lines = scorer.measure(case);
-        let mut ranked = Ranked::default();
+        let mut ranked = Prediction::default();
         for (index, head) in model.heads() {
             let scores = predict(&lines, index, head);
             ranked.scores[index] = scores.iter().copied().fold(0.0, f64::max);
@@ -269,7 +269,7 @@ impl Ranked {
         }
         let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
         let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
-        Ranked { hs_origin: rates.fold(0.0, f64::max), known: known(&lines), ..ranked }
+        Prediction { hs_origin: rates.fold(0.0, f64::max), known: known(&lines), ..ranked }
     }
 }
 
@@ -278,7 +278,7 @@ impl<'a> Case<'a> {
     /// member.
     pub(crate) fn controlled(result: &'a ControlResult, presence: &Presence) -> Case<'a> {
         let labels = std::array::from_fn(|head| result.has_finding(head));
-        Case { consignment: presence.shown(result, 0.0), labels, result: Some(result) }
+        Case { consignment: presence.masked(result, 0.0), labels, result: Some(result) }
     }
 
     pub(crate) fn is_random(&self) -> bool {

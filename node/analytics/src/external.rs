@@ -35,14 +35,14 @@ pub struct Origin {
     /// Type of the training records: `control-result` or `reference-data`.
     pub record_type: String,
     /// The manifest's records by owner.
-    pub sources: Vec<Owned>,
+    pub sources: Vec<OwnerRecordCount>,
     /// The metrics that the team reports. They are not verified.
     pub metrics: Vec<Metric>,
 }
 
 /// The training records of one member.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Owned {
+pub struct OwnerRecordCount {
     /// The member.
     pub member: String,
     /// Number of records.
@@ -58,11 +58,13 @@ pub struct Metric {
     pub value: String,
 }
 
-impl Owned {
+impl OwnerRecordCount {
     /// Counts records that are sorted by owner.
-    pub fn count(records: &[TrainingRecord]) -> Vec<Owned> {
-        let owned =
-            |it: &[TrainingRecord]| Owned { member: it[0].owner.clone(), records: it.len() as u64 };
+    pub fn count(records: &[TrainingRecord]) -> Vec<OwnerRecordCount> {
+        let owned = |it: &[TrainingRecord]| OwnerRecordCount {
+            member: it[0].owner.clone(),
+            records: it.len() as u64,
+        };
         records.chunk_by(|a, b| a.owner == b.owner).map(owned).collect()
     }
 }

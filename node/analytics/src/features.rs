@@ -34,7 +34,7 @@ pub(crate) type Keys = [Option<Key>; GROUPS];
 
 /// Returns the groups of a line whose HS code is `code`. Each `direction` has groups of its own.
 pub(crate) fn keys(
-    (of, Operators { importer, exporter, declarant }): (&Consignment, Operators),
+    (consignment, Operators { importer, exporter, declarant }): (&Consignment, Operators),
     line: &Line,
     code: Option<Code>,
     direction: Option<Key>,
@@ -53,9 +53,9 @@ pub(crate) fn keys(
         alone(hs4),
         alone(hs2),
         alone(origin),
-        alone(of.departure),
-        alone(of.office),
-        alone(of.transport),
+        alone(consignment.departure),
+        alone(consignment.office),
+        alone(consignment.transport),
         hs6.zip(origin),
         exporter.zip(hs6),
         importer.zip(hs4),

@@ -5,10 +5,10 @@ use crate::{Consignment, ControlResult, metrics::split_mix, threat::OVERALL};
 
 /// A field is ignored if its fill rates in findings and in clean results differ by at least this
 /// much.
-const WIDE_DIFFERENCE: f64 = 0.25;
+const MIN_FILL_RATE_GAP: f64 = 0.25;
 
 /// The difference between the fill rates must also be at least this many standard errors.
-const SIGNIFICANT: f64 = 4.0;
+const MIN_STANDARD_ERRORS: f64 = 4.0;
 
 /// A field that a declaration or a control result may lack.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,7 +59,7 @@ pub(crate) struct Fields(u16);
 
 impl Fields {
     /// Returns the fields that have a property.
-    pub(crate) fn which(mut has: impl FnMut(Field) -> bool) -> Fields {
+    pub(crate) fn matching(mut has: impl FnMut(Field) -> bool) -> Fields {
         Fields(Field::ALL.into_iter().filter(|it| has(*it)).map(|it| 1 << it as u16).sum())
     }
 
@@ -81,8 +81,8 @@ impl Fields {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Presence {
     results: [i64; 2],
-    /// The sum of [`Consignment::states`](crate::Consignment::states), by field and outcome. A
-    /// complete field counts 3.
+    /// The sum of [`Consignment::completeness`](crate::Consignment::completeness), by field and
+    /// outcome. A complete field counts 3.
     stated: [[i64; 2]; Field::ALL.len()],
 }
 
@@ -92,7 +92,8 @@ impl Presence {
         let outcome = usize::from(found);
         self.results[outcome] += sign;
         for (stated, field) in self.stated.iter_mut().zip(Field::ALL) {
-            let thirds = consignment.lines.iter().map(|line| consignment.states(line, field)).max();
+            let thirds =
+                consignment.lines.iter().map(|line| consignment.completeness(line, field)).max();
             stated[outcome] += sign * i64::from(thirds.unwrap_or(0));
         }
     }
@@ -113,37 +114,40 @@ impl Presence {
     }
 
     /// Returns the fields whose presence leaks the outcome.
-    pub(crate) fn telling(&self) -> Fields {
-        Fields::which(|field| {
+    pub(crate) fn leaking_fields(&self) -> Fields {
+        Fields::matching(|field| {
             self.shares(field).is_some_and(|([clean, found], errors)| {
-                (clean - found).abs() >= WIDE_DIFFERENCE && errors >= SIGNIFICANT
+                (clean - found).abs() >= MIN_FILL_RATE_GAP && errors >= MIN_STANDARD_ERRORS
             })
         })
     }
 
     /// Returns a result's consignment without the fields whose presence would leak the outcome. In
-    /// addition, each field is hidden with the probability `blanked`. An HS code is hidden by
+    /// addition, each field is hidden with the probability `masked_share`. An HS code is hidden by
     /// cutting it to its heading.
-    pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
+    pub(crate) fn masked(&self, result: &ControlResult, masked_share: f64) -> Consignment {
         let found = result.has_finding(OVERALL);
         let mut state = result.seed;
-        let ignored = self.telling();
+        let ignored = self.leaking_fields();
         let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
-        let mut shown = result.consignment.without(Fields::which(|field| {
-            let kept = if field == Field::Hs { 1.0 } else { 1.0 - blanked };
-            draw() > kept * self.evened(field, found) || ignored.has(field)
+        let mut masked = result.consignment.without(Fields::matching(|field| {
+            let kept = if field == Field::Hs { 1.0 } else { 1.0 - masked_share };
+            draw() > kept * self.keep_probability(field, found) || ignored.has(field)
         }));
-        if draw() < blanked {
-            shown.lines.iter_mut().for_each(|it| it.hs = it.hs.map(|hs| hs.first(4).unwrap_or(hs)));
+        if draw() < masked_share {
+            masked
+                .lines
+                .iter_mut()
+                .for_each(|it| it.hs = it.hs.map(|hs| hs.first(4).unwrap_or(hs)));
         }
-        shown
+        masked
     }
 
     /// Returns the share of an outcome's results that may keep a field, so that findings and clean
     /// results state the field equally often.
-    fn evened(&self, field: Field, found: bool) -> f64 {
+    fn keep_probability(&self, field: Field, found: bool) -> f64 {
         match self.shares(field) {
-            Some((shares, errors)) if errors >= SIGNIFICANT / 2.0 => {
+            Some((shares, errors)) if errors >= MIN_STANDARD_ERRORS / 2.0 => {
                 (shares[usize::from(!found)] / shares[usize::from(found)]).min(1.0)
             }
             _ => 1.0,

@@ -7,13 +7,13 @@ use minicbor::{Decoder, decode};
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 use serde::Serialize;
 
-use crate::{Fingerprint, History, card::Warning, trained::named};
+use crate::{Fingerprint, History, card::Warning, trained::join_names};
 
 /// A model gets a warning when this share of its training records is no longer available.
-const MANY_UNCOVERED: f64 = 0.05;
+const UNCOVERED_WARNING_SHARE: f64 = 0.05;
 
 /// The records of a training manifest, by owner.
-pub struct TrainedOn(BTreeMap<String, Vec<Fingerprint>>);
+pub struct TrainingRecords(BTreeMap<String, Vec<Fingerprint>>);
 
 /// A model's training data, compared with the results that may be used now.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -28,13 +28,13 @@ pub struct Health {
     pub warnings: Vec<Warning>,
 }
 
-impl TrainedOn {
+impl TrainingRecords {
     /// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest), one record at a
     /// time.
     ///
     /// # Errors
     /// If the file is no manifest.
-    pub fn read(manifest: &[u8]) -> Result<TrainedOn, decode::Error> {
+    pub fn read(manifest: &[u8]) -> Result<TrainingRecords, decode::Error> {
         let mut decoder = Decoder::new(manifest);
         decoder.array()?;
         let _seed = decoder.bytes()?;
@@ -44,7 +44,7 @@ impl TrainedOn {
             let fingerprint = Fingerprint::of(&record);
             by_owner.entry(record.owner).or_default().push(fingerprint);
         }
-        Ok(TrainedOn(by_owner))
+        Ok(TrainingRecords(by_owner))
     }
 
     /// Returns the number of records.
@@ -70,13 +70,13 @@ impl TrainedOn {
         let gone = uncovered.iter().sum::<u64>();
         let owners = || self.0.iter().zip(uncovered).filter(|(_, gone)| **gone > 0);
         let mut warnings = Vec::new();
-        if gone as f64 >= MANY_UNCOVERED * records as f64 && gone > 0
+        if gone as f64 >= UNCOVERED_WARNING_SHARE * records as f64 && gone > 0
             || owners().any(|((_, all), gone)| *gone == all.len() as u64)
         {
             let message = format!(
                 "{gone} of the model's {records} training records are withdrawn, erased or no longer \
                  covered by an agreement ({}). The rates no longer include them. Train a new model.",
-                named(owners().map(|((owner, _), gone)| format!("{gone} of {owner}")))
+                join_names(owners().map(|((owner, _), gone)| format!("{gone} of {owner}")))
             );
             warnings.push(Warning::new("uncovered-data", message));
         }
@@ -87,7 +87,7 @@ impl TrainedOn {
             let message = format!(
                 "The rates include results of members that were not in the model's training data: {}. \
                  The card's figures do not reflect these results. Train a new model.",
-                named(new_members.iter().cloned())
+                join_names(new_members.iter().cloned())
             );
             warnings.push(Warning::new("new-members", message));
         }

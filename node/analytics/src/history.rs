@@ -140,15 +140,15 @@ impl History {
         })
     }
 
-    /// Adds `results` in time order, and calls `see` once for each day that has cases.
+    /// Adds `results` in time order, and calls `visit_day` once for each day that has cases.
     ///
-    /// `see` receives the history as it was before that day and the indices of the day's cases, and
-    /// returns one value for each case. The values are returned in the order of `cases`.
+    /// `visit_day` receives the history as it was before that day and the indices of the day's
+    /// cases, and returns one value for each case. The values are returned in the order of `cases`.
     pub fn replay<'a, T>(
         mut self,
         results: impl Iterator<Item = (Fingerprint, &'a PackedResult)>,
         cases: &[&Consignment],
-        mut see: impl FnMut(&History, &[usize]) -> Vec<T>,
+        mut visit_day: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
         // Sorting by the seed makes the order of the floating-point sums independent of record ids.
         let place = |it: ControlResult| (it.known_ms, it.consignment.day_ms, it.seed);
@@ -165,7 +165,7 @@ impl History {
             {
                 self.insert(record, result.clone());
             }
-            seen.extend(day.iter().copied().zip(see(&self, day)));
+            seen.extend(day.iter().copied().zip(visit_day(&self, day)));
         }
         seen.sort_unstable_by_key(|it| it.0);
         seen.into_iter().map(|it| it.1).collect()

@@ -6,7 +6,7 @@ use crate::ModelError;
 
 /// The allowed keys of each object, by its JSON pointer. `*` matches every tree. The keys under
 /// `attributes` are not checked.
-const KNOWN: [(&str, &str); 9] = [
+const KNOWN_KEYS: [(&str, &str); 9] = [
     ("", "learner version threats holdout"),
     (
         "/learner",
@@ -45,7 +45,7 @@ fn check_at(value: &Value, place: &str) -> Result<(), ModelError> {
     if let Some(trees) = value.as_array().filter(|_| place.ends_with("/trees")) {
         return trees.iter().try_for_each(|it| check_at(it, &format!("{place}/*")));
     }
-    let Some((_, known)) = KNOWN.iter().find(|it| it.0 == place) else { return Ok(()) };
+    let Some((_, known)) = KNOWN_KEYS.iter().find(|it| it.0 == place) else { return Ok(()) };
     for (key, value) in value.as_object().into_iter().flatten() {
         if !known.split(' ').any(|it| it == key) {
             let message = format!(

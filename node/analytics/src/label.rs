@@ -248,7 +248,7 @@ impl ControlResult {
 ///
 /// A single result does not show whether it was imported or came late from a laboratory, so
 /// `results` must include every result that the member may use.
-pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>) {
+pub fn backdate_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>) {
     let mut all: HashMap<Arc<str>, usize> = HashMap::new();
     let mut late: HashMap<_, Vec<(u64, &mut PackedResult)>> = HashMap::new();
     for packed in results {

@@ -17,7 +17,7 @@
 //! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each
 //! [`Threat`], and is stored as XGBoost JSON. Its [`card::Card`] describes the training data and
 //! the evaluation. Of an image [`classifier`] and of an [`external`] model, this crate has only the
-//! card. [`review()`] tests trained models on later results, and [`Observed`] compares scored
+//! card. [`review()`] tests trained models on later results, and [`DriftMonitor`] compares scored
 //! declarations with the test period.
 //!
 //! # Invariants
@@ -71,25 +71,25 @@ mod version1;
 mod xgboost;
 
 pub use assignment::Assignment;
-pub use candidate::{Candidate, Described, External};
+pub use candidate::{Candidate, External, ModelDescription};
 pub use consignment::Consignment;
 pub use evaluation::{Evaluations, Truth};
 pub use features::{FEATURES, Feature, Features};
-pub use health::{Health, TrainedOn};
+pub use health::{Health, TrainingRecords};
 pub use history::{Fingerprint, History};
-pub use label::{ControlResult, date_imported};
+pub use label::{ControlResult, backdate_imported};
 pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
 pub use monitor::HitRate;
 pub use packed::PackedResult;
-pub use profile::{Comparison, Known, Observed};
+pub use profile::{Comparison, DriftInput, DriftMonitor};
 pub use reason::Reason;
 pub use references::{Correlation, Currency, ExchangeRates, PublishedTables, References};
-pub use review::{Controls, Period, Portion, Review, Reviewed, review};
+pub use review::{Controls, Period, Review, ReviewedModel, SubsetStats, review};
 pub use sampling::MAX_ROWS;
 pub use score::{AtStake, Score, Scorer, ThreatScore};
 pub use selections::Selections;
 pub use threat::Threat;
-pub use trained::{Trained, TrainingError, UNEVALUATED};
+pub use trained::{TrainingError, TrainingOutput, UNEVALUATED};
 pub use training::{DataError, Input, Part, Row, TrainingSet};
-pub use verdict::{Judgement, Recent, Verdict};
+pub use verdict::{Judgement, RecentCases, Verdict};
 pub use version::FEATURE_VERSION;

@@ -18,7 +18,7 @@ pub const MAX_DEPTH: usize = 10;
 pub const MAX_MODEL_BYTES: usize = 32 * 1024 * 1024;
 
 /// A model relies on a feature if the feature has at least this share of a head's gain.
-const RELIED_ON: f64 = 0.01;
+const MIN_RELEVANT_GAIN: f64 = 0.01;
 
 /// Training parameters.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -104,8 +104,9 @@ impl Model {
             holdout,
         };
         let shares = model.heads().flat_map(|(_, head)| FEATURES.iter().zip(head.importance()));
-        let relied: Vec<_> = shares.filter(|it| it.1 >= RELIED_ON).map(|it| it.0).collect();
-        model.fields = Fields::which(|field| relied.iter().any(|it| it.fields().contains(&field)));
+        let relied: Vec<_> = shares.filter(|it| it.1 >= MIN_RELEVANT_GAIN).map(|it| it.0).collect();
+        model.fields =
+            Fields::matching(|field| relied.iter().any(|it| it.fields().contains(&field)));
         model
     }
 
@@ -125,14 +126,14 @@ impl Model {
 
     /// Sets the currency of a model whose file names none, because other software trained it.
     #[must_use]
-    pub fn or_in(self, currency: Option<Currency>) -> Model {
+    pub fn with_default_currency(self, currency: Option<Currency>) -> Model {
         Model { currency: self.currency.or(currency), ..self }
     }
 
     /// Sets the feature version of a model whose file states none, if that version has the model's
     /// columns.
     #[must_use]
-    pub fn or_of_version(self, version: u64) -> Model {
+    pub fn with_default_version(self, version: u64) -> Model {
         let columns = |version| Feature::of_version(version).map(<[Feature]>::len);
         match self.is_version_assumed && columns(version) == columns(self.version) {
             true => Model { version, is_version_assumed: false, ..self },

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// The fields whose values are looked up, each with its group.
-pub(crate) const COMPARED: [(Field, Group); 7] = [
+pub(crate) const COMPARED_FIELDS: [(Field, Group); 7] = [
     (Field::Importer, Group::Importer),
     (Field::Exporter, Group::Exporter),
     (Field::Declarant, Group::Declarant),
@@ -68,15 +68,16 @@ const BANDS: [Band; 8] = [
 ];
 
 impl Band {
-    fn measure(&self, known: &Known, score: f64) -> Option<f64> {
+    fn measure(&self, known: &DriftInput, score: f64) -> Option<f64> {
         self.amount.map_or(Some(score), |at| known.amounts[at].map(f64::from))
     }
 
-    /// Whether `measure` is beyond the band's threshold `end`. The comparison has a tolerance,
+    /// Whether `measure` is beyond the band's `threshold`. The comparison has a tolerance,
     /// because the model file has single precision and its scores differ slightly from the scores
     /// in the test.
-    fn has(&self, measure: f64, end: f64) -> bool {
-        (if self.is_above { measure - end } else { end - measure }) > 1e-4 * end.abs()
+    fn has(&self, measure: f64, threshold: f64) -> bool {
+        (if self.is_above { measure - threshold } else { threshold - measure })
+            > 1e-4 * threshold.abs()
     }
 
     /// Whether the band's share is about the same in selected controls as in all declarations. This
@@ -97,15 +98,15 @@ const FAR_BELOW: f64 = 0.25;
 const MIN_KNOWN: f64 = 8.0;
 const MIN_IN_BAND: f64 = 20.0;
 
-/// [`Observed::fade`] halves all counts once there are more declarations than this.
-const REMEMBERED: u64 = 300;
+/// [`DriftMonitor::fade`] halves all counts once there are more declarations than this.
+const MAX_DECLARATIONS: u64 = 300;
 
 /// The inputs of one declaration that are compared with the test period.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
-pub struct Known {
+pub struct DriftInput {
     /// For each compared field, whether an earlier control had the value; `None` if the declaration
     /// has none.
-    pub(crate) values: [Option<bool>; COMPARED.len()],
+    pub(crate) values: [Option<bool>; COMPARED_FIELDS.len()],
     /// Each of [`AMOUNTS`], taken from the first line that has the amount.
     pub(crate) amounts: [Option<f32>; AMOUNTS.len()],
 }
@@ -123,19 +124,19 @@ pub(crate) struct Profile {
 
 impl Profile {
     /// Describes test cases; `None` if they are too few.
-    pub(crate) fn new(cases: &[(Known, f64)], is_unbiased: bool) -> Option<Profile> {
+    pub(crate) fn new(cases: &[(DriftInput, f64)], is_unbiased: bool) -> Option<Profile> {
         let bands = BANDS.iter().filter_map(|band| {
             let mut all: Vec<f64> =
                 cases.iter().filter_map(|it| band.measure(&it.0, it.1)).collect();
             all.sort_by(f64::total_cmp);
-            let end = *all
+            let threshold = *all
                 .get((all.len() as f64 * band.quantile) as usize)
                 .filter(|_| all.len() >= MIN_CASES)?;
             let share =
-                all.iter().filter(|it| band.has(**it, end)).count() as f64 / all.len() as f64;
-            Some((band.name.into(), (end, share)))
+                all.iter().filter(|it| band.has(**it, threshold)).count() as f64 / all.len() as f64;
+            Some((band.name.into(), (threshold, share)))
         });
-        let known = COMPARED.iter().enumerate().filter_map(|(at, (field, _))| {
+        let known = COMPARED_FIELDS.iter().enumerate().filter_map(|(at, (field, _))| {
             let stated: Vec<bool> = cases.iter().filter_map(|it| it.0.values[at]).collect();
             let share = stated.iter().filter(|it| **it).count() as f64 / stated.len() as f64;
             (stated.len() >= MIN_CASES).then(|| (field.name().into(), share))
@@ -150,10 +151,10 @@ impl Profile {
 
 /// Counts of the declarations that one model has scored.
 #[derive(Clone, Debug, Default)]
-pub struct Observed {
+pub struct DriftMonitor {
     declarations: u64,
-    stated: [u64; COMPARED.len()],
-    known: [u64; COMPARED.len()],
+    stated: [u64; COMPARED_FIELDS.len()],
+    known: [u64; COMPARED_FIELDS.len()],
     measured: [u64; BANDS.len()],
     in_band: [u64; BANDS.len()],
 }
@@ -173,7 +174,7 @@ pub struct Comparison {
     pub is_unusual: bool,
 }
 
-impl Observed {
+impl DriftMonitor {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
         self.declarations += 1;
@@ -182,17 +183,19 @@ impl Observed {
             self.known[at] += u64::from(known == Some(true));
         }
         for (at, band) in BANDS.iter().enumerate() {
-            let end = model.profile.as_ref().and_then(|it| it.bands.get(band.name));
-            if let Some((measure, (end, _))) = band.measure(&score.known, score.score).zip(end) {
+            let threshold = model.profile.as_ref().and_then(|it| it.bands.get(band.name));
+            if let Some((measure, (threshold, _))) =
+                band.measure(&score.known, score.score).zip(threshold)
+            {
                 self.measured[at] += 1;
-                self.in_band[at] += u64::from(band.has(measure, *end));
+                self.in_band[at] += u64::from(band.has(measure, *threshold));
             }
         }
     }
 
     /// Halves the counts when they grow large, so that older declarations weigh less.
     pub fn fade(&mut self) {
-        if self.declarations > REMEMBERED {
+        if self.declarations > MAX_DECLARATIONS {
             let counts = self
                 .stated
                 .iter_mut()
@@ -213,7 +216,7 @@ impl Observed {
             let is_unusual = is_far_below(count, expected * of as f64, MIN_KNOWN);
             Some(Comparison { name: field.name(), count, of, expected, is_unusual })
         };
-        COMPARED.iter().enumerate().filter_map(compare).collect()
+        COMPARED_FIELDS.iter().enumerate().filter_map(compare).collect()
     }
 
     /// Compares the distributions of the scores and of the amounts.

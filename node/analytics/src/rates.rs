@@ -13,7 +13,7 @@ use std::{
 use crate::{
     Consignment, Currency, FEATURES, Features, References,
     consignment::{Key, Line},
-    counts::{Cell, Counts, Sum, Tally, compared, peers, recovering, weight},
+    counts::{Cell, Counts, Sum, Tally, baseline_direction, median_key, recovery_key, weight},
     features::{Evidence, GROUPS, Group, Keys, Kind, Scope, keys},
     fields::Fields,
     label::CHECKS,
@@ -40,7 +40,7 @@ type HitRates = Vec<[[[f64; HEADS]; 2]; GROUPS]>;
 pub(crate) struct Rates<'a> {
     counts: &'a Counts,
     references: &'a References,
-    /// By [`compared`] direction.
+    /// The hit rates of each [`baseline_direction`].
     hit_rates: BTreeMap<Option<Key>, HitRates>,
     /// By member: the fields that are ignored because their presence depends on the outcome.
     ignored: Vec<Fields>,
@@ -62,7 +62,7 @@ impl<'a> Rates<'a> {
     pub(crate) fn new(counts: &'a Counts, references: &'a References) -> Rates<'a> {
         let strata = counts.members.len() * CHECKS;
         let hit_rates = counts.totals.iter().map(|(at, it)| (*at, hit_rates(it, strata))).collect();
-        let ignored = counts.members.iter().map(|it| it.presence.telling()).collect();
+        let ignored = counts.members.iter().map(|it| it.presence.leaking_fields()).collect();
         let newest = weight(counts.newest_day_ms().unwrap_or(0));
         Rates { counts, references, hit_rates, ignored, newest }
     }
@@ -75,36 +75,39 @@ impl<'a> Rates<'a> {
 
     pub(crate) fn subject<'s>(
         &self,
-        of: &'s Consignment,
+        consignment: &'s Consignment,
         line: &'s Line,
         member: &str,
     ) -> Subject<'s> {
-        let code = line.hs.map(|hs| self.references.code(hs, of.edition));
-        let operators = of.operators(self.counts.version, self.references);
-        let keys = keys((of, operators), line, code, of.direction);
-        Subject { consignment: of, line, member: self.counts.member(member), keys }
+        let code = line.hs.map(|hs| self.references.code(hs, consignment.edition));
+        let operators = consignment.operators(self.counts.version, self.references);
+        let keys = keys((consignment, operators), line, code, consignment.direction);
+        Subject { consignment, line, member: self.counts.member(member), keys }
     }
 
     /// Computes the features of a line for each head, with amounts in `currency`.
     pub(crate) fn features(
         &self,
-        of: &Subject<'_>,
+        subject: &Subject<'_>,
         currency: Option<Currency>,
     ) -> [Features; HEADS] {
-        let line = of.line;
-        let hs6 = of.keys[Group::Hs6 as usize];
+        let line = subject.line;
+        let hs6 = subject.keys[Group::Hs6 as usize];
         let value = line.value.zip(currency);
-        let value = value.and_then(|(it, to)| self.references.convert(it, to, of.consignment.day));
+        let value =
+            value.and_then(|(it, to)| self.references.convert(it, to, subject.consignment.day));
         let amount = |kind| match kind {
             Kind::Mass => line.log_mass,
             Kind::Value => value.map(Money::log),
             Kind::ValuePerKg => line.log_per_kg(value?),
-            Kind::MassVsMedian => Some(line.log_mass? - self.counts.medians.of(peers(hs6?, None))?),
-            Kind::ValueVsMedian => self.value_vs_median(of, hs6?, value),
+            Kind::MassVsMedian => {
+                Some(line.log_mass? - self.counts.medians.of(median_key(hs6?, None))?)
+            }
+            Kind::ValueVsMedian => self.value_vs_median(subject, hs6?, value),
             Kind::Rate(..) => None,
         };
         let columns = FEATURES.map(|feature| match feature.kind {
-            Kind::Rate(group, scope) => self.rate(of, group, scope),
+            Kind::Rate(group, scope) => self.rate(subject, group, scope),
             kind => [amount(kind).unwrap_or(f32::NAN); HEADS],
         });
         array::from_fn(|head| array::from_fn(|at| columns[at][head]))
@@ -112,29 +115,38 @@ impl<'a> Rates<'a> {
 
     /// Compares the value per kilogram with the median, in the currency that has the most earlier
     /// prices.
-    fn value_vs_median(&self, of: &Subject<'_>, hs6: Key, converted: Option<Money>) -> Option<f32> {
-        let value = of.line.value?;
+    fn value_vs_median(
+        &self,
+        subject: &Subject<'_>,
+        hs6: Key,
+        converted: Option<Money>,
+    ) -> Option<f32> {
+        let value = subject.line.value?;
         let medians = &self.counts.medians;
-        let values = [Some(value), converted, self.references.in_base(value, of.consignment.day)];
-        let groups = values.into_iter().flatten().map(|it| (peers(hs6, Some(it.currency)), it));
+        let values =
+            [Some(value), converted, self.references.in_base(value, subject.consignment.day)];
+        let groups =
+            values.into_iter().flatten().map(|it| (median_key(hs6, Some(it.currency)), it));
         let (group, value) = groups.max_by_key(|(group, _)| medians.amounts(*group))?;
-        Some(of.line.log_per_kg(value)? - medians.of(group)?)
+        Some(subject.line.log_per_kg(value)? - medians.of(group)?)
     }
 
     /// Returns a group's findings over the expected ones, for each head. A line that lacks the
     /// group's fields gets the rate of a wider group, or else 1 like an unknown group.
-    fn rate(&self, of: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEADS] {
-        if of.keys[group as usize].is_none() {
-            return group.wider().map_or([1.0; HEADS], |wider| self.rate(of, wider, scope));
+    fn rate(&self, subject: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEADS] {
+        if subject.keys[group as usize].is_none() {
+            return group.wider().map_or([1.0; HEADS], |wider| self.rate(subject, wider, scope));
         }
         let is_recent = scope == Scope::Recent;
         let shares = |sum: &Sum| if is_recent { sum.recent_shares } else { sum.shares };
         let mut found = [0.0; HEADS];
         let mut expected = [0.0; HEADS];
-        let Some(hit_rates) = self.hit_rates.get(&compared(of.consignment, group as usize)) else {
+        let Some(hit_rates) =
+            self.hit_rates.get(&baseline_direction(subject.consignment, group as usize))
+        else {
             return [1.0; HEADS];
         };
-        for cell in self.cells(of, group, scope) {
+        for cell in self.cells(subject, group, scope) {
             let hit_rates = &hit_rates[cell.stratum][group as usize][usize::from(is_recent)];
             for head in 0..HEADS {
                 expected[head] += shares(&cell.controls) * hit_rates[head];
@@ -145,9 +157,14 @@ impl<'a> Rates<'a> {
         array::from_fn(|head| rounded((found[head] + smoothing) / (expected[head] + smoothing)))
     }
 
-    fn cells(&self, of: &Subject<'_>, group: Group, scope: Scope) -> impl Iterator<Item = &Cell> {
-        let tally = of.keys[group as usize].and_then(|key| self.counts.groups.get(&key));
-        let own = of.member;
+    fn cells(
+        &self,
+        subject: &Subject<'_>,
+        group: Group,
+        scope: Scope,
+    ) -> impl Iterator<Item = &Cell> {
+        let tally = subject.keys[group as usize].and_then(|key| self.counts.groups.get(&key));
+        let own = subject.member;
         tally.into_iter().flat_map(|it| &it.0).filter(move |cell| {
             let member = cell.stratum / CHECKS;
             (scope != Scope::Own || own == Some(member))
@@ -157,23 +174,23 @@ impl<'a> Rates<'a> {
 
     /// Returns the index of the feature that explains the feature `at`. This is the wider group's
     /// feature if the line falls back to a wider group.
-    pub(crate) fn source(of: &Subject<'_>, at: usize) -> usize {
+    pub(crate) fn source(subject: &Subject<'_>, at: usize) -> usize {
         let Kind::Rate(group, scope) = FEATURES[at].kind else { return at };
         let mut groups = std::iter::successors(Some(group), |it| it.wider());
         let index =
             |group, scope| FEATURES.iter().position(|it| it.kind == Kind::Rate(group, scope));
-        let known = groups.find(|it| of.keys[*it as usize].is_some());
+        let known = groups.find(|it| subject.keys[*it as usize].is_some());
         known.and_then(|group| index(group, scope).or(index(group, Scope::All))).unwrap_or(at)
     }
 
     /// Returns the controls behind a rate of a head; `None` if the line lacks the fields for it.
     pub(crate) fn evidence(
         &self,
-        of: &Subject<'_>,
+        subject: &Subject<'_>,
         (group, scope): (Group, Scope),
         head: usize,
     ) -> Option<Evidence> {
-        of.keys[group as usize]?;
+        subject.keys[group as usize]?;
         let results = |sum: &Sum| match scope {
             Scope::Recent => sum.recent_results / self.newest,
             Scope::All | Scope::Own => sum.results as f64,
@@ -182,7 +199,7 @@ impl<'a> Rates<'a> {
         let mut findings = 0.0;
         let mut members = BTreeSet::new();
         let mut evidence = Evidence::default();
-        for cell in self.cells(of, group, scope) {
+        for cell in self.cells(subject, group, scope) {
             controls += results(&cell.controls);
             let Some(found) = cell.findings.as_ref().filter(|it| it.by_head[head].results > 0)
             else {
@@ -206,22 +223,24 @@ impl<'a> Rates<'a> {
     /// Estimates the share of a line's value that a revenue finding would recover. The estimate is
     /// the member's mean for the same goods, smoothed with its mean for all goods, which weighs as
     /// one finding. It is 1 if no finding states an amount.
-    pub(crate) fn recovered_share(&self, of: &Subject<'_>) -> f64 {
-        let sums = |goods| self.counts.recovered.get(&recovering(of.member?, goods)).copied();
+    pub(crate) fn recovered_share(&self, subject: &Subject<'_>) -> f64 {
+        let sums =
+            |goods| self.counts.recovered.get(&recovery_key(subject.member?, goods)).copied();
         let known = sums(None).filter(|_| self.counts.version.estimates_recovery());
         let Some(all) = known.map(|(findings, sum)| sum / findings as f64) else { return 1.0 };
-        let goods = of.keys[Group::Hs6Origin as usize].and_then(|it| sums(Some(it)));
+        let goods = subject.keys[Group::Hs6Origin as usize].and_then(|it| sums(Some(it)));
         goods.map_or(all, |(findings, sum)| (sum + all) / (findings as f64 + 1.0)).max(0.0)
     }
 
     /// Whether a line's group has a control; `None` if the line lacks the fields for it.
-    pub(crate) fn knows(&self, of: &Subject<'_>, group: Group) -> Option<bool> {
-        Some(self.counts.groups.contains_key(&of.keys[group as usize]?))
+    pub(crate) fn knows(&self, subject: &Subject<'_>, group: Group) -> Option<bool> {
+        Some(self.counts.groups.contains_key(&subject.keys[group as usize]?))
     }
 
     /// Returns the codes that controls found under a line's HS subheading, the most frequent first.
-    pub(crate) fn found_codes(&self, of: &Subject<'_>) -> Vec<String> {
-        let codes = of.keys[Group::Hs6 as usize].and_then(|it| self.counts.found_codes.get(&it));
+    pub(crate) fn found_codes(&self, subject: &Subject<'_>) -> Vec<String> {
+        let codes =
+            subject.keys[Group::Hs6 as usize].and_then(|it| self.counts.found_codes.get(&it));
         let mut codes: Vec<_> = codes.into_iter().flatten().collect();
         codes.sort_by_key(|(_, count)| -**count);
         codes.into_iter().take(MAX_FOUND_CODES).map(|(code, _)| (*code).into()).collect()

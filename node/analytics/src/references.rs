@@ -41,8 +41,8 @@ impl Currency {
         let mut counts: BTreeMap<Currency, (i64, i64)> = BTreeMap::new();
         for (is_own, currency, count) in values {
             let (own, all) = counts.entry(currency).or_default();
-            *own = *own + i64::from(is_own) * count;
-            *all = *all + count;
+            *own += i64::from(is_own) * count;
+            *all += count;
         }
         counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
     }

@@ -13,17 +13,17 @@ use crate::{
     Candidate, ControlResult, Fingerprint, MAX_ROWS, Model, PackedResult, References, Threat,
     card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
-    evaluation::{Case, FEW_TEST_FINDINGS, Lookup, Ranked, Test},
+    evaluation::{Case, FEW_TEST_FINDINGS, Lookup, Prediction, Test},
     fields::Presence,
     metrics::{Ranking, estimate},
-    sampling::newest,
+    sampling::oldest_to_skip,
     threat::OVERALL,
     trained::assumed_entries,
     verdict::Judgement,
 };
 
 /// A month has an AUC only if it has at least this many findings and this many clean results.
-const FEW_IN_A_MONTH: u64 = 5;
+const MIN_MONTHLY_CASES: u64 = 5;
 
 /// Days by which the training data of two holdout models may differ in a comparison.
 const SAME_AGE_DAYS: u32 = 14;
@@ -54,7 +54,7 @@ pub struct Review {
     /// Irregular test cases.
     pub findings: u64,
     /// The models, in the order of the request.
-    pub models: Vec<Reviewed>,
+    pub models: Vec<ReviewedModel>,
     /// The first model's metrics minus the second model's; `None` for one model, or with too few
     /// findings.
     pub difference: Option<Metrics>,
@@ -64,7 +64,7 @@ pub struct Review {
 
 /// The review's results for one model.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Reviewed {
+pub struct ReviewedModel {
     /// Name of the model; empty for a file without a card.
     pub model: String,
     /// Whether the holdout model was tested instead, because the model itself was trained on
@@ -88,14 +88,14 @@ pub struct Reviewed {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Controls {
     /// By month, `YYYY-MM`.
-    pub months: BTreeMap<String, Portion>,
+    pub months: BTreeMap<String, SubsetStats>,
     /// Bins of about equal size, in ascending order of score.
-    pub calibration: Vec<Portion>,
+    pub calibration: Vec<SubsetStats>,
 }
 
 /// Statistics of a subset of the test cases.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Portion {
+pub struct SubsetStats {
     /// Number of cases.
     pub cases: u64,
     /// Number of cases with a finding.
@@ -108,7 +108,7 @@ pub struct Portion {
 }
 
 /// The attributes of a case that decide whether it is tested.
-struct Outline<'a> {
+struct CaseSummary<'a> {
     day: Date,
     seed: u64,
     has_finding: bool,
@@ -117,7 +117,10 @@ struct Outline<'a> {
 }
 
 /// Returns the member's labelled cases in time order, and how often they state each field.
-fn outlines<'a>(member: &str, cases: &'a [(usize, PackedResult)]) -> (Vec<Outline<'a>>, Presence) {
+fn case_summaries<'a>(
+    member: &str,
+    cases: &'a [(usize, PackedResult)],
+) -> (Vec<CaseSummary<'a>>, Presence) {
     let mut own = Vec::new();
     let mut presence = Presence::default();
     for (_, case) in cases {
@@ -126,14 +129,14 @@ fn outlines<'a>(member: &str, cases: &'a [(usize, PackedResult)]) -> (Vec<Outlin
         presence.count(&it, has_finding, 1);
         let day = it.consignment.day;
         let rows = it.consignment.lines.len();
-        own.push(Outline { day, seed: it.seed, has_finding, rows, case });
+        own.push(CaseSummary { day, seed: it.seed, has_finding, rows, case });
     }
     own.sort_by_key(|it| (it.day, it.seed));
     (own, presence)
 }
 
 /// Tests models on the controls of `member`. `results` must include every result that the member
-/// may use, already processed by [`date_imported`](crate::date_imported).
+/// may use, already processed by [`backdate_imported`](crate::backdate_imported).
 pub fn review(
     member: &str,
     (results, references): (&[PackedResult], &Arc<References>),
@@ -141,14 +144,14 @@ pub fn review(
     (period, today): (Period, Date),
 ) -> Review {
     let all = cases(results.iter());
-    let (mut own, presence) = outlines(member, &all);
+    let (mut own, presence) = case_summaries(member, &all);
     own.retain(|it| period.until.is_none_or(|until| it.day <= until));
     let (from, models) = fair_start(&own, candidates, period);
     // The baselines of an external model need only the rates.
     let blank = Model::blank();
     let models: Vec<&Model> = models.into_iter().map(|it| it.unwrap_or(&blank)).collect();
     own.retain(|it| it.day >= from);
-    let omitted = newest(own.iter().map(|it| it.rows), MAX_ROWS);
+    let omitted = oldest_to_skip(own.iter().map(|it| it.rows), MAX_ROWS);
     let own: Vec<_> = own[omitted..].iter().map(|it| it.case.unpack()).collect();
 
     let from = own.first().map_or(from, |it| it.consignment.day);
@@ -159,7 +162,7 @@ pub fn review(
     let lookup = Lookup::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
     let mut ranked = test.rank(&models, (0..).map(Fingerprint).zip(results));
-    let judge = |(model, ranked): (&Candidate, &Vec<Ranked>)| {
+    let judge = |(model, ranked): (&Candidate, &Vec<Prediction>)| {
         let scored =
             test.cases.iter().zip(ranked).zip(&own).filter_map(|((case, ranked), result)| {
                 let Some(it) = model.external() else {
@@ -177,7 +180,7 @@ pub fn review(
     warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened)));
     take_scores(&mut test, &mut ranked, candidates);
     let own: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
-    let ranking = |ranked: &[Ranked]| {
+    let ranking = |ranked: &[Prediction]| {
         Ranking::new(
             ranked
                 .iter()
@@ -191,7 +194,7 @@ pub fn review(
         let scored: Vec<_> =
             test.cases.iter().zip(ranked.iter().map(|it| it.scores[OVERALL])).collect();
         let (evaluation, threats) = test.evaluate(models[at], ranked, None).unzip();
-        Reviewed {
+        ReviewedModel {
             model: candidates[at].name().into(),
             holdout: candidates[at].model().is_some_and(|it| !std::ptr::eq(it, models[at])),
             judgement,
@@ -246,7 +249,7 @@ fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<W
 }
 
 /// Puts the external models' scores into `ranked`, and keeps only the cases that have them all.
-fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Ranked>], candidates: &[Candidate]) {
+fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Prediction>], candidates: &[Candidate]) {
     let mut is_scored = vec![true; test.cases.len()];
     for (model, ranked) in candidates.iter().zip(&mut *ranked) {
         let Some(model) = model.external() else { continue };
@@ -275,7 +278,7 @@ pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
 /// Returns the first day of the test, and for each candidate the built-in model that has not seen
 /// the cases from that day on.
 fn fair_start<'a>(
-    own: &[Outline<'_>],
+    own: &[CaseSummary<'_>],
     candidates: &'a [Candidate],
     period: Period,
 ) -> (Date, Vec<Option<&'a Model>>) {
@@ -288,11 +291,15 @@ fn fair_start<'a>(
         let earliest = |model: &Candidate| {
             model.holdout().map_or(model.unseen_from(), |it| it.1.min(model.unseen_from()))
         };
-        let newest = candidates.iter().map(earliest).max().unwrap_or(from);
+        let newest_start = candidates.iter().map(earliest).max().unwrap_or(from);
         // A much older model does not use its holdout model, which would lose the comparison only
         // because of its age.
         let start = latest(&|it| {
-            if earliest(it).0 + SAME_AGE_DAYS >= newest.0 { earliest(it) } else { it.unseen_from() }
+            if earliest(it).0 + SAME_AGE_DAYS >= newest_start.0 {
+                earliest(it)
+            } else {
+                it.unseen_from()
+            }
         });
         from = if own.last().is_some_and(|it| it.day >= start) { start } else { from };
     }
@@ -317,13 +324,13 @@ impl Controls {
         all.sort_by(|a, b| a.0.total_cmp(&b.0));
         let bins = (all.len() / MIN_BIN).min(MAX_BINS);
         let bin =
-            |at: usize| Portion::new(&all[at * all.len() / bins..(at + 1) * all.len() / bins]);
+            |at: usize| SubsetStats::new(&all[at * all.len() / bins..(at + 1) * all.len() / bins]);
         let month = |(month, cases): (String, Vec<(f64, bool)>)| {
-            let portion = Portion::new(&cases);
+            let portion = SubsetStats::new(&cases);
             let has_enough =
-                portion.findings.min(portion.cases - portion.findings) >= FEW_IN_A_MONTH;
+                portion.findings.min(portion.cases - portion.findings) >= MIN_MONTHLY_CASES;
             let metrics = has_enough.then(|| estimate(&Ranking::new(cases.into_iter()), None));
-            (month, Portion { auc: metrics.flatten().map(|it| it.auc), ..portion })
+            (month, SubsetStats { auc: metrics.flatten().map(|it| it.auc), ..portion })
         };
         Controls {
             calibration: (0..bins).map(bin).collect(),
@@ -332,9 +339,9 @@ impl Controls {
     }
 }
 
-impl Portion {
-    fn new(cases: &[(f64, bool)]) -> Portion {
-        Portion {
+impl SubsetStats {
+    fn new(cases: &[(f64, bool)]) -> SubsetStats {
+        SubsetStats {
             cases: cases.len() as u64,
             findings: cases.iter().filter(|it| it.1).count() as u64,
             mean_score: Figure(cases.iter().map(|it| it.0).sum::<f64>() / cases.len() as f64),

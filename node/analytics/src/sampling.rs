@@ -96,7 +96,10 @@ fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
 
 /// Returns how many of the oldest cases to skip so that at most `max_rows` rows remain. `rows`
 /// yields each case's number of rows, oldest first.
-pub(crate) fn newest(rows: impl DoubleEndedIterator<Item = usize>, max_rows: usize) -> usize {
+pub(crate) fn oldest_to_skip(
+    rows: impl DoubleEndedIterator<Item = usize>,
+    max_rows: usize,
+) -> usize {
     let mut sum = 0;
     let older = rows.rev().skip_while(|rows| {
         sum += rows;
@@ -117,7 +120,7 @@ mod tests {
 
     #[test]
     fn the_newest_cases_fill_the_bound() {
-        let first = |max_rows| newest([5, 1, 3, 2].into_iter(), max_rows);
+        let first = |max_rows| oldest_to_skip([5, 1, 3, 2].into_iter(), max_rows);
         assert_eq!([1, 4, 5, 10, 11].map(first), [4, 3, 2, 1, 0]);
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     consignment::Line,
     features::{Evidence, Kind, VALUE, VALUE_VS_MEDIAN},
     fields::{Field, Fields},
-    profile::{AMOUNTS, COMPARED, Known},
+    profile::{AMOUNTS, COMPARED_FIELDS, DriftInput},
     rates::Rates,
     references::Money,
     threat::{HEADS, OVERALL},
@@ -35,9 +35,9 @@ pub struct Score {
     pub unchecked: Vec<&'static str>,
     /// Whether the rates include controls of a later day than the declaration.
     pub later_results: bool,
-    /// The input that is compared with the test period, for [`Observed`](crate::Observed).
+    /// The input that is compared with the test period, for [`DriftMonitor`](crate::DriftMonitor).
     #[serde(skip)]
-    pub known: Known,
+    pub known: DriftInput,
 }
 
 /// The score of a declaration for one threat.
@@ -82,12 +82,12 @@ enum Counts<'a> {
 }
 
 /// A line with its features for each head.
-pub(crate) struct Measured<'a> {
+pub(crate) struct MeasuredLine<'a> {
     line: &'a Line,
     pub(crate) features: [Features; HEADS],
     /// The share of the value that a revenue finding would recover.
     recovered: f64,
-    known: [Option<bool>; COMPARED.len()],
+    known: [Option<bool>; COMPARED_FIELDS.len()],
 }
 
 impl History {
@@ -130,23 +130,23 @@ impl Scorer<'_> {
         lines.map(|it| (it.line.number.unwrap_or(1), it.features[OVERALL])).collect()
     }
 
-    pub(crate) fn measure<'c>(&self, of: &'c Consignment) -> Vec<Measured<'c>> {
+    pub(crate) fn measure<'c>(&self, consignment: &'c Consignment) -> Vec<MeasuredLine<'c>> {
         let measure = |line| match &self.counts {
             Counts::Version1(counts) => {
-                let features = [counts.features(of, line, self.member); HEADS];
-                Measured { line, features, recovered: 1.0, known: Default::default() }
+                let features = [counts.features(consignment, line, self.member); HEADS];
+                MeasuredLine { line, features, recovered: 1.0, known: Default::default() }
             }
             Counts::Later(rates) => {
-                let subject = rates.subject(of, line, self.member);
-                Measured {
+                let subject = rates.subject(consignment, line, self.member);
+                MeasuredLine {
                     line,
                     features: rates.features(&subject, self.currency),
                     recovered: rates.recovered_share(&subject),
-                    known: COMPARED.map(|(_, group)| rates.knows(&subject, group)),
+                    known: COMPARED_FIELDS.map(|(_, group)| rates.knows(&subject, group)),
                 }
             }
         };
-        of.lines.iter().map(measure).collect()
+        consignment.lines.iter().map(measure).collect()
     }
 
     /// Scores a declaration by its riskiest line, with at most `reasons` reasons for each score.
@@ -179,12 +179,12 @@ impl Scorer<'_> {
         let threats = model.threats.iter().map(threat).collect();
         let (score, line, reasons, _) = rank(OVERALL, &model.overall);
         let is_absent =
-            |field| declaration.lines.iter().any(|it| declaration.states(it, field) < 3);
-        let is_unchecked = |Measured { line, features, .. }: &Measured<'_>| {
+            |field| declaration.lines.iter().any(|it| declaration.completeness(it, field) < 3);
+        let is_unchecked = |MeasuredLine { line, features, .. }: &MeasuredLine<'_>| {
             line.value.is_some()
                 && [VALUE, VALUE_VS_MEDIAN].iter().all(|at| features[OVERALL][*at].is_nan())
         };
-        let unchecked = Fields::which(|it| it == Field::Value && lines.iter().any(is_unchecked));
+        let unchecked = Fields::matching(|it| it == Field::Value && lines.iter().any(is_unchecked));
         let relied = model.fields.iter();
         Score {
             score,
@@ -214,22 +214,26 @@ impl Scorer<'_> {
     /// use this formula.
     pub(crate) fn at_stake(
         &self,
-        of: &Consignment,
-        lines: &[Measured<'_>],
+        consignment: &Consignment,
+        lines: &[MeasuredLine<'_>],
         scores: &[f64],
     ) -> Option<Money> {
         self.value(
-            of,
+            consignment,
             &Vec::from_iter(lines.iter().zip(scores).map(|(it, score)| it.recovered * score)),
         )
     }
 
     /// Returns the sum of the lines' values, each multiplied by its factor.
-    pub(crate) fn value(&self, of: &Consignment, factors: &[f64]) -> Option<Money> {
-        let amounts = of.lines.iter().zip(factors).filter_map(|(it, by)| Some((it.value?, by)));
+    pub(crate) fn value(&self, consignment: &Consignment, factors: &[f64]) -> Option<Money> {
+        let amounts =
+            consignment.lines.iter().zip(factors).filter_map(|(it, by)| Some((it.value?, by)));
         let sum = |currency| {
             let converted = |(money, factor): (Money, &f64)| {
-                Some(self.history.references.convert(money, currency, of.day)?.amount * factor)
+                Some(
+                    self.history.references.convert(money, currency, consignment.day)?.amount
+                        * factor,
+                )
             };
             Some(Money { amount: amounts.clone().map(converted).sum::<Option<f64>>()?, currency })
         };
@@ -239,7 +243,7 @@ impl Scorer<'_> {
 
     fn explain(
         &self,
-        (of, Measured { line, features, .. }): (&Consignment, &Measured<'_>),
+        (consignment, MeasuredLine { line, features, .. }): (&Consignment, &MeasuredLine<'_>),
         (at_head, head): (usize, &Head),
         reasons: usize,
     ) -> Vec<Reason> {
@@ -249,7 +253,7 @@ impl Scorer<'_> {
         let features = &features[at_head];
         let subject = match &self.counts {
             Counts::Version1(_) => None,
-            Counts::Later(rates) => Some((rates, rates.subject(of, line, self.member))),
+            Counts::Later(rates) => Some((rates, rates.subject(consignment, line, self.member))),
         };
         let mut contributions = [0.0; FEATURES.len()];
         for (at, part) in (0..FEATURES.len()).zip(head.contributions(features)) {
@@ -261,14 +265,17 @@ impl Scorer<'_> {
         let reason = |(at, contribution): (usize, f64)| {
             let feature = &FEATURES[at];
             let evidence = match (&self.counts, &subject, feature.kind) {
-                (Counts::Version1(counts), ..) => Some(counts.evidence(of, line, self.member, at)),
+                (Counts::Version1(counts), ..) => {
+                    Some(counts.evidence(consignment, line, self.member, at))
+                }
                 (_, Some((rates, subject)), Kind::Rate(group, scope)) => {
                     rates.evidence(subject, (group, scope), at_head)
                 }
                 _ => Some(Evidence::default()),
             };
             let value = Some(features[at]).filter(|it| !it.is_nan() && evidence.is_some());
-            let is_stated = feature.fields().iter().all(|it| of.states(line, *it) > 0);
+            let is_stated =
+                feature.fields().iter().all(|it| consignment.completeness(line, *it) > 0);
             let currency = self.currency.or(line.value.map(|it| it.currency));
             Reason::new(
                 (feature, Threat::ALL.into_iter().find(|it| it.head() == at_head)),
@@ -283,14 +290,14 @@ impl Scorer<'_> {
 }
 
 /// Returns a head's score of each line.
-pub(crate) fn predict(lines: &[Measured<'_>], at: usize, head: &Head) -> Vec<f64> {
+pub(crate) fn predict(lines: &[MeasuredLine<'_>], at: usize, head: &Head) -> Vec<f64> {
     lines.iter().map(|line| head.predict(&line.features[at])).collect()
 }
 
 /// Returns the inputs of a declaration that drift detection compares. A field is known if it is
 /// known for any line.
-pub(crate) fn known(lines: &[Measured<'_>]) -> Known {
-    Known {
+pub(crate) fn known(lines: &[MeasuredLine<'_>]) -> DriftInput {
+    DriftInput {
         values: std::array::from_fn(|at| lines.iter().filter_map(|it| it.known[at]).max()),
         amounts: AMOUNTS
             .map(|at| lines.iter().map(|it| it.features[OVERALL][at]).find(|it| !it.is_nan())),

@@ -10,7 +10,7 @@ use crate::{
     evaluation::Case,
     label::Selection,
     threat::OVERALL,
-    verdict::{MAX_AGE_DAYS, RECENT_DAYS, Scored, age},
+    verdict::{MAX_AGE_DAYS, RECENT_DAYS, ScoredCase, age},
 };
 
 /// Bounds for the expected lift, which is read from the model's card. The lift is the model's hit
@@ -41,7 +41,10 @@ pub struct Selections {
 impl Selections {
     /// Returns the verdict that the hit rates support. Returns `None` if they are inconclusive: the
     /// lift's interval includes both 1 and the expected lift.
-    pub(crate) fn judge(cases: &[Scored<'_>], model: &Candidate) -> Option<(Verdict, Selections)> {
+    pub(crate) fn judge(
+        cases: &[ScoredCase<'_>],
+        model: &Candidate,
+    ) -> Option<(Verdict, Selections)> {
         let count = |days: u32, selection: &Selection| {
             let is_in = |it: &&Case<'_>| {
                 age(it, cases) < days && it.result.is_some_and(|it| it.selection == *selection)

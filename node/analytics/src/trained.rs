@@ -20,7 +20,7 @@ use crate::{
 
 /// The card warns when this share of the results is late, or this share of the values has no
 /// exchange rate.
-const MANY: f64 = 0.01;
+const WARNING_SHARE: f64 = 0.01;
 
 /// Maximum number of names in one warning.
 const MAX_NAMED: usize = 20;
@@ -30,7 +30,7 @@ pub const UNEVALUATED: &str = "The model was not evaluated. Evaluation needs res
     a finding in the last quarter of your own results, and before it.";
 
 /// The outcome of training.
-pub struct Trained {
+pub struct TrainingOutput {
     /// The model file.
     pub file: Vec<u8>,
     /// The random controls on which the scores are calibrated, if there are enough.
@@ -73,7 +73,7 @@ impl TrainingSet {
         parameters: Parameters,
         truth: Option<&Truth>,
         step: &mut dyn FnMut(),
-    ) -> Result<Trained, TrainingError> {
+    ) -> Result<TrainingOutput, TrainingError> {
         let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), step)?;
         let varying = self.varying_features();
         // If no feature varies, the trees can split only on randomly hidden fields, which is noise.
@@ -109,7 +109,13 @@ impl TrainingSet {
             evaluation: by_threat.as_mut().and_then(|it| it.remove(threat)),
         };
         let threats = model.threats.iter().map(card).collect();
-        Ok(Trained { file: xgboost::write(&model), calibration, evaluation, threats, warnings })
+        Ok(TrainingOutput {
+            file: xgboost::write(&model),
+            calibration,
+            evaluation,
+            threats,
+            warnings,
+        })
     }
 
     /// Calibrates and tests a model that other software has trained on these rows, in the same way
@@ -122,7 +128,7 @@ impl TrainingSet {
         &self,
         (file, mut model): (&[u8], Model),
         mut holdout: Option<Model>,
-    ) -> Result<Trained, ModelError> {
+    ) -> Result<TrainingOutput, ModelError> {
         // A feature table from an earlier release has different rows, so its model cannot be
         // calibrated on these.
         let is_current = (model.version, model.currency) == (FEATURE_VERSION, self.currency);
@@ -135,7 +141,13 @@ impl TrainingSet {
             Parameters { trees: size.trees(), depth: size.depth().max(1), ..Parameters::default() };
         let evaluation = self.test(&mut model, holdout, parameters, None)?.map(|it| it.0);
         let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
-        Ok(Trained { file, calibration, evaluation, threats: Vec::new(), warnings: Vec::new() })
+        Ok(TrainingOutput {
+            file,
+            calibration,
+            evaluation,
+            threats: Vec::new(),
+            warnings: Vec::new(),
+        })
     }
 
     /// Returns the features that have more than one value.
@@ -175,7 +187,7 @@ impl TrainingSet {
         }
         let text = |day: Option<&Date>| day.expect("a training set is not empty").to_string();
         let ignored = self.presence.iter().flat_map(|(member, presence)| {
-            let fields = presence.telling().iter();
+            let fields = presence.leaking_fields().iter();
             fields.map(|it| IgnoredField { member: member.to_string(), field: it.name().into() })
         });
         Data {
@@ -240,9 +252,9 @@ impl TrainingSet {
             "{count} of {values} values have no exchange rate to {currency} on their day ({}). They \
              are compared only with values in their own currency. Publish the table exchange-rates \
              for the whole period, and train again.",
-            named(missing.keys().map(Currency::to_string))
+            join_names(missing.keys().map(Currency::to_string))
         );
-        let is_many = f64::from(count) >= MANY * f64::from(values);
+        let is_many = f64::from(count) >= WARNING_SHARE * f64::from(values);
         is_many.then(|| Warning::new("no-exchange-rates", message))
     }
 }
@@ -254,11 +266,12 @@ pub(crate) fn assumed_entries(assumed: u64, results: u64) -> Option<Warning> {
         "{assumed} results were entered together, more than {LATE_DAYS} days after their controls, as in \
          an imported history. The figures assume that each was known from the day after its control."
     );
-    (assumed as f64 > MANY * results as f64).then(|| Warning::new("assumed-entry", message))
+    (assumed as f64 > WARNING_SHARE * results as f64)
+        .then(|| Warning::new("assumed-entry", message))
 }
 
 /// Joins up to [`MAX_NAMED`] names with commas, and abbreviates the rest.
-pub(crate) fn named(names: impl Iterator<Item = String>) -> String {
+pub(crate) fn join_names(names: impl Iterator<Item = String>) -> String {
     let mut names: Vec<String> = names.take(MAX_NAMED + 1).collect();
     if let Some(rest) = names.get_mut(MAX_NAMED) {
         *rest = "and others".into();
@@ -287,14 +300,18 @@ impl Data {
         let results: u64 = self.sources.iter().map(|it| it.results).sum();
         warnings.extend(assumed_entries(self.assumed_known, results));
         let members = self.ignored_fields.chunk_by(|a, b| a.member == b.member).map(|fields| {
-            format!("{} ({})", fields[0].member, named(fields.iter().map(|it| it.field.clone())))
+            format!(
+                "{} ({})",
+                fields[0].member,
+                join_names(fields.iter().map(|it| it.field.clone()))
+            )
         });
         if !self.ignored_fields.is_empty() {
             let message = format!(
                 "Whether these fields are filled in depends on the outcome, so the model ignores \
                  them in the results of that member: {}. Fill them in for clean results and for \
                  findings alike.",
-                named(members)
+                join_names(members)
             );
             warnings.push(Warning::new("outcome-dependent-fields", message));
         }

@@ -13,7 +13,7 @@ use crate::{
     label::{Check, Selection},
     model::{Example, logistic},
     rates::Rates,
-    sampling::{Strata, newest},
+    sampling::{Strata, oldest_to_skip},
     threat::{HEADS, OVERALL},
 };
 
@@ -26,7 +26,7 @@ pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
 /// Share of the results in which training hides each optional field, so that the model learns what
 /// an omission means. A larger share costs recall on complete declarations, and gains nothing on
 /// incomplete ones.
-const BLANKED: f64 = 0.03;
+const MASKED_SHARE: f64 = 0.03;
 
 /// Weight, in controls, of the prior that pulls the member's own hit rate towards the overall hit
 /// rate.
@@ -93,7 +93,7 @@ pub struct Row<'a> {
 }
 
 /// A case that is in the training sample.
-pub(crate) struct Sampled {
+pub(crate) struct SampledCase {
     /// Index of the first control among the inputs.
     input: usize,
     pub(crate) case: ControlResult,
@@ -111,7 +111,7 @@ pub struct TrainingSet {
     /// One case for each consignment, with the index of its first control in `inputs`.
     cases: Vec<(usize, PackedResult)>,
     /// The cases to train on: all cases, or a sample if their rows exceed `max_rows`.
-    pub(crate) sample: Vec<Sampled>,
+    pub(crate) sample: Vec<SampledCase>,
     pub(crate) max_rows: usize,
     /// For each head, the cases with a finding.
     pub(crate) findings: [u64; HEADS],
@@ -146,31 +146,33 @@ impl TrainingSet {
         let unlabelled = read - findings_only - inputs.len() as u64;
         inputs.sort_by(|a, b| a.record.cmp(&b.record));
         let cases = cases(inputs.iter().map(|it| &it.result));
-        let census = Census::new(member, cases.iter().map(|it| it.1.unpack()));
-        match census.findings[OVERALL] {
+        let statistics = CaseStatistics::new(member, cases.iter().map(|it| it.1.unpack()));
+        match statistics.findings[OVERALL] {
             _ if cases.is_empty() => return Err(DataError::NoResults(read)),
             0 => return Err(DataError::OneClass(false)),
             all if all == cases.len() as u64 => return Err(DataError::OneClass(true)),
             _ => {}
         }
-        let mut weight = census.strata.sampler(max_rows);
+        let mut weight = statistics.strata.sampler(max_rows);
         let sample = cases.iter().filter_map(|(input, case)| {
             let case = case.unpack();
-            Some(Sampled { input: *input, weight: weight(&case)?, case, features: Vec::new() })
+            Some(SampledCase { input: *input, weight: weight(&case)?, case, features: Vec::new() })
         });
-        let own = census.own;
-        let start = newest(own.iter().map(|it| it.2), max_rows).max(own.len() * 3 / 4);
-        let has_enough = |it: &Threat| census.findings[it.head()] >= FEW_FINDINGS;
-        let currencies = census.values.into_iter().map(|((is_own, it), count)| (is_own, it, count));
+        let own = statistics.own;
+        let start =
+            oldest_to_skip(own.iter().map(|case| case.lines), max_rows).max(own.len() * 3 / 4);
+        let has_enough = |it: &Threat| statistics.findings[it.head()] >= FEW_FINDINGS;
+        let currencies =
+            statistics.values.into_iter().map(|((is_own, it), count)| (is_own, it, count));
         let mut set = TrainingSet {
             member: member.into(),
-            test: own.get(start).map(|(day_ms, day, _)| (*day_ms, *day)),
+            test: own.get(start).map(|case| (case.day_ms, case.day)),
             currency: Currency::most_used(currencies),
             threats: Threat::ALL.into_iter().filter(has_enough).collect(),
             sample: sample.collect(),
             max_rows,
-            findings: census.findings,
-            presence: census.presence,
+            findings: statistics.findings,
+            presence: statistics.presence,
             references,
             inputs,
             cases,
@@ -194,12 +196,12 @@ impl TrainingSet {
         let results = self.inputs.iter().map(Input::entry);
         History::new(self.references.clone()).replay(results, &cases, |history, day| {
             let rates = Rates::new(&history.counts, &history.references);
-            let rates = rates.ignoring(|member| self.presence[member].telling());
+            let rates = rates.ignoring(|member| self.presence[member].leaking_fields());
             let features = |at: &usize| {
                 let result = &self.sample[*at].case;
-                let shown = self.presence[&result.member].shown(result, BLANKED);
+                let masked = self.presence[&result.member].masked(result, MASKED_SHARE);
                 let lines =
-                    shown.lines.iter().map(|line| rates.subject(&shown, line, &result.member));
+                    masked.lines.iter().map(|line| rates.subject(&masked, line, &result.member));
                 let lines: Vec<_> = lines.map(|it| rates.features(&it, self.currency)).collect();
                 let mut features = Vec::with_capacity((1 + self.threats.len()) * lines.len());
                 heads.clone().for_each(|head| features.extend(lines.iter().map(|it| it[head])));
@@ -223,7 +225,7 @@ impl TrainingSet {
         let head = threat.map_or(OVERALL, Threat::head);
         let slot = self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |at| at + 1);
         let mut rows = Vec::new();
-        for Sampled { input, case: result, weight, features } in self.part(part) {
+        for SampledCase { input, case: result, weight, features } in self.part(part) {
             let record = &self.inputs[*input].record;
             let lines = &result.consignment.lines;
             let day = result.consignment.day;
@@ -244,7 +246,7 @@ impl TrainingSet {
         self.test.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
     }
 
-    fn part(&self, part: Part) -> impl Iterator<Item = &Sampled> {
+    fn part(&self, part: Part) -> impl Iterator<Item = &SampledCase> {
         self.sample.iter().filter(move |it| part == Part::All || !self.is_holdout(&it.case))
     }
 
@@ -289,11 +291,11 @@ impl TrainingSet {
     /// their hit rate, if these controls have enough of both outcomes.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
-        let random = self.part(part).filter(|Sampled { case, .. }| {
+        let random = self.part(part).filter(|SampledCase { case, .. }| {
             *case.member == *self.member
                 && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
         });
-        let scored = |it: &'_ Sampled| {
+        let scored = |it: &'_ SampledCase| {
             let lines = it.features[..it.case.consignment.lines.len()].iter();
             let log_odds = lines.map(|line| head.log_odds(line)).fold(f64::MIN, f64::max);
             (log_odds, it.case.has_finding(OVERALL), it.weight)
@@ -324,19 +326,28 @@ impl TrainingSet {
 }
 
 /// Statistics of all cases of a training set, before sampling.
-struct Census<'a> {
+struct CaseStatistics<'a> {
     findings: [u64; HEADS],
     presence: BTreeMap<Arc<str>, Presence>,
     /// Lines with a value, by whether they are the member's own, and by currency.
     values: BTreeMap<(bool, Currency), i64>,
     /// The member's own cases, oldest first.
-    own: Vec<(u64, Date, usize)>,
+    own: Vec<OwnCase>,
     strata: Strata<'a>,
 }
 
-impl Census<'_> {
-    fn new(member: &str, cases: impl Iterator<Item = ControlResult>) -> Census<'_> {
-        let mut census = Census {
+/// The day and size of one of the member's own cases.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct OwnCase {
+    /// Start of `day`, Unix time in milliseconds.
+    day_ms: u64,
+    day: Date,
+    lines: usize,
+}
+
+impl CaseStatistics<'_> {
+    fn new(member: &str, cases: impl Iterator<Item = ControlResult>) -> CaseStatistics<'_> {
+        let mut statistics = CaseStatistics {
             findings: [0; HEADS],
             presence: BTreeMap::new(),
             values: BTreeMap::new(),
@@ -344,21 +355,25 @@ impl Census<'_> {
             strata: Strata::new(member),
         };
         for case in cases {
-            for (head, findings) in census.findings.iter_mut().enumerate() {
+            for (head, findings) in statistics.findings.iter_mut().enumerate() {
                 *findings += u64::from(case.has_finding(head));
             }
-            let presence = census.presence.entry(case.member.clone()).or_default();
+            let presence = statistics.presence.entry(case.member.clone()).or_default();
             presence.count(&case, case.has_finding(OVERALL), 1);
             let is_own = *case.member == *member;
-            let of = &case.consignment;
-            for value in of.lines.iter().filter_map(|line| line.value) {
-                *census.values.entry((is_own, value.currency)).or_default() += 1;
+            let consignment = &case.consignment;
+            for value in consignment.lines.iter().filter_map(|line| line.value) {
+                *statistics.values.entry((is_own, value.currency)).or_default() += 1;
             }
-            census.own.extend(is_own.then_some((of.day_ms, of.day, of.lines.len())));
-            census.strata.count(&case);
+            statistics.own.extend(is_own.then_some(OwnCase {
+                day_ms: consignment.day_ms,
+                day: consignment.day,
+                lines: consignment.lines.len(),
+            }));
+            statistics.strata.count(&case);
         }
-        census.own.sort_unstable();
-        census
+        statistics.own.sort_unstable();
+        statistics
     }
 }
 

@@ -32,7 +32,7 @@ const IN_USE_DAYS: u32 = 30;
 const MAX_UNSCORED: f64 = 0.05;
 
 /// The AUC and the recall that are expected of a model whose card has no evaluation.
-const USEFUL: [f64; 2] = [0.65, 0.15];
+const DEFAULT_EXPECTED_METRICS: [f64; 2] = [0.65, 0.15];
 
 /// The share of the cases, in percent, at which a model must find more than random choice.
 const BUDGET: u8 = 5;
@@ -47,7 +47,7 @@ const MIN_LOSS: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
 
 /// A case with the model's score. The score of an external model may be missing.
-pub(crate) type Scored<'a> = (&'a Case<'a>, Option<f64>);
+pub(crate) type ScoredCase<'a> = (&'a Case<'a>, Option<f64>);
 
 /// The result of a test on the newest controls.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -77,7 +77,7 @@ impl Verdict {
 
 /// The newest cases, on which a verdict rests.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub struct Recent {
+pub struct RecentCases {
     /// Day of the first case.
     pub from: String,
     /// Day of the last case.
@@ -102,7 +102,7 @@ pub struct Judgement {
     /// The verdict and its figures in English.
     pub summary: String,
     /// The cases.
-    pub recent: Recent,
+    pub recent: RecentCases,
     /// The hit rates, if they decide the verdict.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub selections: Option<Selections>,
@@ -110,10 +110,10 @@ pub struct Judgement {
     pub warnings: Vec<Warning>,
 }
 
-impl Recent {
+impl RecentCases {
     /// Takes the newest of `cases`, which are sorted by day. Outdated cases are used only if
     /// `any_age` is set.
-    fn new(cases: &[Scored<'_>], random: bool, any_age: bool) -> Recent {
+    fn new(cases: &[ScoredCase<'_>], random: bool, any_age: bool) -> RecentCases {
         // While a model is in use, only random controls are unbiased. The model's selections all
         // have high scores, and officers choose among the remaining cases. Even a good model ranks
         // poorly within either group.
@@ -150,7 +150,7 @@ impl Recent {
                 <= MAX_UNSCORED * cases.count() as f64
         };
         let can_rank = findings >= FEW_TEST_FINDINGS && is_scored(true) && is_scored(false);
-        Recent {
+        RecentCases {
             from: taken.first().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
             until: taken.last().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
             random,
@@ -161,7 +161,7 @@ impl Recent {
     }
 }
 
-impl fmt::Display for Recent {
+impl fmt::Display for RecentCases {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let kind =
             if self.random { "random controls" } else { "controls while no model was in use" };
@@ -175,7 +175,7 @@ impl fmt::Display for Recent {
 
 impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
-    pub(crate) fn new(cases: &[Scored<'_>], model: &Candidate, today: Date) -> Judgement {
+    pub(crate) fn new(cases: &[ScoredCase<'_>], model: &Candidate, today: Date) -> Judgement {
         let judge = |any_age| Judgement::of_ranking(cases, model, any_age);
         let mut judgement = judge(false);
         // Old controls cannot show that a model works now, but one that failed does not recover
@@ -184,7 +184,7 @@ impl Judgement {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
         if let Some((verdict, selections)) = Selections::judge(cases, model) {
-            judgement.weigh(verdict, selections);
+            judgement.apply_hit_rates(verdict, selections);
         }
         let newest = cases.last().map_or(today, |it| it.0.consignment.day);
         if judgement.verdict == Verdict::Works && newest.0 + MAX_AGE_DAYS < today.0 {
@@ -198,7 +198,7 @@ impl Judgement {
     }
 
     /// Overrides the verdict of the ranking with the verdict of the hit rates, if they disagree.
-    fn weigh(&mut self, verdict: Verdict, selections: Selections) {
+    fn apply_hit_rates(&mut self, verdict: Verdict, selections: Selections) {
         let weak = Verdict::NotBetterThanRandom;
         let is_refuted = self.verdict == weak && selections.days == RECENT_DAYS;
         if verdict == weak && self.verdict != weak {
@@ -220,9 +220,9 @@ impl Judgement {
         self.selections = Some(selections);
     }
 
-    fn of_ranking(cases: &[Scored<'_>], model: &Candidate, any_age: bool) -> Judgement {
+    fn of_ranking(cases: &[ScoredCase<'_>], model: &Candidate, any_age: bool) -> Judgement {
         let card = model.card().and_then(|it| it.evaluation.as_ref());
-        let [random, all] = [true, false].map(|random| Recent::new(cases, random, any_age));
+        let [random, all] = [true, false].map(|random| RecentCases::new(cases, random, any_age));
         // Selected and random controls differ, so each kind is compared with the same kind on the
         // card.
         let loss = [&random, &all].into_iter().find_map(|recent| {
@@ -261,16 +261,17 @@ impl Judgement {
         };
         // The card usually rests on more cases. If the new interval includes both random choice and
         // the card's value, the result is inconclusive.
-        let promised =
+        let expected =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
-        let promised =
-            promised.and_then(|it| it.metrics(recent.random).or(it.metrics(!recent.random)));
-        let promised =
-            promised.map(|it| Vec::from_iter(tested(it, recent.cases).map(|it| it.0.value.0)));
-        let is_undecided =
-            promised.or(card.is_none().then(|| USEFUL.into())).is_some_and(|promised| {
-                let mut tested = tested(metrics, recent.cases).zip(promised);
-                tested.all(|((now, chance), then)| now.low.0 > chance || now.high.0 >= then)
+        let expected =
+            expected.and_then(|it| it.metrics(recent.random).or(it.metrics(!recent.random)));
+        let expected = expected
+            .map(|it| Vec::from_iter(tested_metrics(it, recent.cases).map(|it| it.0.value.0)));
+        let is_undecided = expected
+            .or(card.is_none().then(|| DEFAULT_EXPECTED_METRICS.into()))
+            .is_some_and(|expected| {
+                let mut tested_metrics = tested_metrics(metrics, recent.cases).zip(expected);
+                tested_metrics.all(|((now, chance), then)| now.low.0 > chance || now.high.0 >= then)
             });
         let weak =
             weakness(metrics, recent.cases, &format!("On {recent}")).filter(|_| !is_undecided);
@@ -294,7 +295,7 @@ impl Judgement {
 }
 
 /// Returns the days from a case to the newest of `cases`.
-pub(crate) fn age(case: &Case<'_>, cases: &[Scored<'_>]) -> u32 {
+pub(crate) fn age(case: &Case<'_>, cases: &[ScoredCase<'_>]) -> u32 {
     cases.last().map_or(0, |newest| newest.0.consignment.day.0 - case.consignment.day.0)
 }
 
@@ -320,7 +321,7 @@ impl Evaluation {
 
 /// Returns the metrics in which a model must beat random choice, each with the value that random
 /// choice achieves.
-fn tested(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
+fn tested_metrics(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
     let recall = metrics
         .at(BUDGET)
         .filter(|_| cases >= MIN_RANKED)
@@ -341,7 +342,7 @@ fn weakness(metrics: &Metrics, count: u64, cases: &str) -> Option<Warning> {
             "The model is not clearly better than random choice. {cases}, its AUC is {auc} against 0.50."
         ),
     };
-    let is_weak = tested(metrics, count).any(|(it, chance)| it.low.0 <= chance);
+    let is_weak = tested_metrics(metrics, count).any(|(it, chance)| it.low.0 <= chance);
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 

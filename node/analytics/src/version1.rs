@@ -42,8 +42,8 @@ struct Tally {
 
 /// Returns a line's group for each rate.
 fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>; RATES] {
-    let of = (consignment, consignment.written_operators());
-    let keys = keys(of, line, line.hs.map(|it| (it, None)), None);
+    let subject = (consignment, consignment.written_operators());
+    let keys = keys(subject, line, line.hs.map(|it| (it, None)), None);
     std::array::from_fn(|at| match FEATURES[at].kind {
         Kind::Rate(group, Scope::Own) => Some(key((keys[group as usize]?, member))),
         Kind::Rate(group, _) => keys[group as usize],
@@ -104,9 +104,14 @@ impl Counts {
 
     /// Computes the features of a line at the border of `member`. The columns of later versions are
     /// missing.
-    pub(crate) fn features(&self, of: &Consignment, line: &Line, member: &str) -> Features {
+    pub(crate) fn features(
+        &self,
+        consignment: &Consignment,
+        line: &Line,
+        member: &str,
+    ) -> Features {
         let mut features = [f32::NAN; FEATURES.len()];
-        let rates = groups(of, line, member).map(|key| Some(self.relative_rate(key?)));
+        let rates = groups(consignment, line, member).map(|key| Some(self.relative_rate(key?)));
         let against = amounts(line).map(|it| Some(it?.1 - self.medians.of(it?.0)?));
         let value = line.value.map(|it| (it.log(), line.log_per_kg(it)));
         let amounts = [line.log_mass, value.map(|it| it.0), value.and_then(|it| it.1)];
@@ -120,12 +125,13 @@ impl Counts {
     /// Returns the controls behind the feature with the index `at`.
     pub(crate) fn evidence(
         &self,
-        of: &Consignment,
+        consignment: &Consignment,
         line: &Line,
         member: &str,
         at: usize,
     ) -> Evidence {
-        let tally = groups(of, line, member).get(at).and_then(|key| self.groups.get(&(*key)?));
+        let tally =
+            groups(consignment, line, member).get(at).and_then(|key| self.groups.get(&(*key)?));
         tally.map_or_else(Evidence::default, |tally| Evidence {
             controls: tally.controls.unsigned_abs(),
             findings: tally.findings.unsigned_abs(),

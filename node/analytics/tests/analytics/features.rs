@@ -1,6 +1,6 @@
 //! Features and counts.
 
-use precinto_analytics::{Consignment, FEATURES, History, Input, TrainedOn, TrainingSet};
+use precinto_analytics::{Consignment, FEATURES, History, Input, TrainingRecords, TrainingSet};
 use precinto_protocol::{cbor, proof::trace::Manifest};
 use serde_json::{Value, json};
 
@@ -149,7 +149,7 @@ fn without_exchange_rates_values_are_compared_within_one_currency() {
 fn health_warns_of_lost_records_and_of_new_members() {
     let manifest = cbor::encode(&Manifest { seed: [0; 32], records: POOLED.records() });
     let all = inputs(&DOCUMENTS);
-    let trained_on = TrainedOn::read(&manifest).unwrap();
+    let trained_on = TrainingRecords::read(&manifest).unwrap();
     let health = |history: &History| trained_on.health(history, &trained_on.uncovered(history));
     let without = |lost: usize| {
         let mut history = history_of(&all);

@@ -94,7 +94,7 @@ fn only_a_file_of_other_software_takes_its_feature_version_from_its_table() {
     let version = |file: &str, of_table| {
         let model = Model::read(file.as_bytes()).map_err(|it| it.to_string())?;
         let own = model.feature_version();
-        Ok::<_, String>([own, model.or_of_version(of_table).feature_version()])
+        Ok::<_, String>([own, model.with_default_version(of_table).feature_version()])
     };
     let stating = |stated: &str| {
         let mut file = foreign();

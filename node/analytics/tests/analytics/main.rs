@@ -14,8 +14,8 @@ mod training;
 use std::sync::{Arc, LazyLock};
 
 use precinto_analytics::{
-    ControlResult, DataError, History, Input, MAX_ROWS, Parameters, Trained, TrainingSet,
-    card::Warning, date_imported,
+    ControlResult, DataError, History, Input, MAX_ROWS, Parameters, TrainingOutput, TrainingSet,
+    backdate_imported, card::Warning,
 };
 use precinto_protocol::{aeo::Date, hash::sha256, proof::trace::TrainingRecord, records::RecordId};
 use precinto_sample::{Options, Sample};
@@ -62,11 +62,11 @@ fn inputs(documents: &[(&str, Value)]) -> Vec<Input> {
 }
 
 fn set_of(mut inputs: Vec<Input>) -> Result<TrainingSet, DataError> {
-    date_imported(inputs.iter_mut().map(|it| &mut it.result));
+    backdate_imported(inputs.iter_mut().map(|it| &mut it.result));
     TrainingSet::new(OWN, inputs, Arc::default(), MAX_ROWS)
 }
 
-fn train(set: &TrainingSet) -> Trained {
+fn train(set: &TrainingSet) -> TrainingOutput {
     set.train(Parameters::default(), None, &mut || ()).unwrap()
 }
 
@@ -81,7 +81,7 @@ fn codes(warnings: Vec<Warning>) -> Vec<String> {
 }
 
 /// Returns the codes of all warnings on the card.
-fn warnings(set: &TrainingSet, trained: &Trained) -> Vec<String> {
+fn warnings(set: &TrainingSet, trained: &TrainingOutput) -> Vec<String> {
     let evaluation = trained.evaluation.iter().flat_map(|it| it.warnings());
     let others = [set.data().warnings(), set.warnings(), trained.warnings.clone()];
     codes(others.into_iter().flatten().chain(evaluation).collect())
@@ -95,7 +95,7 @@ fn chance(purpose: &str, number: u32) -> f64 {
 
 static POOLED: LazyLock<TrainingSet> = LazyLock::new(|| set_of(inputs(&DOCUMENTS)).unwrap());
 
-static TRAINED: LazyLock<Trained> = LazyLock::new(|| train(&POOLED));
+static TRAINED: LazyLock<TrainingOutput> = LazyLock::new(|| train(&POOLED));
 
 /// A result on a day of 2025 with one line, whose goods are `kind`.
 fn result(number: u32, day: u32, kind: u32, found: bool) -> Value {

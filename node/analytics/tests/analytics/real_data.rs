@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use precinto_analytics::{
-    Consignment, Correlation, ExchangeRates, History, Input, Model, Observed, Parameters,
-    PublishedTables, References, Score, Threat, Trained, TrainingError, TrainingSet, date_imported,
+    Consignment, Correlation, DriftMonitor, ExchangeRates, History, Input, Model, Parameters,
+    PublishedTables, References, Score, Threat, TrainingError, TrainingOutput, TrainingSet,
+    backdate_imported,
 };
 use serde_json::{Value, json};
 
@@ -54,14 +55,14 @@ fn year(count: u32, goods: impl Fn(u32) -> (Value, f64)) -> Vec<Value> {
 
 fn own(documents: &[Value]) -> Vec<Input> {
     let mut inputs: Vec<_> = documents.iter().map(|it| input(OWN, it)).collect();
-    date_imported(inputs.iter_mut().map(|it| &mut it.result));
+    backdate_imported(inputs.iter_mut().map(|it| &mut it.result));
     inputs
 }
 
 /// A model, with the results that it was trained on.
 struct Border {
     set: TrainingSet,
-    trained: Trained,
+    trained: TrainingOutput,
     history: History,
 }
 
@@ -383,7 +384,7 @@ fn declarations_unlike_the_test_period_have_a_warning() {
     let model = Model::read(&border.trained.file).unwrap();
     let warnings = |count: u32, importer: fn(u32) -> u32| {
         let scorer = border.history.scorer(&model, OWN);
-        let mut observed = Observed::default();
+        let mut observed = DriftMonitor::default();
         for number in (0..count).map(importer) {
             let declared = with(declaration(RICE), "/operators", self::importer(number));
             observed.add(
@@ -411,7 +412,7 @@ fn amounts_in_another_unit_have_a_warning() {
     let model = Model::read(&border.trained.file).unwrap();
     let warnings = [1.0, 40.0, 0.001].map(|factor| {
         let scorer = border.history.scorer(&model, OWN);
-        let mut observed = Observed::default();
+        let mut observed = DriftMonitor::default();
         for it in (1_000..1_100).map(|it| Consignment::of_declaration(&priced(it, factor), OWN)) {
             observed.add(&model, &scorer.score(&model, &it, 0));
         }

@@ -1,8 +1,8 @@
 //! Tests of a model after its training.
 
 use precinto_analytics::{
-    Assignment, Described, External, FEATURE_VERSION, Model, Parameters, Period, PublishedTables,
-    Review, Trained, TrainingSet, Verdict,
+    Assignment, External, FEATURE_VERSION, Model, ModelDescription, Parameters, Period,
+    PublishedTables, Review, TrainingOutput, TrainingSet, Verdict,
     card::{Card, Method},
 };
 use precinto_protocol::aeo::Date;
@@ -39,7 +39,7 @@ fn set(results: &[Value]) -> TrainingSet {
 fn registered(
     name: &str,
     set: &TrainingSet,
-    Trained { file, evaluation, .. }: Trained,
+    TrainingOutput { file, evaluation, .. }: TrainingOutput,
 ) -> (Vec<u8>, Card) {
     let listed = json!({"sha256": "", "bytes": 0, "media_type": ""});
     let card = json!({
@@ -59,7 +59,7 @@ fn trained(name: &str, results: &[Value]) -> (Vec<u8>, Card) {
 /// Runs a review as a node's child process does.
 fn review(results: &[Value], models: &[&(Vec<u8>, Card)], period: Period) -> Review {
     let described = |(file, card): &&(Vec<u8>, Card)| {
-        (file.clone(), Described::BuiltIn(Box::new(card.clone())))
+        (file.clone(), ModelDescription::BuiltIn(Box::new(card.clone())))
     };
     let newest =
         results.iter().filter_map(|it| Date::parse(&it["controlled"].as_str()?[..10])).max();
@@ -68,7 +68,7 @@ fn review(results: &[Value], models: &[&(Vec<u8>, Card)], period: Period) -> Rev
 
 fn review_on(
     results: &[Value],
-    models: Vec<(Vec<u8>, Described)>,
+    models: Vec<(Vec<u8>, ModelDescription)>,
     period: (Period, Date),
 ) -> Review {
     let history = history_of(&Vec::from_iter(results.iter().map(|it| input(OWN, it))));
@@ -186,14 +186,14 @@ fn in_a_year_of_use_a_failed_model_gets_a_warning_and_a_good_one_does_not() {
     assert!(good <= 1 && failed >= 18, "{good} and {failed} of 20");
 }
 
-fn external(unseen_from: &str, judged_from: &str) -> (Vec<u8>, Described) {
+fn external(unseen_from: &str, judged_from: &str) -> (Vec<u8>, ModelDescription) {
     let [unseen_from, judged_from] = [unseen_from, judged_from].map(|it| Date::parse(it).unwrap());
     let model = External {
         name: "own/1".into(),
         unseen_from: unseen_from.0,
         judged_from_ms: judged_from.start_ms(),
     };
-    (Vec::new(), Described::External(model))
+    (Vec::new(), ModelDescription::External(model))
 }
 
 #[test]
@@ -229,8 +229,10 @@ fn supplied_scores_are_judged_like_the_nodes_own_unless_they_are_old_early_or_in
     assert_eq!(codes(partial.warnings), ["unverified-scores", "missing-scores"]);
 
     let (file, card) = trained("risk/1", &first);
-    let pair =
-        vec![external("2026-01-01", "2026-01-01"), (file, Described::BuiltIn(Box::new(card)))];
+    let pair = vec![
+        external("2026-01-01", "2026-01-01"),
+        (file, ModelDescription::BuiltIn(Box::new(card))),
+    ];
     let compared = review_on(&[first, second].concat(), pair, on("2026-12-31"));
     for it in &compared.models {
         assert_eq!(it.evaluation.as_ref().unwrap().cases, 500 - missed as u64);
@@ -282,7 +284,7 @@ fn an_imported_model_is_calibrated_and_keeps_its_trees() {
     foreign.as_object_mut().unwrap().remove("holdout");
     let file = foreign.to_string().into_bytes();
     let set = set(&results);
-    let model = Model::read(&file).unwrap().or_of_version(FEATURE_VERSION);
+    let model = Model::read(&file).unwrap().with_default_version(FEATURE_VERSION);
     let adopted = set.adopt((&file, model), None).unwrap();
     assert_eq!(adopted.calibration.unwrap().controls, 500);
     let stored: Value = serde_json::from_slice(&adopted.file).unwrap();

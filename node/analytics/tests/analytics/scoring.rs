@@ -33,7 +33,8 @@ fn findings_raise_the_score_of_their_line_and_are_named_in_its_reasons() {
         result["controls"] = json!(["40"]);
         result["irregularities"] =
             json!([{"type": "drugs", "line": 6}, {"type": "drugs", "line": 7}]);
-        (result["reference"], result["controlled"]) = (number.into(), result["accepted"].clone());
+        result["reference"] = number.into();
+        result["controlled"] = result["accepted"].clone();
         let result = input(member, &result);
         history.insert(result.entry().0, result.result.clone());
     }
