@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::{
     edit::{Drawn, EditError, matching, replace, set_answers, with_taxonomy},
     labels::LabelTableName,
-    matching::{Annotation, FINAL, authors, entries, is_final, stated_annotators},
+    matching::{Annotation, FINAL_PREFIX, authors, entries, is_final, stated_annotators},
 };
 
 /// An adjudicator's decision on a scan.
@@ -90,7 +90,7 @@ fn with_shapes(
     let answers = votes(source).filter(|it| it["author"] != decision.by);
     set_answers(&mut document, answers.cloned().collect(), others, count)?;
     let answers = Vec::from_iter(entries(&document["annotations"]));
-    let annotations = replace(&answers, decision.by, shapes, FINAL)?;
+    let annotations = replace(&answers, decision.by, shapes, FINAL_PREFIX)?;
     if annotations.is_empty() {
         // Everyone agrees that the scan shows no object.
         return Ok(document);
@@ -103,10 +103,10 @@ fn with_shapes(
     let mut contested = Vec::new();
     for object in &matching.objects {
         let members = matching.members(object);
-        let holds = members.iter().copied().find(|it| it.is_final);
-        let is_disputed = !object.unanimous || members.iter().any(|it| !is_right(it, holds));
+        let accepted = members.iter().copied().find(|it| it.is_final);
+        let is_disputed = !object.unanimous || members.iter().any(|it| !is_right(it, accepted));
         contested.extend(members.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id));
-        set_reviews(&mut document, &object.members, &members, holds);
+        set_reviews(&mut document, &object.members, &members, accepted);
     }
     let finals = matching.annotations.iter().filter(|it| it.is_final);
     document["consensus"] = finals.map(|it| it.id).collect();
@@ -144,7 +144,7 @@ fn with_choice(
     for object in &matching.objects {
         let members = matching.members(object);
         let chosen: Vec<_> = members.iter().copied().filter(|it| accept.contains(it.id)).collect();
-        let holds = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
+        let accepted = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
             _ if object.unanimous => object.majority.map(|at| &matching.annotations[at]),
             ([one], false) => Some(*one),
             ([], true) => None,
@@ -153,8 +153,8 @@ fn with_choice(
                 return Err(EditError::Undecided(ids.join(", ")));
             }
         };
-        set_reviews(&mut document, &object.members, &members, holds);
-        consensus.extend(holds.map(|it| it.id));
+        set_reviews(&mut document, &object.members, &members, accepted);
+        consensus.extend(accepted.map(|it| it.id));
     }
     document["consensus"] = consensus.into();
     let contested = Vec::from_iter(disputed.iter().map(|it| it.id));
@@ -163,8 +163,8 @@ fn with_choice(
 }
 
 /// Whether an annotation has the same label as the annotation that was accepted for its object.
-fn is_right(annotation: &Annotation<'_>, holds: Option<&Annotation<'_>>) -> bool {
-    holds.is_some_and(|it| it.label == annotation.label)
+fn is_right(annotation: &Annotation<'_>, accepted: Option<&Annotation<'_>>) -> bool {
+    accepted.is_some_and(|it| it.label == annotation.label)
 }
 
 /// Accepts or rejects the annotations of one object, which are at `positions` in the document.
@@ -172,10 +172,10 @@ fn set_reviews(
     document: &mut Value,
     positions: &[usize],
     members: &[&Annotation<'_>],
-    holds: Option<&Annotation<'_>>,
+    accepted: Option<&Annotation<'_>>,
 ) {
     for (at, annotation) in positions.iter().zip(members) {
-        let review = if is_right(annotation, holds) { "accepted" } else { "rejected" };
+        let review = if is_right(annotation, accepted) { "accepted" } else { "rejected" };
         document["annotations"][at]["review"] = review.into();
     }
 }

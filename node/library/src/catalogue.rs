@@ -211,7 +211,17 @@ pub(crate) struct Scan {
     control_result: Option<RecordId>,
     pub(crate) labels: Vec<(String, LabelUse)>,
     /// The agreement between annotators; `None` unless there are several.
-    pub(crate) agreement: Option<(u64, u64, f64)>,
+    pub(crate) agreement: Option<ScanAgreement>,
+}
+
+/// The agreement between the annotators of one scan.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ScanAgreement {
+    pub(crate) objects: u64,
+    /// Number of objects to which all annotators gave the same label.
+    pub(crate) unanimous: u64,
+    /// Mean overlap (IoU) of the objects.
+    pub(crate) overlap: f64,
 }
 
 impl Scan {
@@ -247,8 +257,8 @@ impl Catalogue {
         let review = ScanReview::of_matching(document, &matching, Some(facts));
         let text = |name: &str| document[name].as_str().map(str::to_owned);
         let device = ["maker", "model"].iter().filter_map(|it| document["device"][it].as_str());
-        let standing = matching.annotations.iter().filter(|it| it.review != Some("rejected"));
-        let labels: BTreeSet<&str> = standing.filter_map(|it| it.label).collect();
+        let unrejected = matching.annotations.iter().filter(|it| it.review != Some("rejected"));
+        let labels: BTreeSet<&str> = unrejected.filter_map(|it| it.label).collect();
         let outline = ScanOutline {
             member: version.member.clone(),
             id: version.id.to_string(),
@@ -280,7 +290,7 @@ impl Catalogue {
             labelling: Labelling::of(&version.member, document, filed_ms),
             control_result: text("control_result").and_then(|it| it.parse().ok()),
             labels: label_uses(&matching, &review),
-            agreement: review.overlap.map(|it| (objects, unanimous, it)),
+            agreement: review.overlap.map(|overlap| ScanAgreement { objects, unanimous, overlap }),
             authors: review.authors,
         };
         self.records.insert((key.member.clone(), key.id));
@@ -345,8 +355,8 @@ fn cover(document: &Value) -> Option<ScanCover> {
 fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, LabelUse)> {
     let mut uses: BTreeMap<&str, LabelUse> = BTreeMap::new();
     let consensus: BTreeSet<&str> = review.consensus.iter().map(String::as_str).collect();
-    let holding = matching.annotations.iter().filter(|it| consensus.contains(it.id));
-    let shown: BTreeSet<_> = holding.filter_map(|it| it.label.zip(it.image)).collect();
+    let accepted_annotations = matching.annotations.iter().filter(|it| consensus.contains(it.id));
+    let shown: BTreeSet<_> = accepted_annotations.filter_map(|it| it.label.zip(it.image)).collect();
     for (label, _) in shown {
         uses.entry(label).or_default().images += 1;
     }

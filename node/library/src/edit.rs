@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use crate::{
     labels::LabelTableName,
-    matching::{FINAL, Matching, authors, entries, is_final, stated_annotators},
+    matching::{FINAL_PREFIX, Matching, authors, entries, is_final, stated_annotators},
     shape::Shape,
 };
 
@@ -123,7 +123,7 @@ pub(crate) fn with_taxonomy(
 
 /// Returns the adjudicator if the consensus consists of that person's own shapes, or is empty.
 fn drawing_adjudicator(document: &Value) -> Option<&str> {
-    let is_own = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL));
+    let is_own = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX));
     document["adjudication"]["by"].as_str().filter(|_| entries(&document["consensus"]).all(is_own))
 }
 

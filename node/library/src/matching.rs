@@ -8,17 +8,17 @@ use crate::shape::{Budget, Shape};
 
 /// Minimum intersection over union (IoU) at which two shapes mark the same object: 0.5, minus a
 /// margin for rounding.
-const SAME_OBJECT: f64 = 0.5 - 1e-9;
+const MIN_IOU: f64 = 0.5 - 1e-9;
 
 /// The work budget for one document: enough for 5,000 boxes, or for several hundred pairs of
 /// polygons with 100 corners.
-const STEPS: usize = 100_000_000;
+const MAX_STEPS: usize = 100_000_000;
 
 /// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
 const STEPS_PER_MATCH: usize = 500;
 
 /// The id prefix of an adjudicator's shapes.
-pub(crate) const FINAL: &str = "final:";
+pub(crate) const FINAL_PREFIX: &str = "final:";
 
 /// An annotation of a document. An agreement may have withheld any of its fields.
 pub(crate) struct Annotation<'a> {
@@ -34,7 +34,7 @@ pub(crate) struct Annotation<'a> {
 
 impl Annotation<'_> {
     /// Whether the annotation has all the fields that training needs.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         !self.id.is_empty() && self.image.is_some() && self.label.is_some() && self.shape.is_some()
     }
 }
@@ -134,7 +134,7 @@ pub(crate) fn entries(list: &Value) -> impl Iterator<Item = &Value> {
 pub(crate) fn is_final(document: &Value, annotation: &Value) -> bool {
     let Some(adjudication) = document.get("adjudication") else { return false };
     let persons = adjudication["by"].as_str().zip(annotation["author"].as_str());
-    annotation["id"].as_str().is_some_and(|it| it.starts_with(FINAL))
+    annotation["id"].as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX))
         && persons.is_none_or(|(adjudicator, author)| adjudicator == author)
 }
 
@@ -151,7 +151,7 @@ pub(crate) fn stated_annotators(document: &Value) -> usize {
 
 /// Finds the matching pairs; returns `None` if the budget ends first.
 fn compare(annotations: &[Annotation<'_>], matches: &mut Matches) -> Option<()> {
-    let mut budget = Budget(STEPS);
+    let mut budget = Budget(MAX_STEPS);
     for (second, b) in annotations.iter().enumerate() {
         budget.spend(second)?;
         for (first, a) in annotations[..second].iter().enumerate() {
@@ -160,7 +160,7 @@ fn compare(annotations: &[Annotation<'_>], matches: &mut Matches) -> Option<()> 
                 && let Some((one, other)) = a.shape.as_ref().zip(b.shape.as_ref())
             {
                 let overlap = one.iou(other, &mut budget)?;
-                if overlap >= SAME_OBJECT {
+                if overlap >= MIN_IOU {
                     budget.spend(STEPS_PER_MATCH)?;
                     matches.insert((first, second), overlap);
                 }

@@ -177,12 +177,12 @@ impl Catalogue {
     fn agreement(&self) -> Vec<AnnotatorAgreement> {
         let mut sums: BTreeMap<&str, AnnotatorAgreement> = BTreeMap::new();
         for scan in self.scans.values() {
-            let Some((objects, unanimous, overlap)) = scan.agreement else { continue };
+            let Some(agreement) = scan.agreement else { continue };
             let sum = sums.entry(&scan.outline.member).or_default();
             sum.scans += 1;
-            sum.objects += objects;
-            sum.unanimous += unanimous;
-            sum.overlap += overlap * objects as f64;
+            sum.objects += agreement.objects;
+            sum.unanimous += agreement.unanimous;
+            sum.overlap += agreement.overlap * agreement.objects as f64;
         }
         let mean = |(member, sum): (&str, AnnotatorAgreement)| AnnotatorAgreement {
             member: member.into(),

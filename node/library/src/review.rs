@@ -113,15 +113,16 @@ impl ScanReview {
         let mut objects = Vec::new();
         for object in &matching.objects {
             let members = matching.members(object);
-            let holding = holding(matching, object, stated.as_ref())
-                .filter(|it| it.iter().all(|annotation| annotation.is_whole()));
-            let ids: Vec<String> = holding.iter().flatten().map(|it| it.id.into()).collect();
+            let accepted_annotations = accepted_annotations(matching, object, stated.as_ref())
+                .filter(|it| it.iter().all(|annotation| annotation.is_complete()));
+            let ids: Vec<String> =
+                accepted_annotations.iter().flatten().map(|it| it.id.into()).collect();
             objects.push(ScanObject {
                 image: members[0].image.unwrap_or(0),
                 annotations: members.iter().map(|it| it.id.into()).collect(),
                 overlap: object.overlap,
                 unanimous: object.unanimous,
-                settled: holding.is_some(),
+                settled: accepted_annotations.is_some(),
                 consensus: ids.first().cloned(),
             });
             consensus.extend(ids);
@@ -175,7 +176,7 @@ fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
 
 /// Returns the accepted annotations of an object, one for each label; `None` if the object is
 /// undecided. The record's stated consensus takes precedence, then the reviews, then the majority.
-fn holding<'m, 'a>(
+fn accepted_annotations<'m, 'a>(
     matching: &'m Matching<'a>,
     object: &Object,
     stated: Option<&BTreeSet<&str>>,
