@@ -18,12 +18,12 @@ pub struct PastLoss {
 
 /// Whether `after` has lost the validity or any benefit of `before`. `None` means that the
 /// authorization is not valid.
-fn lacks(after: Option<&Benefits>, before: Option<&Benefits>) -> bool {
+fn has_lost(after: Option<&Benefits>, before: Option<&Benefits>) -> bool {
     before.is_some_and(|before| after.is_none_or(|after| !before.is_subset(after)))
 }
 
 /// Returns the times after `after_ms` at which a backdated change was recorded, ascending.
-fn recordings(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
+fn backdating_times(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
     let backdated = entry.moments[1..].iter().filter(|it| it.effective_ms < it.recorded_ms);
     backdated.map(|it| it.recorded_ms).filter(|it| *it > after_ms).collect()
 }
@@ -31,13 +31,13 @@ fn recordings(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
 impl<'a> View<'a> {
     /// Returns the past losses caused by the changes recorded at `changed_ms`, except those that a
     /// later change reversed.
-    fn taken(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
+    fn losses_caused_at(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
         let operator = entry.present.authorization.operator;
         let withholdings = self.removals.withholdings();
         let logs =
             withholdings.implied_for(&operator).chain([withholdings.log(&operator, self.party)]);
         let mut points = self.shared_points();
-        points.extend(entry.turning_points());
+        points.extend(entry.change_points());
         points.extend(logs.flatten().map(|it| it.decision.effective_ms));
         let points = Vec::from_iter(points.range(..=changed_ms).copied());
         let loss = |pair: &[u64]| {
@@ -45,8 +45,8 @@ impl<'a> View<'a> {
                 |recorded_ms| self.benefits(entry, AsOf { effective_ms: pair[0], recorded_ms });
             let before = known(changed_ms - 1);
             let present = known(self.now.recorded_ms);
-            let is_lost = lacks(present.as_ref(), before.as_ref())
-                && lacks(known(changed_ms).as_ref(), before.as_ref());
+            let is_lost = has_lost(present.as_ref(), before.as_ref())
+                && has_lost(known(changed_ms).as_ref(), before.as_ref());
             is_lost
                 .then(|| PastLoss { period_ms: pair[0]..pair[1], stays_valid: present.is_some() })
         };
@@ -57,8 +57,9 @@ impl<'a> View<'a> {
     /// their last change of status.
     pub fn backdated(&self, after_ms: u64) -> Vec<Change<'a>> {
         let change = |entry: &'a Entry| {
-            let times = recordings(entry, after_ms.max(entry.changed_ms.unwrap_or(0)));
-            let changed_ms = times.into_iter().rfind(|it| !self.taken(entry, *it).is_empty())?;
+            let times = backdating_times(entry, after_ms.max(entry.changed_ms.unwrap_or(0)));
+            let changed_ms =
+                times.into_iter().rfind(|it| !self.losses_caused_at(entry, *it).is_empty())?;
             let authorization = &entry.present;
             Some(Change { authorization, lost: true, changed_ms, cause: Cause::Backdated })
         };
@@ -71,13 +72,14 @@ impl<'a> View<'a> {
     /// The period from [`crate::Register::backdated_ms`] on is omitted, because the change itself
     /// reports it.
     pub fn past_losses(&self, change: &Change<'_>, after_ms: u64) -> Vec<PastLoss> {
-        let of = &change.authorization.authorization;
-        let position = self.register.position(&of.member, &of.number);
+        let authorization = &change.authorization.authorization;
+        let position = self.register.position(&authorization.member, &authorization.number);
         let lists_them = matches!(change.cause, Cause::Status | Cause::Backdated);
         let Some(position) = position.filter(|_| lists_them) else { return Vec::new() };
         let entry = &self.register.entries[position];
-        let times = recordings(entry, after_ms).into_iter().filter(|it| *it <= change.changed_ms);
-        let mut found = Vec::from_iter(times.flat_map(|it| self.taken(entry, it)));
+        let times =
+            backdating_times(entry, after_ms).into_iter().filter(|it| *it <= change.changed_ms);
+        let mut found = Vec::from_iter(times.flat_map(|it| self.losses_caused_at(entry, it)));
         let stated_ms = self.register.backdated_ms(change).unwrap_or(u64::MAX);
         found.retain(|it| it.period_ms.start < stated_ms);
         found.sort_by_key(|it| it.period_ms.start);

@@ -62,11 +62,11 @@ impl Entry {
 
     /// Returns the start of the uninterrupted period out of force that includes `time_ms`, as known
     /// at that time. Returns `None` if the authorization was valid then, or not yet valid. `points`
-    /// comes from [`Entry::turning_points`].
+    /// comes from [`Entry::change_points`].
     fn lost_since_ms(&self, points: &[u64], time_ms: u64) -> Option<u64> {
         let is_lost = |effective_ms: &u64| {
-            let stood = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
-            stood.is_some_and(|it| !matches!(it.standing, Standing::Valid | Standing::NotYetValid))
+            let found = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
+            found.is_some_and(|it| !matches!(it.standing, Standing::Valid | Standing::NotYetValid))
         };
         points.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
     }
@@ -105,7 +105,7 @@ impl Register {
         after_ms: u64,
         removals: &'a Removals,
     ) -> impl Iterator<Item = Change<'a>> {
-        let (_, now_ms) = self.state();
+        let now_ms = self.state().time_ms;
         self.entries.iter().filter_map(move |entry| {
             let authorization = &entry.present;
             let (lost, changed_ms) =
@@ -115,7 +115,7 @@ impl Register {
                         (true, removed_ms)
                     }
                     Some(removed_ms) => {
-                        let mut points = entry.turning_points();
+                        let mut points = entry.change_points();
                         points.retain(|it| *it <= removed_ms);
                         (true, entry.last_change(&points)?)
                     }
@@ -134,10 +134,10 @@ impl Register {
         if change.cause != Cause::Status {
             return None;
         }
-        let of = &change.authorization.authorization;
-        let entry = &self.entries[self.position(&of.member, &of.number)?];
-        let (_, now_ms) = self.state();
-        entry.lost_since_ms(&entry.turning_points(), now_ms).filter(|it| *it < change.changed_ms)
+        let authorization = &change.authorization.authorization;
+        let entry = &self.entries[self.position(&authorization.member, &authorization.number)?];
+        let now_ms = self.state().time_ms;
+        entry.lost_since_ms(&entry.change_points(), now_ms).filter(|it| *it < change.changed_ms)
     }
 
     /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms`

@@ -18,7 +18,7 @@ use precinto_protocol::{
 };
 
 use crate::{
-    Checked, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
+    CheckedEntry, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
     Register,
     checked::MAX_OTHERS,
     entry::{Country, has_digit, split_last, take_codes},
@@ -41,7 +41,7 @@ pub(crate) struct Hit {
     /// Whether a check digit was added to find this hit. The original digits may be a complete
     /// identifier in another scheme.
     is_completed: bool,
-    /// See [`Checked::revealing`].
+    /// See [`CheckedEntry::revealing`].
     revealing: Vec<(Scheme, String)>,
 }
 
@@ -99,10 +99,15 @@ pub struct Checker<'a> {
 
 impl Checker<'_> {
     /// Checks an entry. If `scheme` is given, the identifier is read only in that scheme.
-    pub fn check(&self, entry: Entry<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
-        let invalid = |code, explanation: String| Checked {
+    pub fn check(
+        &self,
+        entry: Entry<'_>,
+        scheme: Option<Scheme>,
+        inquiry: &Inquiry,
+    ) -> CheckedEntry {
+        let invalid = |code, explanation: String| CheckedEntry {
             flaw: Some(Flaw { code, schemes: Vec::new(), explanation }),
-            ..Checked::without_verdict(Match::Invalid, Vec::new())
+            ..CheckedEntry::without_verdict(Match::Invalid, Vec::new())
         };
         let cells = [entry.identifier, entry.number, entry.name, entry.country];
         if cells.iter().any(|it| is_longer(it, MAX_ENTRY_CHARS)) {
@@ -131,20 +136,30 @@ impl Checker<'_> {
 
     /// Looks up a valid identifier as [`Checker::check`] does, without searching for candidates.
     /// `text` is its written form.
-    pub fn identify(&self, text: &str, identifier: (Scheme, String), inquiry: &Inquiry) -> Checked {
+    pub fn identify(
+        &self,
+        text: &str,
+        identifier: (Scheme, String),
+        inquiry: &Inquiry,
+    ) -> CheckedEntry {
         let mut readings = Readings::in_scheme(text, identifier.0);
         if readings.identifiers.is_empty() {
             readings.identifiers.push(vec![identifier]);
         }
         let hits = self.lookup(&readings, inquiry);
         if hits.is_empty() {
-            return Checked::without_verdict(Match::None, Vec::new());
+            return CheckedEntry::without_verdict(Match::None, Vec::new());
         }
         self.decide(hits, Vec::new(), None, inquiry)
     }
 
     /// Finds the operator that fits all parts of an entry.
-    fn resolve(&self, mut parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
+    fn resolve(
+        &self,
+        mut parts: Parts<'_>,
+        scheme: Option<Scheme>,
+        inquiry: &Inquiry,
+    ) -> CheckedEntry {
         let by_name = parts.codes.is_empty();
         let mut hits = if by_name { parts.named.clone() } else { parts.codes.remove(0) };
         if hits.is_empty() {
@@ -164,7 +179,10 @@ impl Checker<'_> {
                 let all =
                     found.into_iter().chain(parts.codes.into_iter().flatten()).chain(parts.named);
                 let candidates = all.flat_map(|it| it.authorizations).collect();
-                Checked { differs, ..Checked::without_verdict(Match::Similar, candidates) }
+                CheckedEntry {
+                    differs,
+                    ..CheckedEntry::without_verdict(Match::Similar, candidates)
+                }
             }
         }
     }
@@ -312,7 +330,12 @@ impl Checker<'_> {
 
     /// Builds the result for an entry that matches no operator. It lists similar candidates, or
     /// else reports the identifier as unknown or invalid.
-    fn without_hit(&self, parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
+    fn without_hit(
+        &self,
+        parts: Parts<'_>,
+        scheme: Option<Scheme>,
+        inquiry: &Inquiry,
+    ) -> CheckedEntry {
         let (text, readings) = parts.unknown.unwrap_or_default();
         let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
         let mut candidates: Vec<_> =
@@ -335,7 +358,7 @@ impl Checker<'_> {
             candidates.extend(similar.take(MAX_OTHERS).filter_map(granted));
         }
         if !candidates.is_empty() {
-            return Checked::without_verdict(Match::Similar, candidates);
+            return CheckedEntry::without_verdict(Match::Similar, candidates);
         }
         // Any nine digits may be a valid DUNS number, which has no check digit.
         let may_be_valid = scheme.is_none() && Scheme::Duns.normalize(text).is_ok();
@@ -349,7 +372,11 @@ impl Checker<'_> {
             .chain(head)
             .map(|it| ((self.tag)(it.0, &it.1), Some(it)))
             .collect();
-        Checked { subjects, flaw: readings.flaw, ..Checked::without_verdict(matched, Vec::new()) }
+        CheckedEntry {
+            subjects,
+            flaw: readings.flaw,
+            ..CheckedEntry::without_verdict(matched, Vec::new())
+        }
     }
 
     /// Like [`Checker::lookup`], and also finds a NIT that lacks its check digit.
@@ -485,7 +512,7 @@ impl Checker<'_> {
         mut evidence: Vec<Part>,
         name: Option<&NameQuery>,
         inquiry: &Inquiry,
-    ) -> Checked {
+    ) -> CheckedEntry {
         // The same number from two issuers is ambiguous, even if one operator holds both
         // authorizations.
         let is_other = |it: &Hit| {
@@ -493,12 +520,12 @@ impl Checker<'_> {
         };
         if hits[1..].iter().any(is_other) {
             let candidates = hits.into_iter().flat_map(|it| it.authorizations).collect();
-            return Checked::without_verdict(Match::Ambiguous, candidates);
+            return CheckedEntry::without_verdict(Match::Ambiguous, candidates);
         }
         let Hit { matched, part, subjects, authorizations, revealing, .. } = hits.swap_remove(0);
-        let asked = Vec::from_iter(subjects.iter().map(|it| it.0));
+        let tags = Vec::from_iter(subjects.iter().map(|it| it.0));
         let verdict =
-            inquiry.verdict_for(&asked, &authorizations, self.register.mras(), self.removals);
+            inquiry.verdict_for(&tags, &authorizations, self.register.mras(), self.removals);
         let mut others = match matched {
             Match::Number => self.register.reach(subjects[0].0, &inquiry.party, inquiry.as_of),
             _ => authorizations,
@@ -513,17 +540,17 @@ impl Checker<'_> {
             && !names.with_core(query).any(|it| it == (details, Grade::Same))
         {
             others.insert(0, deciding.clone());
-            return Checked::without_verdict(Match::Similar, others);
+            return CheckedEntry::without_verdict(Match::Similar, others);
         }
         evidence.push(part);
         evidence.sort();
         evidence.dedup();
-        Checked {
+        CheckedEntry {
             verdict,
             subjects,
             evidence,
             revealing,
-            ..Checked::without_verdict(matched, others)
+            ..CheckedEntry::without_verdict(matched, others)
         }
     }
 }

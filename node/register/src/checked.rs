@@ -9,7 +9,7 @@ use precinto_protocol::{
 
 use crate::{Flaw, OpenName};
 
-/// Maximum length of [`Checked::others`].
+/// Maximum length of [`CheckedEntry::others`].
 pub(crate) const MAX_OTHERS: usize = 10;
 
 /// A part of an entry.
@@ -79,7 +79,7 @@ impl Match {
 
 /// The result for one entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Checked {
+pub struct CheckedEntry {
     /// The way in which the entry matches an operator.
     pub matched: Match,
     /// The decision; present only if the entry names one operator.
@@ -107,9 +107,12 @@ pub struct Checked {
     pub open_name: Option<OpenName>,
 }
 
-impl Checked {
-    pub(crate) fn without_verdict(matched: Match, others: Vec<StandingAuthorization>) -> Checked {
-        Checked {
+impl CheckedEntry {
+    pub(crate) fn without_verdict(
+        matched: Match,
+        others: Vec<StandingAuthorization>,
+    ) -> CheckedEntry {
+        CheckedEntry {
             matched,
             verdict: None,
             others: valid_first(others),

@@ -8,7 +8,7 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use crate::{Checked, Checker, Match, NameQuery, Part, entry::Country};
+use crate::{CheckedEntry, Checker, Match, NameQuery, Part, entry::Country};
 
 /// A name that is similar or ambiguous, and that no other part of its entry contradicts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,11 +44,11 @@ impl Checker<'_> {
     /// that decides the verdict.
     pub fn confirmed(
         &self,
-        open: &Checked,
+        open: &CheckedEntry,
         member: &str,
         number: &str,
         inquiry: &Inquiry,
-    ) -> Option<Checked> {
+    ) -> Option<CheckedEntry> {
         let country = open.open_name?.country;
         let details = self.names?.details(member, number)?;
         let hit =
@@ -62,7 +62,7 @@ impl Checker<'_> {
         let evidence = Vec::from_iter(country.map(|_| Part::Country));
         let checked =
             self.decide(vec![hit], evidence, Some(&NameQuery::new(&details.name)), inquiry);
-        checked.verdict.is_some().then_some(Checked { open_name: open.open_name, ..checked })
+        checked.verdict.is_some().then_some(CheckedEntry { open_name: open.open_name, ..checked })
     }
 
     /// Hashes a text with the lookup key. The text must contain a line break. No identifier has

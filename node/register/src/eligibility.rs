@@ -13,7 +13,10 @@ use precinto_protocol::{
     proof::Removals,
 };
 
-use crate::{Cause, Change, Fingerprint, Journal, Register, fingerprint, register::Entry};
+use crate::{
+    Cause, Change, Fingerprint, Journal, Register, fingerprint,
+    register::{Entry, Stamp},
+};
 
 /// Pairs of a type and a role for which benefits are due.
 pub type Benefits = BTreeSet<(AeoType, SupplyChainRole)>;
@@ -51,7 +54,7 @@ pub struct ArrangementChange {
 pub struct Rows {
     journal: Journal<usize>,
     /// The stamp of each entry when its row was last computed.
-    stamps: Vec<(u64, usize, u64)>,
+    stamps: Vec<Stamp>,
     /// A fingerprint of the inputs that all rows share, such as arrangements and withholdings. When
     /// it changes, every row is recomputed.
     context: Option<Fingerprint>,
@@ -84,7 +87,7 @@ impl Rows {
             self.stamps.clear();
         }
         let entries = &view.register.entries;
-        self.stamps.resize(entries.len(), (0, 0, 0));
+        self.stamps.resize(entries.len(), Stamp::default());
         for (at, (entry, stamp)) in entries.iter().zip(&mut self.stamps).enumerate() {
             if std::mem::replace(stamp, entry.stamp()) != entry.stamp() {
                 let row = view.verdict(entry, view.now).map(|it| view.content(&it, entry));
@@ -99,7 +102,7 @@ impl Rows {
 }
 
 /// Returns the times at which an arrangement can begin or end for some party.
-fn turning_points(mra: &Mra) -> impl Iterator<Item = u64> {
+fn change_points(mra: &Mra) -> impl Iterator<Item = u64> {
     let starts = mra.terms.activations.iter().map(|it| it.from).chain([mra.terms.valid_from]);
     (starts.map(Date::start_ms))
         .chain(mra.terms.valid_until.map(Date::end_ms))
@@ -108,7 +111,7 @@ fn turning_points(mra: &Mra) -> impl Iterator<Item = u64> {
 }
 
 /// Returns the `AsOf` for the state at `time_ms`, as it was known at that time.
-fn then(time_ms: u64) -> AsOf {
+fn known_at(time_ms: u64) -> AsOf {
     AsOf { effective_ms: time_ms, recorded_ms: time_ms }
 }
 
@@ -145,15 +148,15 @@ impl<'a> View<'a> {
 
     /// Returns the last time at which a status or an eligibility may have changed without a
     /// transaction.
-    pub fn last_turn_ms(&self) -> u64 {
+    pub fn last_status_change_ms(&self) -> u64 {
         let shared = self.shared_points().range(..=self.now.effective_ms).next_back().copied();
-        self.register.last_turn_ms.max(shared.unwrap_or(0))
+        self.register.last_status_change_ms.max(shared.unwrap_or(0))
     }
 
     /// Returns the times at which many authorizations can change together.
     pub(crate) fn shared_points(&self) -> BTreeSet<u64> {
         let removed = self.removals.former().iter().map(|it| it.removed_ms);
-        self.register.mras().iter().flat_map(turning_points).chain(removed).collect()
+        self.register.mras().iter().flat_map(change_points).chain(removed).collect()
     }
 
     /// Returns the benefits of an authorization; `None` unless it is valid.
@@ -169,14 +172,14 @@ impl<'a> View<'a> {
     /// If a change at `time_ms` removed all benefits, returns the reason under an arrangement that
     /// granted benefits until then.
     fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
-        let after = self.verdict(entry, then(time_ms)).filter(|it| !it.is_due())?;
-        let before = self.verdict(entry, then(time_ms - 1))?.arrangements;
-        let gave = before.iter().find(|it| it.answer.reason == BenefitReason::Due)?;
+        let after = self.verdict(entry, known_at(time_ms)).filter(|it| !it.is_due())?;
+        let before = self.verdict(entry, known_at(time_ms - 1))?.arrangements;
+        let granting = before.iter().find(|it| it.answer.reason == BenefitReason::Due)?;
         Some(
             after
                 .arrangements
                 .iter()
-                .find(|it| it.query.mra == gave.query.mra)?
+                .find(|it| it.query.mra == granting.query.mra)?
                 .answer
                 .reason_name(),
         )
@@ -190,34 +193,36 @@ impl<'a> View<'a> {
         let mut changes = Vec::new();
         for entry in &self.register.entries {
             let is_watched = watched.contains(&entry.present.authorization.operator);
-            if !is_watched && (entry.transitions() == 1 || entry.stamp().2 <= after_ms) {
+            if !is_watched
+                && (entry.transitions() == 1 || entry.stamp().stable_since_ms <= after_ms)
+            {
                 continue;
             }
             let Some(present) = self.benefits(entry, self.now) else { continue };
-            let own = entry.turning_points();
+            let own = entry.change_points();
             let mut points = BTreeSet::from_iter(own.iter().chain(&shared).copied());
             points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
             // The announced changes that nothing has reversed: for each benefit, whether it was
             // lost, and when.
-            let mut holding = BTreeMap::new();
+            let mut unreversed = BTreeMap::new();
             for time_ms in points {
                 let is_own = own.contains(&time_ms);
-                if !is_own && !is_watched && holding.is_empty() {
+                if !is_own && !is_watched && unreversed.is_empty() {
                     continue;
                 }
-                let Some(after) = self.benefits(entry, then(time_ms)) else { continue };
-                holding.retain(|benefit, (lost, _)| *lost != after.contains(benefit));
-                let Some(before) = self.benefits(entry, then(time_ms - 1)) else { continue };
+                let Some(after) = self.benefits(entry, known_at(time_ms)) else { continue };
+                unreversed.retain(|benefit, (lost, _)| *lost != after.contains(benefit));
+                let Some(before) = self.benefits(entry, known_at(time_ms - 1)) else { continue };
                 for benefit in before.symmetric_difference(&after) {
                     let lost = before.contains(benefit);
                     if is_own || (lost && is_watched) {
-                        holding.insert(*benefit, (lost, time_ms));
+                        unreversed.insert(*benefit, (lost, time_ms));
                     }
                 }
             }
-            holding.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
+            unreversed.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
             for lost in [true, false] {
-                let found = holding.iter().filter(|it| it.1.0 == lost);
+                let found = unreversed.iter().filter(|it| it.1.0 == lost);
                 let Some(changed_ms) = found.clone().map(|it| it.1.1).max() else { continue };
                 let benefits = found.map(|it| *it.0).collect();
                 let cause = Cause::Eligibility(benefits, self.refusal(entry, changed_ms));
@@ -234,7 +239,7 @@ impl<'a> View<'a> {
         points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
         let change = |mra: &Mra, partner: &String| {
             let applies = |time_ms| {
-                let question = Question::new(Hash::ZERO, then(time_ms));
+                let question = Question::new(Hash::ZERO, known_at(time_ms));
                 let result =
                     question.evaluate_with(mra, (self.party, partner), None, self.removals);
                 result.is_some_and(|it| it.answer.reason == BenefitReason::UnknownOperator)

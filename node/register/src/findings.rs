@@ -21,7 +21,7 @@ use precinto_records::{Facts, parse_time, prompted_by};
 use serde_json::Value;
 
 pub use self::{
-    links::{FindingLinks, Linked, Matching, Named},
+    links::{FindingLinks, FindingMatch, LinkedFinding, NamedAuthorization},
     notices::{Audience, Concern, Holder, Measure, Notice, ResultChange},
 };
 use crate::{Journal, fingerprint};
@@ -159,13 +159,13 @@ impl Findings {
     pub fn insert(&mut self, finding: Finding) {
         let key = finding.key.clone();
         self.all.insert(key.clone(), Arc::new(finding));
-        self.note(key);
+        self.record_change(key);
     }
 
     /// Removes a finding.
     pub fn remove(&mut self, key: FindingKey) {
         self.all.remove(&key);
-        self.note(key);
+        self.record_change(key);
     }
 
     /// Sets or removes the revision of a result.
@@ -174,10 +174,10 @@ impl Findings {
             Some(revision) => self.revisions.insert(key.clone(), Arc::new(revision)),
             None => self.revisions.remove(&key),
         };
-        self.note(key);
+        self.record_change(key);
     }
 
-    fn note(&mut self, key: FindingKey) {
+    fn record_change(&mut self, key: FindingKey) {
         let content = (self.all.get(&key), self.revisions.get(&key));
         let content = (content != (None, None)).then(|| fingerprint(&content));
         self.journal.set(key, content);

@@ -17,8 +17,18 @@ pub fn fingerprint(content: &impl std::fmt::Debug) -> Fingerprint {
 /// Gives each change an increasing sequence number, and retains only the last change of each key. A
 /// removal counts as a change.
 pub struct Journal<K> {
-    by_key: BTreeMap<K, (u64, Option<Fingerprint>, bool)>,
+    by_key: BTreeMap<K, LastChange>,
     by_number: BTreeMap<u64, K>,
+}
+
+/// The most recent change of one key.
+#[derive(Clone, Copy, Debug)]
+struct LastChange {
+    number: u64,
+    /// `None` if the key was removed.
+    content: Option<Fingerprint>,
+    /// Whether the key had no earlier change.
+    is_first: bool,
 }
 
 impl<K> Default for Journal<K> {
@@ -33,19 +43,19 @@ impl<K: Ord + Clone> Journal<K> {
     pub fn set(&mut self, key: K, content: Option<Fingerprint>) {
         let before = self.by_key.get(&key).copied();
         let number = self.newest() + 1;
-        if before.and_then(|it| it.1) == content {
+        if before.and_then(|change| change.content) == content {
             return;
         }
-        if let Some((number, ..)) = before {
+        if let Some(LastChange { number, .. }) = before {
             self.by_number.remove(&number);
         }
-        self.by_key.insert(key.clone(), (number, content, before.is_none()));
+        self.by_key.insert(key.clone(), LastChange { number, content, is_first: before.is_none() });
         self.by_number.insert(number, key);
     }
 
     /// Whether a key has changed only once, so that no consumer can have an earlier content.
     pub fn is_new(&self, key: &K) -> bool {
-        self.by_key.get(key).is_some_and(|it| it.2)
+        self.by_key.get(key).is_some_and(|change| change.is_first)
     }
 
     /// Returns the number of the last change; 0 before the first.

@@ -3,7 +3,7 @@
 //!
 //! # Mental model
 //! ```text
-//! ledger --> Register ---+--> Checker: an Entry --> Checked
+//! ledger --> Register ---+--> Checker: an Entry --> CheckedEntry
 //! vault ---> NameIndex --+--> Register::page, Register::changes, View
 //! vault ---> Findings ---+--> FindingLinks: findings by firm and container
 //! ```
@@ -46,14 +46,14 @@ mod register;
 pub use backdated::PastLoss;
 pub use changes::{Cause, Change};
 pub use check::Checker;
-pub use checked::{Checked, Match, Part};
+pub use checked::{CheckedEntry, Match, Part};
 pub use confirmed::OpenName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use extensions::{Extended, Extensions, without_repetitions};
 pub use findings::{
-    ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, Findings, Holder, Linked,
-    Matching, Measure, Named, Notice, ResultChange, Revision, Shipment,
+    ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, FindingMatch, Findings,
+    Holder, LinkedFinding, Measure, NamedAuthorization, Notice, ResultChange, Revision, Shipment,
 };
 pub use firm::Firm;
 pub use journal::{Fingerprint, Journal, fingerprint};
@@ -61,4 +61,4 @@ pub use links::Links;
 pub use listing::{Filter, Order, Page, SortKey};
 pub use names::{Grade, Mention, NameIndex, NameQuery, OperatorDetails};
 pub use readings::{Flaw, Readings};
-pub use register::Register;
+pub use register::{Register, RegisterState};

@@ -62,18 +62,18 @@ impl Readings {
         match labelled(text).or(named) {
             Some((schemes, rest)) => {
                 schemes.iter().for_each(|it| readings.add(*it, rest, true));
-                readings.judge(&schemes, rest, true);
+                readings.classify(&schemes, rest, true);
                 readings.root = root(rest).filter(|_| schemes.contains(&Scheme::BrCnpj));
             }
             None => {
                 readings.root = root(text);
                 readings.completed = completed_nit(text);
                 // A text that begins with a plus sign is more likely a telephone number.
-                let is_near = |it: &Scheme| {
+                let is_local = |it: &Scheme| {
                     !text.starts_with('+') && countries.iter().any(|country| is_of(*it, country))
                 };
-                readings.judge(
-                    &Scheme::ALL.iter().copied().filter(is_near).collect::<Vec<_>>(),
+                readings.classify(
+                    &Scheme::ALL.iter().copied().filter(is_local).collect::<Vec<_>>(),
                     text,
                     false,
                 );
@@ -94,7 +94,7 @@ impl Readings {
         let unlabelled = labelled(text).filter(|it| it.0.contains(&scheme)).map(|it| it.1);
         let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
         readings.add(scheme, text, true);
-        readings.judge(&[scheme], text, true);
+        readings.classify(&[scheme], text, true);
         readings.root = root(text).filter(|_| scheme == Scheme::BrCnpj);
         readings
     }
@@ -113,7 +113,7 @@ impl Readings {
     }
 
     /// Finds the likely identifier, or else the flaw, among `schemes`.
-    fn judge(&mut self, schemes: &[Scheme], text: &str, is_stated: bool) {
+    fn classify(&mut self, schemes: &[Scheme], text: &str, is_stated: bool) {
         let digits = text.chars().filter(|it| it.is_alphanumeric()).count();
         let mut valid = Vec::new();
         let mut mistyped = Vec::new();

@@ -35,6 +35,16 @@ pub(crate) struct Entry {
     pub(crate) changed_ms: Option<u64>,
 }
 
+/// A summary of an [`Entry`], for detecting changes cheaply.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub(crate) struct Stamp {
+    name_key: u64,
+    /// Length of the history.
+    transitions: usize,
+    /// The last time at which the status may have changed.
+    pub(crate) stable_since_ms: u64,
+}
+
 impl Entry {
     /// Returns the issuer and the number.
     pub(crate) fn key(&self) -> (&str, &str) {
@@ -66,8 +76,12 @@ impl Entry {
     }
 
     /// Returns a value that changes whenever `present` may have changed.
-    pub(crate) fn stamp(&self) -> (u64, usize, u64) {
-        (self.name_key, self.moments.len(), self.stable_ms.start)
+    pub(crate) fn stamp(&self) -> Stamp {
+        Stamp {
+            name_key: self.name_key,
+            transitions: self.moments.len(),
+            stable_since_ms: self.stable_ms.start,
+        }
     }
 
     /// Returns the status at an effective time, as known at a recorded time; `None` if the
@@ -82,7 +96,7 @@ impl Entry {
     }
 
     /// Returns every time at which the status can change, ascending.
-    pub(crate) fn turning_points(&self) -> Vec<u64> {
+    pub(crate) fn change_points(&self) -> Vec<u64> {
         let moments = self.moments.iter().flat_map(|it| [it.recorded_ms, it.effective_ms]);
         let ends = self.versions.iter().filter_map(|it| it.terms.valid_until.map(Date::end_ms));
         let starts = self.versions.iter().map(|it| it.valid_from.start_ms());
@@ -90,7 +104,7 @@ impl Entry {
     }
 
     fn advance(&mut self, now_ms: u64) {
-        let points = self.turning_points();
+        let points = self.change_points();
         let passed = points.partition_point(|it| *it <= now_ms);
         let now = AsOf { effective_ms: now_ms, recorded_ms: now_ms };
         let Some(present) = stand(&self.moments, &self.versions, now) else { return };
@@ -125,6 +139,15 @@ pub(crate) fn succeeds(new: &Authorization, old: &Authorization) -> bool {
     new.member == old.member && predecessor(&new.number) == Some(first)
 }
 
+/// The last block that a [`Register`] includes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RegisterState {
+    /// Height of the block.
+    pub height: u64,
+    /// Ledger time of the block, Unix time in milliseconds.
+    pub time_ms: u64,
+}
+
 /// The state of the contract `aeo` at one height.
 #[derive(Default)]
 pub struct Register {
@@ -151,9 +174,9 @@ pub struct Register {
     height: u64,
     time_ms: u64,
     /// The earliest end of an entry's stable period.
-    next_turn_ms: u64,
+    next_status_change_ms: u64,
     /// The latest start of an entry's stable period.
-    pub(crate) last_turn_ms: u64,
+    pub(crate) last_status_change_ms: u64,
 }
 
 impl Register {
@@ -183,7 +206,7 @@ impl Register {
             Some(at) => self.entries[at] = entry,
             None => self.entries.push(entry),
         }
-        self.next_turn_ms = 0;
+        self.next_status_change_ms = 0;
         self.links = Mutex::default();
     }
 
@@ -211,36 +234,36 @@ impl Register {
         self.height = height;
         self.time_ms = time_ms;
         self.loaded_height.get_or_insert(height);
-        self.turn(time_ms);
+        self.refresh_statuses(time_ms);
     }
 
     /// Whether any cached status is out of date at `now_ms`.
-    pub fn needs_turn(&self, now_ms: u64) -> bool {
-        !(self.last_turn_ms..self.next_turn_ms).contains(&now_ms)
+    pub fn needs_status_refresh(&self, now_ms: u64) -> bool {
+        !(self.last_status_change_ms..self.next_status_change_ms).contains(&now_ms)
     }
 
     /// Updates the cached statuses to `now_ms`. Time may also move backwards: a node that is cut
     /// off runs ahead of its newest block, and returns to ledger time when it catches up.
-    pub fn turn(&mut self, now_ms: u64) {
-        if self.needs_turn(now_ms) {
+    pub fn refresh_statuses(&mut self, now_ms: u64) {
+        if self.needs_status_refresh(now_ms) {
             self.entries
                 .iter_mut()
                 .filter(|it| !it.stable_ms.contains(&now_ms))
                 .for_each(|it| it.advance(now_ms));
             let periods = || self.entries.iter().map(|it| &it.stable_ms);
-            self.last_turn_ms = periods().map(|it| it.start).max().unwrap_or(0);
-            self.next_turn_ms = periods().map(|it| it.end).min().unwrap_or(u64::MAX);
+            self.last_status_change_ms = periods().map(|it| it.start).max().unwrap_or(0);
+            self.next_status_change_ms = periods().map(|it| it.end).min().unwrap_or(u64::MAX);
         }
     }
 
     /// Returns the last block that the register includes.
-    pub fn state(&self) -> (u64, u64) {
-        (self.height, self.time_ms)
+    pub fn state(&self) -> RegisterState {
+        RegisterState { height: self.height, time_ms: self.time_ms }
     }
 
     /// Returns the next time at which a status may change without a transaction.
-    pub fn next_turn_ms(&self) -> Option<u64> {
-        Some(self.next_turn_ms).filter(|it| *it < u64::MAX)
+    pub fn next_status_change_ms(&self) -> Option<u64> {
+        Some(self.next_status_change_ms).filter(|it| *it < u64::MAX)
     }
 
     /// Counts the authorizations that have no name in `names`.
@@ -303,12 +326,16 @@ impl Register {
     /// of its annulled predecessor.
     pub(crate) fn bare_numbers<'a>(
         &'a self,
-        of: &'a Authorization,
+        authorization: &'a Authorization,
     ) -> impl Iterator<Item = String> {
         let is_annulled = |it: &&str| {
-            self.position(&of.member, it).is_some_and(|at| self.entries[at].is_annulled())
+            self.position(&authorization.member, it)
+                .is_some_and(|at| self.entries[at].is_annulled())
         };
-        [&*of.number].into_iter().chain(predecessor(&of.number).filter(is_annulled)).map(bare)
+        [&*authorization.number]
+            .into_iter()
+            .chain(predecessor(&authorization.number).filter(is_annulled))
+            .map(bare)
     }
 
     /// Returns the holders of the successors of an operator's annulled authorizations. Each comes

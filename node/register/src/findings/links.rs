@@ -27,7 +27,7 @@ const TRADERS: [&str; 2] = ["exporter", "importer"];
 
 /// An authorization whose holder a finding names.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Named {
+pub struct NamedAuthorization {
     /// The issuer.
     pub member: MemberId,
     /// The authorization number.
@@ -40,16 +40,16 @@ pub struct Named {
 
 /// A finding with the operators that it names.
 #[derive(Debug)]
-pub struct Linked {
+pub struct LinkedFinding {
     /// The finding.
     pub finding: Arc<Finding>,
     /// The authorizations of its operators.
-    pub named: BTreeSet<Named>,
+    pub named: BTreeSet<NamedAuthorization>,
     /// The tags of each operator's firm, in the order of the operators.
     pub(super) firms: Vec<Vec<Hash>>,
 }
 
-impl Linked {
+impl LinkedFinding {
     /// Returns the tags of all firms that the finding names.
     pub(super) fn tags(&self) -> impl Iterator<Item = &Hash> {
         self.firms.iter().flatten()
@@ -61,21 +61,21 @@ impl Linked {
     }
 
     /// Whether the finding is serious, and its exporter or importer has one of the tags.
-    fn accuses(&self, tags: &BTreeSet<Hash>) -> bool {
+    fn implicates(&self, tags: &BTreeSet<Hash>) -> bool {
         let operators = self.finding.shipment.operators.iter().zip(&self.firms);
         let mut traders = operators.filter(|(it, _)| TRADERS.contains(&it.0.as_str()));
         self.finding.is_serious && traders.any(|(_, firm)| firm.iter().any(|it| tags.contains(it)))
     }
 
     /// Whether a control result of `party` prompted this finding's control.
-    pub(super) fn answers(&self, party: &str) -> bool {
+    pub(super) fn was_prompted_by(&self, party: &str) -> bool {
         self.finding.prompted_by.as_ref().is_some_and(|it| it.0 == party)
     }
 
     /// Whether the finding may be announced to `party` even if no account watches its firms.
     pub(super) fn is_general(&self, party: &str) -> bool {
         self.finding.is_serious
-            || self.answers(party)
+            || self.was_prompted_by(party)
             || self.named.iter().any(|it| it.member == party)
     }
 }
@@ -91,13 +91,13 @@ impl Shipment {
 
 /// A revision with the operators that its earlier findings name.
 #[derive(Debug)]
-pub(super) struct Revised {
+pub(super) struct LinkedRevision {
     pub(super) revision: Arc<Revision>,
-    pub(super) earlier: Vec<Linked>,
+    pub(super) earlier: Vec<LinkedFinding>,
 }
 
 /// A finding that matches a declaration.
-pub struct Matching {
+pub struct FindingMatch {
     /// The finding.
     pub finding: Arc<Finding>,
     /// The parts that the declaration shares with the finding: `exporter`, `importer`, `container`
@@ -108,9 +108,9 @@ pub struct Matching {
 /// An index of findings by firm and container. [`FindingLinks::follow`] keeps it up to date.
 #[derive(Default)]
 pub struct FindingLinks {
-    pub(super) all: BTreeMap<FindingKey, Linked>,
-    pub(super) revised: BTreeMap<FindingKey, Revised>,
-    /// The partners' [general](Linked::is_general) findings, by the time of their recording.
+    pub(super) all: BTreeMap<FindingKey, LinkedFinding>,
+    pub(super) revised: BTreeMap<FindingKey, LinkedRevision>,
+    /// The partners' [general](LinkedFinding::is_general) findings, by the time of their recording.
     pub(super) general: BTreeSet<(u64, FindingKey)>,
     /// The member's own serious findings that name a partner's authorization, by the time of their
     /// recording.
@@ -138,7 +138,7 @@ impl FindingLinks {
             let revised = findings.revisions.get(key).map(|revision| {
                 let earlier =
                     revision.earlier.iter().map(|it| link(&it.0, checker, party)).collect();
-                Revised { revision: revision.clone(), earlier }
+                LinkedRevision { revision: revision.clone(), earlier }
             });
             let is_listed = key.0 != party && (linked.is_some() || revised.is_some());
             self.journal.set(key.clone(), is_listed.then(|| fingerprint(&(&linked, &revised))));
@@ -148,7 +148,7 @@ impl FindingLinks {
         self.followed = findings.journal.newest();
     }
 
-    fn insert(&mut self, linked: Linked, party: &str) {
+    fn insert(&mut self, linked: LinkedFinding, party: &str) {
         let Finding { key, recorded_ms, is_serious, shipment, .. } = &*linked.finding;
         self.by_firm.extend(linked.tags().map(|it| (*it, key.clone())));
         let containers = shipment.containers.iter().filter(|_| *is_serious);
@@ -188,23 +188,26 @@ impl FindingLinks {
     /// Whether a result's replaced findings are erased: an agreement shared at least one for
     /// alerts, but the node has none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
-        let is_unread = |it: &Revised| it.earlier.iter().all(|it| !it.finding.is_read);
+        let is_unread = |it: &LinkedRevision| it.earlier.iter().all(|it| !it.finding.is_read);
         self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
     }
 
     /// Returns the partners' results that changed after the sequence number `number`, each with its
     /// current finding, if any.
-    pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
+    pub fn after(
+        &self,
+        number: u64,
+    ) -> impl Iterator<Item = (u64, &FindingKey, Option<&LinkedFinding>)> {
         self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
     }
 
     /// Returns the member's recent serious findings that await a decision on withholding, the
     /// newest first. Such a finding names a partner's operator as exporter or importer, the
     /// operator is still eligible, and the member has made no decision about it since the finding.
-    pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<Named>)> {
+    pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<NamedAuthorization>)> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
-        let is_open = |named: &Named, finding: &Finding| {
+        let is_open = |named: &NamedAuthorization, finding: &Finding| {
             let last = view.removals.withholdings().deciding(&named.operator, view.party, view.now);
             let found =
                 Vec::from_iter(view.register.authorization(&named.member, &named.number, view.now));
@@ -215,7 +218,7 @@ impl FindingLinks {
         };
         let recent = self.own.iter().rev().take_while(|it| it.0 >= from_ms);
         let open = recent.filter_map(|(_, key)| {
-            let Linked { finding, named, .. } = &self.all[key];
+            let LinkedFinding { finding, named, .. } = &self.all[key];
             let named = Vec::from_iter(named.iter().filter(|it| is_open(it, finding)).cloned());
             (!named.is_empty()).then(|| (finding.clone(), named))
         });
@@ -224,15 +227,16 @@ impl FindingLinks {
 
     /// Returns the recent serious findings whose exporter or importer has one of the tags.
     pub fn of_firm(&self, tags: &BTreeSet<Hash>, now_ms: u64) -> Vec<&Arc<Finding>> {
-        let keys = tags.iter().flat_map(|it| under(&self.by_firm, it));
-        let keys: BTreeSet<_> = keys.filter(|it| self.all[*it].accuses(tags)).collect();
+        let keys = tags.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
+        let keys: BTreeSet<_> = keys.filter(|it| self.all[*it].implicates(tags)).collect();
         self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
     /// Adds to `firm` the identifiers under which findings name it. Findings may be the only source
     /// of an unpublished identifier.
     pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
-        let names = |it: &&Linked| it.named.iter().any(|it| firm.tags.contains(&it.operator));
+        let names =
+            |it: &&LinkedFinding| it.named.iter().any(|it| firm.tags.contains(&it.operator));
         let operators =
             self.all.values().filter(names).flat_map(|it| &it.finding.shipment.operators);
         let own = operators.filter(|it| firm.has(it.1, &it.2, checker.tag));
@@ -257,8 +261,8 @@ impl FindingLinks {
         checker: &Checker<'_>,
         party: &str,
         now: AsOf,
-    ) -> Vec<Matching> {
-        let mut found = BTreeMap::<&FindingKey, Matching>::new();
+    ) -> Vec<FindingMatch> {
+        let mut found = BTreeMap::<&FindingKey, FindingMatch>::new();
         let traders = declared.operators.iter().filter_map(|(role, scheme, identifier)| {
             let role = TRADERS.into_iter().find(|it| it == role)?;
             Some((
@@ -268,11 +272,11 @@ impl FindingLinks {
         });
         let from_ms = now.effective_ms.saturating_sub(CONTAINER_WINDOW_MS);
         let containers = declared.containers.iter();
-        let containers =
-            containers.map(|it| ("container", self.since(under(&self.by_container, it), from_ms)));
+        let containers = containers
+            .map(|it| ("container", self.since(indexed_keys(&self.by_container, it), from_ms)));
         for (part, findings) in traders.chain(containers) {
             for finding in findings {
-                let new = || Matching { finding: finding.clone(), matched: BTreeSet::new() };
+                let new = || FindingMatch { finding: finding.clone(), matched: BTreeSet::new() };
                 let matched = &mut found.entry(&finding.key).or_insert_with(new).matched;
                 let has_goods = !finding.shipment.subheadings.is_disjoint(&declared.subheadings);
                 matched.extend([part].into_iter().chain(has_goods.then_some("subheading")));
@@ -287,7 +291,7 @@ impl FindingLinks {
 }
 
 /// Returns the keys of the findings that `index` lists for `value`.
-pub(super) fn under<'a, T: Ord + Clone>(
+pub(super) fn indexed_keys<'a, T: Ord + Clone>(
     index: &'a BTreeSet<(T, FindingKey)>,
     value: &T,
 ) -> impl Iterator<Item = &'a FindingKey> + use<'a, T> {
@@ -296,18 +300,20 @@ pub(super) fn under<'a, T: Ord + Clone>(
     index.range(first..).take_while(move |it| it.0 == value).map(|it| &it.1)
 }
 
-fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> Linked {
+fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> LinkedFinding {
     let mut named = BTreeSet::new();
     let mut firms = Vec::new();
     for (role, scheme, identifier) in &finding.shipment.operators {
         let tags = checker.firm(*scheme, identifier, party).tags;
-        named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(|it| Named {
-            member: it.member.clone(),
-            number: it.number.clone(),
-            operator: it.operator,
-            role: role.clone(),
+        named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(|it| {
+            NamedAuthorization {
+                member: it.member.clone(),
+                number: it.number.clone(),
+                operator: it.operator,
+                role: role.clone(),
+            }
         }));
         firms.push(Vec::from_iter(tags));
     }
-    Linked { finding: finding.clone(), named, firms }
+    LinkedFinding { finding: finding.clone(), named, firms }
 }

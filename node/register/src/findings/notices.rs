@@ -18,7 +18,8 @@ use precinto_protocol::{
 };
 
 use super::{
-    ANNOUNCED_MS, Finding, FindingKey, FindingLinks, Linked, Named, Revision, links::under,
+    ANNOUNCED_MS, Finding, FindingKey, FindingLinks, LinkedFinding, NamedAuthorization, Revision,
+    links::indexed_keys,
 };
 use crate::{View, register::Entry};
 
@@ -32,7 +33,7 @@ pub struct Audience {
     /// The results that the account has dismissed, each with the [`Notice::stamp`] that it saw.
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
-    pub told: BTreeSet<FindingKey>,
+    pub notified: BTreeSet<FindingKey>,
     /// The member's measures. They are loaded from the register on first use, because few notices
     /// need them.
     pub measures: OnceLock<Vec<Measure>>,
@@ -98,7 +99,7 @@ impl Concern {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
     /// The authorization and the holder's role.
-    pub named: Named,
+    pub named: NamedAuthorization,
     /// Whether only replaced findings name the holder.
     pub is_former: bool,
     /// The time at which the member recorded a suspension, revocation or annulment, if it followed
@@ -108,8 +109,8 @@ pub struct Holder {
     pub withheld_ms: Option<u64>,
 }
 
-impl From<Named> for Holder {
-    fn from(named: Named) -> Holder {
+impl From<NamedAuthorization> for Holder {
+    fn from(named: NamedAuthorization) -> Holder {
         Holder { named, is_former: false, suspended_ms: None, withheld_ms: None }
     }
 }
@@ -132,10 +133,10 @@ pub struct Notice<'a> {
     /// The newest version. It has only the public facts unless `standing` is present.
     pub newest: &'a Arc<Finding>,
     /// The finding of the newest version, if the member may use it.
-    pub standing: Option<&'a Linked>,
+    pub standing: Option<&'a LinkedFinding>,
     /// The findings that were replaced since the account last dismissed the result, the oldest
     /// first.
-    pub earlier: &'a [Linked],
+    pub earlier: &'a [LinkedFinding],
     /// The revision, if there is one.
     pub revision: Option<&'a Revision>,
 }
@@ -154,7 +155,8 @@ impl Notice<'_> {
 
     /// Returns the kind of change that the notice reports.
     pub fn change(&self) -> ResultChange {
-        let is_gone = |firm: &Vec<Hash>, now: &Linked| !now.tags().any(|it| firm.contains(it));
+        let is_gone =
+            |firm: &Vec<Hash>, now: &LinkedFinding| !now.tags().any(|it| firm.contains(it));
         let mut firms = self.earlier.iter().flat_map(|it| &it.firms);
         if self.earlier.is_empty() {
             ResultChange::New
@@ -187,13 +189,13 @@ impl Notice<'_> {
         revision.map_or(&[], |it| audience.measures_since(it.first_ms, view))
     }
 
-    fn findings(&self) -> impl Iterator<Item = &Linked> {
+    fn findings(&self) -> impl Iterator<Item = &LinkedFinding> {
         self.standing.into_iter().chain(self.earlier)
     }
 
     /// Returns the authorizations that the result names or named, each once for each role.
     pub fn holders(&self, view: &View<'_>) -> Vec<Holder> {
-        let is_among = |it: &Named, all: &[Linked]| {
+        let is_among = |it: &NamedAuthorization, all: &[LinkedFinding]| {
             all.iter().flat_map(|of| &of.named).any(|other| other.operator == it.operator)
         };
         let now = self.standing.map_or(&[][..], std::slice::from_ref);
@@ -201,7 +203,7 @@ impl Notice<'_> {
         let all = now.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
         let knows_firms = self.standing.is_some()
             || matches!(self.change(), ResultChange::Cleared | ResultChange::Withdrawn);
-        let holder = |named: &Named| {
+        let holder = |named: &NamedAuthorization| {
             let since_ms =
                 self.revision.filter(|_| is_among(named, self.earlier)).map(|it| it.first_ms);
             let is_later = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
@@ -234,7 +236,7 @@ impl Notice<'_> {
                         .any(|it| it.member == view.party)
             }
             Concern::Watched => self.findings().any(|it| it.names_any(&audience.watched)),
-            Concern::Answer => self.findings().any(|it| it.answers(view.party)),
+            Concern::Answer => self.findings().any(|it| it.was_prompted_by(view.party)),
             Concern::Measure => {
                 !self.earlier.is_empty() && self.holders(view).iter().any(has_measure)
             }
@@ -246,7 +248,7 @@ impl Notice<'_> {
 impl View<'_> {
     /// Whether the member issued the authorization, and it has not ended. An issuer does not
     /// monitor former holders.
-    pub fn monitors(&self, named: &Named) -> bool {
+    pub fn monitors(&self, named: &NamedAuthorization) -> bool {
         let is_open =
             |it| matches!(it, Standing::Valid | Standing::Suspended | Standing::NotYetValid);
         let found = || self.register.authorization(&named.member, &named.number, self.now);
@@ -295,7 +297,7 @@ impl FindingLinks {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
         let general = self.general.range(first..).map(|it| &it.1);
-        let watched = audience.watched.iter().flat_map(|it| under(&self.by_firm, it));
+        let watched = audience.watched.iter().flat_map(|it| indexed_keys(&self.by_firm, it));
         let watched =
             watched.filter(|it| it.0 != view.party && !self.all[*it].is_general(view.party));
         let unrevised =
@@ -331,8 +333,8 @@ impl FindingLinks {
             let first = audience.measures_since(it.first_ms, view).first();
             first.is_some_and(|it| Some(it.recorded_ms) <= last_ms)
         };
-        let is_told = dismissed.is_some()
-            || audience.told.contains(key)
+        let was_notified = dismissed.is_some()
+            || audience.notified.contains(key)
             || (self.is_erased(key) && revision.is_some_and(may_have_measure));
         let earlier = revised.map_or(&[][..], |it| {
             let known =
@@ -340,13 +342,13 @@ impl FindingLinks {
             &it.earlier[known..]
         });
         // A version that the member never could read was announced to nobody.
-        let is_known = is_told || earlier.iter().any(|it| it.finding.is_read);
+        let is_known = was_notified || earlier.iter().any(|it| it.finding.is_read);
         let earlier = if is_known { earlier } else { &[] };
         let notice = Notice { newest, standing, earlier, revision };
         let is_open = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
             && dismissed < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
         let is_announced = || {
-            (is_told && !earlier.is_empty())
+            (was_notified && !earlier.is_empty())
                 || notice.findings().any(|it| it.finding.is_serious)
                 || notice.concerns(view, audience).any(|it| it != Concern::Route)
         };

@@ -31,7 +31,7 @@ pub struct Mention {
 /// The tags of the requested firms, and of other firms with the same name.
 #[derive(Clone)]
 struct Firms {
-    meant: Firm,
+    requested: Firm,
     namesakes: Firm,
     tag: Tagger,
 }
@@ -78,18 +78,18 @@ impl Mention {
             all.tags.extend(firms.iter().flat_map(|it| &it.tags));
             all
         };
-        self.firms = Some(Firms { meant: joined(firms), namesakes: joined(namesakes), tag });
+        self.firms = Some(Firms { requested: joined(firms), namesakes: joined(namesakes), tag });
         self
     }
 
     /// Whether the text at a pointer is an identifier of one of the firms.
     fn is_of_firm(&self, document: &Value, pointer: &str, text: &str) -> bool {
         let check = || {
-            let Firms { meant, tag, .. } =
-                self.firms.as_ref().filter(|it| !it.meant.tags.is_empty())?;
+            let Firms { requested, tag, .. } =
+                self.firms.as_ref().filter(|it| !it.requested.tags.is_empty())?;
             let scheme = &document.pointer(pointer.strip_suffix("/value")?)?["scheme"];
             let scheme: Scheme = scheme.as_str()?.parse().ok()?;
-            Some(meant.has(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
+            Some(requested.has(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
         };
         check() == Some(true)
     }
@@ -188,17 +188,17 @@ fn has_identifier(text: &str, identifier: &str) -> bool {
     joined.match_indices(identifier).any(|(at, it)| is_break(at) && is_break(at + it.len()))
 }
 
-fn each_text(value: &Value, pointer: &mut String, see: &mut impl FnMut(&str, &str)) {
+fn each_text(value: &Value, pointer: &mut String, visit: &mut impl FnMut(&str, &str)) {
     let mut enter = |name: &str, value: &Value| {
         let length = pointer.len();
         pointer.extend(["/", name]);
-        each_text(value, pointer, see);
+        each_text(value, pointer, visit);
         pointer.truncate(length);
     };
     match value {
         Value::Object(fields) => fields.iter().for_each(|(name, it)| enter(name, it)),
         Value::Array(all) => all.iter().enumerate().for_each(|(at, it)| enter(&at.to_string(), it)),
-        Value::String(text) => see(pointer, text),
+        Value::String(text) => visit(pointer, text),
         _ => {}
     }
 }

@@ -29,15 +29,15 @@ use self::{
 };
 
 /// Limit on counting a word's index entries when looking for the rarest word of a query.
-const SAMPLE: usize = 2_000;
+const MAX_COUNTED_ENTRIES: usize = 2_000;
 
 /// Maximum number of candidate names for one word of a query. A word that occurs in more names is
 /// too common to be useful.
-const MAX_SHARING: usize = 200;
+const MAX_CANDIDATES: usize = 200;
 
 /// Length, in bytes, of the prefix of a query's first word that is also looked up. It finds names
 /// that differ later in that word.
-const STEM: usize = 4;
+const STEM_BYTES: usize = 4;
 
 /// The name and identifiers in an `aeo` record.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -113,11 +113,11 @@ impl Name {
     }
 
     /// Returns the eight-byte prefix at each position in the name where a query word may start.
-    fn heads(&self) -> impl Iterator<Item = u64> {
+    fn word_prefixes(&self) -> impl Iterator<Item = u64> {
         let words = self.spelling.folded.split(' ').chain(self.spelling.core.split(' '));
         words.flat_map(|word| {
             let starts = word.char_indices().filter(|it| it.0 == 0 || is_searched_within(it.1));
-            starts.map(|(at, _)| head(&word[at..], 0))
+            starts.map(|(at, _)| word_prefix(&word[at..], 0))
         })
     }
 }
@@ -133,7 +133,7 @@ pub struct NameIndex {
     /// removed if it collides with another.
     prefixes: HashMap<u64, u128>,
     free: Vec<u32>,
-    /// See [`Name::heads`].
+    /// See [`Name::word_prefixes`].
     words: BTreeSet<(u64, u32)>,
     /// See [`Name::keys`].
     keys: HashMap<u64, Vec<u32>>,
@@ -169,7 +169,7 @@ impl NameIndex {
                 self.sketches.push(Sketch::default());
                 self.names.len() as u32 - 1
             });
-            self.words.extend(name.heads().map(|it| (it, slot)));
+            self.words.extend(name.word_prefixes().map(|it| (it, slot)));
             if name.is_first {
                 let key = authorization_key(member, number);
                 match self.keys.contains_key(&key) {
@@ -190,8 +190,8 @@ impl NameIndex {
         self.revision += 1;
         for &slot in slots {
             let Some(name) = self.names[slot as usize].take() else { continue };
-            for head in name.heads() {
-                self.words.remove(&(head, slot));
+            for word_prefix in name.word_prefixes() {
+                self.words.remove(&(word_prefix, slot));
             }
             for key in name.keys() {
                 let slots = self.keys.entry(key).or_default();
@@ -223,7 +223,7 @@ impl NameIndex {
     }
 
     fn first_name(&self, member: &str, number: &str) -> Option<&Name> {
-        self.under((member, number))
+        self.lookup((member, number))
             .find(|it| it.record.member == member && it.record.number == number)
     }
 
@@ -231,14 +231,14 @@ impl NameIndex {
     pub(crate) fn confirms(&self, query: &NameQuery, record: &OperatorDetails) -> bool {
         let member = &record.member;
         let number = &record.number;
-        let mut names = self.under((member, number)).chain(self.under((member, number, true)));
+        let mut names = self.lookup((member, number)).chain(self.lookup((member, number, true)));
         names.any(|it| *it.record == *record && query.confirms(&it.spelling))
     }
 
     /// Returns the records that list an identifier.
     pub(crate) fn with_identifier(&self, scheme: Scheme, value: &str) -> Vec<&OperatorDetails> {
         let has = |it: &PublicIdentifier| it.scheme == scheme.name() && it.value == value;
-        let records = self.under((scheme.name(), value)).map(|it| &*it.record);
+        let records = self.lookup((scheme.name(), value)).map(|it| &*it.record);
         records.filter(|it| it.identifiers.iter().any(has)).collect()
     }
 
@@ -247,7 +247,7 @@ impl NameIndex {
         &self,
         query: &NameQuery,
     ) -> impl Iterator<Item = (&OperatorDetails, Grade)> {
-        let names = self.under(&*query.spelling.core);
+        let names = self.lookup(&*query.spelling.core);
         names.filter_map(|it| Some((&*it.record, query.grade_words(&it.spelling, it.is_legal)?)))
     }
 
@@ -258,9 +258,9 @@ impl NameIndex {
         &'a self,
         query: &'a NameQuery,
     ) -> impl Iterator<Item = (&'a OperatorDetails, Grade)> {
-        let mut whole: Vec<_> = self.with_core(query).collect();
-        whole.sort_by_key(|it| it.1);
-        let entries = |word: &str| self.beginning(word);
+        let mut full_matches: Vec<_> = self.with_core(query).collect();
+        full_matches.sort_by_key(|it| it.1);
+        let entries = |word: &str| self.with_prefix(word);
         // `core` joins initials and `folded` does not, so each spelling has its own rarest word.
         let Spelling { folded, core, .. } = &query.spelling;
         let spellings =
@@ -268,7 +268,7 @@ impl NameIndex {
         let rarest = spellings.filter_map(move |it| {
             it.split_whitespace()
                 .take(MAX_WORDS)
-                .min_by_key(|word| entries(word).take(SAMPLE).count())
+                .min_by_key(|word| entries(word).take(MAX_COUNTED_ENTRIES).count())
         });
         let by_words = rarest.flat_map(entries).filter_map(move |(_, slot)| {
             let name = self.names[*slot as usize].as_ref()?;
@@ -287,7 +287,7 @@ impl NameIndex {
                 ))
             });
         let mut seen = BTreeSet::new();
-        whole
+        full_matches
             .into_iter()
             .chain(by_words)
             .chain(misspelt)
@@ -296,8 +296,8 @@ impl NameIndex {
     }
 
     /// Returns the entries of the words that begin like `word`.
-    fn beginning(&self, word: &str) -> impl Iterator<Item = &(u64, u32)> + use<'_> {
-        self.words.range((head(word, 0), 0)..=(head(word, u8::MAX), u32::MAX))
+    fn with_prefix(&self, word: &str) -> impl Iterator<Item = &(u64, u32)> + use<'_> {
+        self.words.range((word_prefix(word, 0), 0)..=(word_prefix(word, u8::MAX), u32::MAX))
     }
 
     /// Returns the names that share their leading words with a text, the best first.
@@ -307,10 +307,10 @@ impl NameIndex {
         let joined = words[..words.len().min(2)].concat();
         let mut slots = BTreeSet::new();
         for word in
-            words.iter().copied().chain([&*joined, &first[..first.floor_char_boundary(STEM)]])
+            words.iter().copied().chain([&*joined, &first[..first.floor_char_boundary(STEM_BYTES)]])
         {
-            if self.beginning(word).nth(MAX_SHARING).is_none() {
-                slots.extend(self.beginning(word).map(|it| it.1));
+            if self.with_prefix(word).nth(MAX_CANDIDATES).is_none() {
+                slots.extend(self.with_prefix(word).map(|it| it.1));
             }
         }
         // A name that has only frequent words is found only if the query begins with the whole
@@ -321,7 +321,7 @@ impl NameIndex {
                     .get(&digest(&*words[..count].join(" ")))
                     .into_iter()
                     .flatten()
-                    .take(MAX_SHARING),
+                    .take(MAX_CANDIDATES),
             );
         }
         let names = slots.into_iter().filter_map(|slot| self.names[slot as usize].as_ref());
@@ -331,7 +331,7 @@ impl NameIndex {
         found.into_iter().map(|it| (&*it.1.record, Grade::Similar)).collect()
     }
 
-    fn under<K: Hash>(&self, key: K) -> impl Iterator<Item = &Name> + use<'_, K> {
+    fn lookup<K: Hash>(&self, key: K) -> impl Iterator<Item = &Name> + use<'_, K> {
         let slots = self.keys.get(&digest(key)).into_iter().flatten();
         slots.filter_map(|slot| self.names[*slot as usize].as_ref())
     }
@@ -342,7 +342,7 @@ fn digest(value: impl Hash) -> u64 {
 }
 
 /// Returns the first eight bytes of a word as a number that sorts like the word.
-fn head(word: &str, padding: u8) -> u64 {
+fn word_prefix(word: &str, padding: u8) -> u64 {
     let mut bytes = [padding; 8];
     let length = word.len().min(8);
     bytes[..length].copy_from_slice(&word.as_bytes()[..length]);

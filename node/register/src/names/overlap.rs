@@ -7,10 +7,10 @@ use super::spelling::{Spelling, written_out};
 pub(super) const MAX_WORDS: usize = 16;
 
 /// Minimum length of a word in which a typing error is tolerated.
-const MIN_MISSPELT: usize = 5;
+const MIN_TYPO_LENGTH: usize = 5;
 
 /// Minimum length of a word that may be an abbreviation of another.
-const MIN_ABBREVIATED: usize = 3;
+const MIN_ABBREVIATION_LENGTH: usize = 3;
 
 /// Connecting words, which a text may omit.
 const CONNECTORS: [&str; 13] =
@@ -18,7 +18,7 @@ const CONNECTORS: [&str; 13] =
 
 fn is_misspelt(typed: &str, word: &str) -> bool {
     typed == word
-        || (typed.len().min(word.len()) >= MIN_MISSPELT
+        || (typed.len().min(word.len()) >= MIN_TYPO_LENGTH
             && typed.len().abs_diff(word.len()) <= 1
             && strsim::osa_distance(typed, word) <= 1)
 }
@@ -53,8 +53,9 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
         let (used, matched) = first_word(&typed[start..], &name)?;
         let rest = &typed[start + used..];
         let words = &name[matched..];
-        let is_cut =
-            |short: &str, long: &str| short.len() >= MIN_ABBREVIATED && long.starts_with(short);
+        let is_cut = |short: &str, long: &str| {
+            short.len() >= MIN_ABBREVIATION_LENGTH && long.starts_with(short)
+        };
         let is_typed = |at: usize| {
             (0..rest.len()).any(|from| first_word(&rest[from..], &words[at..]).is_some())
                 || rest.iter().any(|it| {

@@ -120,7 +120,10 @@ fn scheduled_suspensions_and_expiries_come_without_a_transaction() {
     world.grant_for(UY, "3", tag(Duns, "150000013"), (10, Some(20)));
     world.set(UY, "1", Suspended, Some(day(110)));
     world.pass_to(day(110) - 1);
-    assert_eq!((changes(&world, 0), world.register.next_turn_ms()), (vec![], Some(day(110))));
+    assert_eq!(
+        (changes(&world, 0), world.register.next_status_change_ms()),
+        (vec![], Some(day(110)))
+    );
     world.pass_to(day(130));
     assert_eq!(changes(&world, day(105)), [("1", true, day(110)), ("2", true, day(120))]);
 }

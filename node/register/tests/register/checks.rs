@@ -7,7 +7,7 @@ use precinto_protocol::aeo::{
     verdict::Inquiry,
 };
 use precinto_protocol::records::RecordId;
-use precinto_register::Checked;
+use precinto_register::CheckedEntry;
 use serde_json::json;
 
 use crate::world::*;
@@ -15,7 +15,7 @@ use crate::world::*;
 const RUT: &str = "217770250014";
 
 /// Returns the match, the reason, the deciding number and the other numbers.
-pub(crate) fn brief(checked: &Checked) -> String {
+pub(crate) fn brief(checked: &CheckedEntry) -> String {
     let deciding =
         checked.verdict.as_ref().map_or("-", |it| &it.authorization.authorization.number);
     let others: Vec<_> = checked.others.iter().map(|it| &*it.authorization.number).collect();

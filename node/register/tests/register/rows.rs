@@ -5,7 +5,7 @@ use precinto_protocol::aeo::{
     Scheme::{BrCnpj, ClRut, CoNit, Duns, UyRut},
     verdict::Inquiry,
 };
-use precinto_register::{Checked, Entry, Part};
+use precinto_register::{CheckedEntry, Entry, Part};
 
 use crate::{
     checks::{brief, expect},
@@ -24,7 +24,7 @@ fn world() -> World {
 }
 
 /// Checks a row whose identifier, number, name and country are separated by `|`.
-pub(crate) fn check_cells(world: &World, cells: &str) -> Checked {
+pub(crate) fn check_cells(world: &World, cells: &str) -> CheckedEntry {
     let [identifier, number, name, country] = cells.split('|').collect::<Vec<_>>()[..] else {
         unreachable!()
     };

@@ -8,7 +8,7 @@ use precinto_protocol::{
     proof::Removals,
     records::RecordId,
 };
-use precinto_register::{Checked, Checker, Entry, NameIndex, Register};
+use precinto_register::{CheckedEntry, Checker, Entry, NameIndex, Register};
 use serde_json::json;
 
 pub(crate) const BR: &str = "br-rfb";
@@ -188,7 +188,7 @@ impl World {
         AsOf { effective_ms: self.now_ms, recorded_ms: self.now_ms }
     }
 
-    pub(crate) fn check(&self, entry: &str) -> Checked {
+    pub(crate) fn check(&self, entry: &str) -> CheckedEntry {
         self.check_as(entry, None, &Inquiry::new(BR.into(), self.now()))
     }
 
@@ -197,7 +197,7 @@ impl World {
         entry: &str,
         scheme: Option<Scheme>,
         inquiry: &Inquiry,
-    ) -> Checked {
+    ) -> CheckedEntry {
         self.check_row(entry.into(), scheme, inquiry)
     }
 
@@ -206,7 +206,7 @@ impl World {
         entry: Entry<'_>,
         scheme: Option<Scheme>,
         inquiry: &Inquiry,
-    ) -> Checked {
+    ) -> CheckedEntry {
         self.with_checker(|it| it.check(entry, scheme, inquiry))
     }
 
