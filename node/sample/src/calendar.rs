@@ -2,7 +2,7 @@
 
 use precinto_protocol::aeo::Date;
 
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
@@ -15,45 +15,45 @@ pub(crate) struct Calendar {
     pub(crate) from: Date,
     pub(crate) until: Date,
     /// Hours that the administration's clocks are ahead of UTC.
-    pub(crate) hours: i64,
+    pub(crate) utc_offset_hours: i64,
 }
 
 impl Calendar {
     /// Returns the time of event `number` out of `count`. The events are spread evenly over the
     /// days in the order of their numbers, each at a random time during local working hours.
-    pub(crate) fn event(&self, number: u64, count: u64, dice: &mut Dice) -> u64 {
+    pub(crate) fn event(&self, number: u64, count: u64, rng: &mut Rng) -> u64 {
         let days = u128::from(self.until.0 - self.from.0);
         let passed = (days * u128::from(number) / u128::from(count)) as u32;
         let local = Date(self.from.0 + passed).start_ms() / 1_000;
-        let worked = local + dice.between(7 * HOUR, 18 * HOUR - 1);
-        worked.saturating_add_signed(-self.hours * HOUR as i64)
+        let worked = local + rng.between(7 * HOUR, 18 * HOUR - 1);
+        worked.saturating_add_signed(-self.utc_offset_hours * HOUR as i64)
     }
 
     /// Returns the time of the control of goods declared at `declared`: within hours, or some days
     /// later.
-    pub(crate) fn controlled(&self, declared: u64, dice: &mut Dice) -> u64 {
-        let waited = if dice.chance(700) {
-            dice.between(20 * MINUTE, 5 * HOUR)
+    pub(crate) fn controlled(&self, declared: u64, rng: &mut Rng) -> u64 {
+        let waited = if rng.chance(700) {
+            rng.between(20 * MINUTE, 5 * HOUR)
         } else {
-            DAY * dice.between(1, 4) + dice.below(3 * HOUR)
+            DAY * rng.between(1, 4) + rng.below(3 * HOUR)
         };
         self.until_end(declared + waited)
     }
 
     /// Returns the time at which an event is entered: mostly within an hour, sometimes within 10
     /// hours, and rarely after up to 30 days.
-    pub(crate) fn entered(&self, moment: u64, dice: &mut Dice) -> u64 {
-        let delay = match dice.below(100) {
-            0..75 => dice.between(2 * MINUTE, HOUR),
-            75..95 => dice.between(HOUR, 10 * HOUR),
-            _ => dice.between(DAY, 30 * DAY),
+    pub(crate) fn entered(&self, moment: u64, rng: &mut Rng) -> u64 {
+        let delay = match rng.below(100) {
+            0..75 => rng.between(2 * MINUTE, HOUR),
+            75..95 => rng.between(HOUR, 10 * HOUR),
+            _ => rng.between(DAY, 30 * DAY),
         };
         self.until_end(moment + delay)
     }
 
     /// Returns a time 3 to 60 days after `moment`, but within the period.
-    pub(crate) fn weeks_after(&self, moment: u64, dice: &mut Dice) -> u64 {
-        self.until_end(moment + dice.between(3 * DAY, 60 * DAY))
+    pub(crate) fn weeks_after(&self, moment: u64, rng: &mut Rng) -> u64 {
+        self.until_end(moment + rng.between(3 * DAY, 60 * DAY))
     }
 
     /// Returns the first day of the second half of the period.
@@ -68,12 +68,12 @@ impl Calendar {
 
     /// Formats a moment as RFC 3339, in the administration's time zone.
     pub(crate) fn text(&self, moment: u64) -> String {
-        let local = moment.saturating_add_signed(self.hours * HOUR as i64);
+        let local = moment.saturating_add_signed(self.utc_offset_hours * HOUR as i64);
         let date = Date::of_ms(local * 1_000);
         let hour = local / HOUR % 24;
         let minute = local / MINUTE % 60;
         let second = local % MINUTE;
-        format!("{date}T{hour:02}:{minute:02}:{second:02}{:+03}:00", self.hours)
+        format!("{date}T{hour:02}:{minute:02}:{second:02}{:+03}:00", self.utc_offset_hours)
     }
 
     /// Limits a moment to the last second of the period, so that nothing is entered later.

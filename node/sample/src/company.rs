@@ -3,7 +3,7 @@
 use precinto_protocol::aeo::Scheme;
 use serde_json::json;
 
-use crate::{sample::Sample, world::identifier::invent};
+use crate::{sample::Sample, world::identifier::generate};
 
 /// A synthetic company that holds an authorization.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,22 +101,23 @@ const BENEFITS: [&str; 4] =
 
 /// See [`Sample::companies`].
 pub(crate) fn companies(sample: &Sample, additional: usize) -> Vec<Company> {
-    let (scheme, form) = sample.country.register;
+    let (scheme, template) = sample.country.register;
     let operators = sample.world.operators(sample.country);
     let listed = operators.iter().filter(|it| it.aeo.is_some()).enumerate();
     let mut all: Vec<Company> = listed
         .map(|(index, it)| company(sample, index, it.identifier.clone(), None, it.is_broker))
         .collect();
     for index in all.len()..all.len() + additional {
-        let mut dice = sample.dice("company-identifier", index as u64);
+        let mut rng = sample.rng("company-identifier", index as u64);
         let is_free = |it: &str| {
             let taken = operators.iter().map(|it| &it.identifier);
             !taken.chain(all.iter().map(|it| &it.identifier)).any(|taken| taken == it)
         };
-        let identifier = invent(&mut dice, form, |it| scheme.normalize(it).is_ok() && is_free(it));
+        let identifier =
+            generate(&mut rng, template, |it| scheme.normalize(it).is_ok() && is_free(it));
         // The prefix 98 avoids collisions with the shared operators, whose D-U-N-S numbers start
         // with 99.
-        let duns = invent(&mut dice, "98#######", |it| Scheme::Duns.normalize(it).is_ok());
+        let duns = generate(&mut rng, "98#######", |it| Scheme::Duns.normalize(it).is_ok());
         all.push(company(sample, index, identifier, Some(duns), false));
     }
     all
@@ -132,26 +133,26 @@ fn company(
     let country = sample.country.code;
     let scheme = sample.country.register.0.name();
     let (words, legal_forms, cities) = locale(country);
-    let mut dice = sample.dice("company", index as u64);
+    let mut rng = sample.rng("company", index as u64);
     // A repeated brand gets the next trade, so that names are unique.
     let round = index / words.brands.len();
     let position = index % words.brands.len();
-    let first_brand = sample.dice("first-brand", 0).below(words.brands.len() as u64) as usize;
+    let first_brand = sample.rng("first-brand", 0).below(words.brands.len() as u64) as usize;
     let brand = words.brands[(first_brand + position) % words.brands.len()];
-    let first_trade = sample.dice("trade", position as u64).below(words.trades.len() as u64);
+    let first_trade = sample.rng("trade", position as u64).below(words.trades.len() as u64);
     let trade = words.trades[(first_trade as usize + round) % words.trades.len()];
     let trade = if is_broker { words.broker } else { trade };
-    let name = format!("{trade} {brand} {}", dice.pick(&legal_forms));
+    let name = format!("{trade} {brand} {}", rng.pick(&legal_forms));
     let number = format!("{country}-OEA-{:04}", index + 1);
 
     let mut names = vec![json!({ "kind": "legal", "name": name })];
-    if dice.chance(300) {
+    if rng.chance(300) {
         names.push(json!({ "kind": "trading", "name": brand }));
     }
-    let kinds = &["registered", "site"][..dice.between(1, 2) as usize];
+    let kinds = &["registered", "site"][..rng.between(1, 2) as usize];
     let address = |kind| {
-        let street = format!("{} {}", dice.pick(&words.streets), dice.between(100, 4_999));
-        json!({ "kind": kind, "street": street, "city": dice.pick(cities), "country": country })
+        let street = format!("{} {}", rng.pick(&words.streets), rng.between(100, 4_999));
+        json!({ "kind": kind, "street": street, "city": rng.pick(cities), "country": country })
     };
     let addresses: Vec<_> = kinds.iter().map(address).collect();
     let mut identifiers = vec![json!({ "scheme": scheme, "value": identifier })];
@@ -163,7 +164,7 @@ fn company(
         "addresses": addresses,
         "contacts": [{ "name": words.office, "email": email }],
         "identifiers": identifiers,
-        "benefits": BENEFITS[..dice.between(2, 4) as usize],
+        "benefits": BENEFITS[..rng.between(2, 4) as usize],
     });
     Company { scheme, identifier, duns, number, name, record: record.to_string() }
 }

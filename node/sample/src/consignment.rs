@@ -1,10 +1,10 @@
 //! Generates regular and irregular consignments.
 
 use crate::{
-    dice::Dice,
     irregularity::{Field, Irregularity},
     offender,
     pattern::{self, ORDINARY_RATE},
+    rng::Rng,
     world::{
         Operator, World,
         countries::{AIR, COUNTRIES, Country, Office},
@@ -44,28 +44,28 @@ impl<'w> Consignment<'w> {
         world: &'w World,
         member: &'static Country,
         late: bool,
-        dice: &mut Dice,
+        rng: &mut Rng,
     ) -> Consignment<'w> {
-        let pattern = pattern::drawn(dice.below(1_000), member, late);
+        let pattern = pattern::drawn(rng.below(1_000), member, late);
         let from = pattern.and_then(|it| Country::of(it.from)).unwrap_or_else(|| {
-            let exported = dice.chance(300);
-            if exported { member } else { another(&[member], dice) }
+            let exported = rng.chance(300);
+            if exported { member } else { another(&[member], rng) }
         });
-        let passes = from.code == member.code || pattern.is_none() && dice.chance(70);
-        let to = if passes { another(&[member, from], dice) } else { member };
-        let goods = Goods::of(pattern.map_or_else(|| *dice.pick(from.exports), |it| it.hs));
+        let passes = from.code == member.code || pattern.is_none() && rng.chance(70);
+        let to = if passes { another(&[member, from], rng) } else { member };
+        let goods = Goods::of(pattern.map_or_else(|| *rng.pick(from.exports), |it| it.hs));
         let exporter = match pattern.and_then(|it| it.exporter) {
             Some(number) => world.operator(from, number),
-            None => world.any_operator(from, dice),
+            None => world.any_operator(from, rng),
         };
-        let importer = world.any_operator(to, dice);
-        let declarant = world.any_broker(member, dice);
+        let importer = world.any_operator(to, rng);
+        let declarant = world.any_broker(member, rng);
         let trusted = exporter.aeo.is_some() || importer.aeo.is_some();
         let ordinary = if trusted { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
         let rate = offender::rate(world, member, importer, declarant).unwrap_or(ordinary);
-        let irregular = dice.chance(pattern.map_or(rate, |it| it.rate));
+        let irregular = rng.chance(pattern.map_or(rate, |it| it.rate));
         let usual = pattern.map(|it| it.irregularity);
-        let mut any = || usual.unwrap_or_else(|| Irregularity::any(goods.class, dice));
+        let mut any = || usual.unwrap_or_else(|| Irregularity::any(goods.class, rng));
         let possible = any();
         let other = any();
         let irregularity = irregular.then_some(possible);
@@ -74,33 +74,33 @@ impl<'w> Consignment<'w> {
             (None, _) => 100,
             (Some(pattern), _) => pattern.price,
         };
-        let kilograms = goods.kilograms * dice.between(40, 120) / 100;
+        let kilograms = goods.kilograms * rng.between(40, 120) / 100;
         // Officers notice some signs of an irregularity that no declared field shows.
         let seen = if irregular { 80 } else { 0 };
         Consignment {
             direction: direction(member, from, to),
             from,
-            via: pattern.and_then(|it| it.via).or_else(|| route(from, to, dice)),
+            via: pattern.and_then(|it| it.via).or_else(|| route(from, to, rng)),
             to,
-            office: office(member, goods, dice),
+            office: office(member, goods, rng),
             exporter,
             importer,
             declarant,
-            container: world.any_container(dice),
+            container: world.any_container(rng),
             goods,
             kilograms,
-            cents: kilograms * goods.cents * price * dice.between(70, 130) / 10_000,
+            cents: kilograms * goods.cents * price * rng.between(70, 130) / 10_000,
             irregularity,
-            suspected: if irregular && dice.chance(600) { possible } else { other },
-            suspicion: pattern.map_or(0, |it| it.suspicion) + seen + dice.below(250),
+            suspected: if irregular && rng.chance(600) { possible } else { other },
+            suspicion: pattern.map_or(0, |it| it.suspicion) + seen + rng.below(250),
         }
     }
 }
 
-/// Draws a country that is not in `than`, weighted by trade.
-fn another(than: &[&Country], dice: &mut Dice) -> &'static Country {
-    let other = |it: &Country| than.iter().all(|than| than.code != it.code);
-    dice.weigh(COUNTRIES, |it| if other(it) { it.weight } else { 0 })
+/// Draws a country that is not in `excluded`, weighted by trade.
+fn another(excluded: &[&Country], rng: &mut Rng) -> &'static Country {
+    let other = |it: &Country| excluded.iter().all(|country| country.code != it.code);
+    rng.pick_weighted(COUNTRIES, |it| if other(it) { it.weight } else { 0 })
 }
 
 fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
@@ -113,11 +113,13 @@ fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
 
 /// Draws the country of transit, if any. Some consignments are transshipped in Panama, more often
 /// if they cross an ocean.
-fn route(from: &Country, to: &Country, dice: &mut Dice) -> Option<&'static str> {
+fn route(from: &Country, to: &Country, rng: &mut Rng) -> Option<&'static str> {
     let far = from.offices.is_empty() != to.offices.is_empty();
-    dice.chance(if far { 300 } else { 60 }).then_some("PA")
+    rng.chance(if far { 300 } else { 60 }).then_some("PA")
 }
 
-fn office(member: &'static Country, goods: &Goods, dice: &mut Dice) -> &'static Office {
-    dice.weigh(member.offices, |Office(_, mode)| u64::from(*mode != AIR || goods.flies()))
+fn office(member: &'static Country, goods: &Goods, rng: &mut Rng) -> &'static Office {
+    rng.pick_weighted(member.offices, |Office(_, mode)| {
+        u64::from(*mode != AIR || goods.is_air_freight())
+    })
 }

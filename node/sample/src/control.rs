@@ -4,8 +4,8 @@
 use crate::{
     consignment::Consignment,
     declaration::Declaration,
-    dice::Dice,
     irregularity::{Field, Irregularity, Severity},
+    rng::Rng,
     sample::{Options, Sample},
     shape::Targeting,
 };
@@ -20,13 +20,13 @@ pub(crate) struct Control<'w> {
     pub(crate) entered: u64,
     pub(crate) declaration: Declaration<'w>,
     pub(crate) reason: Reason,
-    pub(crate) look: Look,
+    pub(crate) check: Check,
     /// The irregularity that the control detected, if any.
     pub(crate) found: Option<&'static Irregularity>,
     /// Whether the outcome is final: the laboratory, the prosecutor and the trader have responded.
     pub(crate) settled: bool,
     /// RNG for the remaining details, so that they are the same in all versions of the result.
-    pub(crate) details: Dice,
+    pub(crate) details: Rng,
 }
 
 /// The reason for selecting a declaration.
@@ -43,7 +43,7 @@ pub(crate) enum Reason {
 
 /// The kind of check that a control performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Look {
+pub(crate) enum Check {
     Goods,
     Images,
     Documents,
@@ -65,12 +65,12 @@ const REASONS: [(Reason, u64); 7] = [
 ];
 
 /// Kinds of check, each with its percentage of all controls.
-const LOOKS: [(Look, u64); 5] = [
-    (Look::Goods, 62),
-    (Look::Images, 12),
-    (Look::Documents, 20),
-    (Look::Audit, 3),
-    (Look::Nothing, 3),
+const CHECKS: [(Check, u64); 5] = [
+    (Check::Goods, 62),
+    (Check::Images, 12),
+    (Check::Documents, 20),
+    (Check::Audit, 3),
+    (Check::Nothing, 3),
 ];
 
 /// Number of candidate declarations from which a targeted control selects the most suspicious.
@@ -82,28 +82,28 @@ const TIPPED: usize = 10;
 impl<'w> Control<'w> {
     /// Generates the control with this number.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Control<'w> {
-        let mut dice = sample.dice("control", number);
-        let (reason, _) = *dice.weigh(&REASONS, |(_, weight)| *weight);
-        let declaration = select(sample, number, reason, &mut dice);
-        let look = match dice.weigh(&LOOKS, |(_, weight)| *weight).0 {
+        let mut rng = sample.rng("control", number);
+        let (reason, _) = *rng.pick_weighted(&REASONS, |(_, weight)| *weight);
+        let declaration = select(sample, number, reason, &mut rng);
+        let check = match rng.pick_weighted(&CHECKS, |(_, weight)| *weight).0 {
             // Without a suspicion, there is nothing to dismiss.
-            Look::Nothing if !reason.suspects() => Look::Documents,
-            look => sample.look(&declaration, look),
+            Check::Nothing if !reason.suspects() => Check::Documents,
+            check => sample.check(&declaration, check),
         };
-        let ended = match look {
-            Look::Audit => sample.calendar.weeks_after(declaration.accepted, &mut dice),
-            _ => sample.calendar.controlled(declaration.accepted, &mut dice),
+        let ended = match check {
+            Check::Audit => sample.calendar.weeks_after(declaration.accepted, &mut rng),
+            _ => sample.calendar.controlled(declaration.accepted, &mut rng),
         };
         Control {
             number,
             ended,
-            entered: sample.calendar.entered(ended, &mut dice),
-            found: declaration.consignment.irregularity.filter(|it| look.finds(it)),
+            entered: sample.calendar.entered(ended, &mut rng),
+            found: declaration.consignment.irregularity.filter(|it| check.finds(it)),
             declaration,
             reason,
-            look,
+            check,
             settled: false,
-            details: dice,
+            details: rng,
         }
     }
 
@@ -116,30 +116,30 @@ impl<'w> Control<'w> {
         consignment: Consignment<'w>,
     ) -> Control<'w> {
         let Options { declarations, control_results, .. } = sample.options;
-        let mut dice = sample.dice("confirmation", scan);
-        let ended = sample.calendar.controlled(captured, &mut dice);
+        let mut rng = sample.rng("confirmation", scan);
+        let ended = sample.calendar.controlled(captured, &mut rng);
         Control {
             number: control_results + scan,
             ended,
-            entered: sample.calendar.entered(ended, &mut dice),
+            entered: sample.calendar.entered(ended, &mut rng),
             found: consignment.irregularity,
             declaration: Declaration::of(sample, declarations + scan, captured, consignment),
             reason: Reason::Officer,
-            look: Look::Goods,
+            check: Check::Goods,
             settled: false,
-            details: dice,
+            details: rng,
         }
     }
 
     /// Returns a later correction, for 40 % of the findings that are not minor. A fifth of the
     /// corrections withdraw the finding, and the others confirm it.
     pub(crate) fn corrected(mut self, sample: &Sample) -> Option<Control<'w>> {
-        let mut dice = sample.dice("correction", self.number);
-        self.found.filter(|it| it.severity != Severity::Minor && dice.chance(400))?;
-        if dice.chance(200) {
+        let mut rng = sample.rng("correction", self.number);
+        self.found.filter(|it| it.severity != Severity::Minor && rng.chance(400))?;
+        if rng.chance(200) {
             self.found = None;
         }
-        self.entered = sample.calendar.weeks_after(self.entered, &mut dice);
+        self.entered = sample.calendar.weeks_after(self.entered, &mut rng);
         self.settled = true;
         Some(self)
     }
@@ -152,25 +152,25 @@ impl Reason {
     }
 }
 
-impl Look {
+impl Check {
     /// Returns whether this kind of check detects the irregularity.
     pub(crate) fn finds(self, irregularity: &Irregularity) -> bool {
         match self {
-            Look::Goods => true,
-            Look::Images => irregularity.hidden().is_some(),
-            Look::Documents | Look::Audit => irregularity.field().is_some(),
-            Look::Nothing => false,
+            Check::Goods => true,
+            Check::Images => irregularity.hidden().is_some(),
+            Check::Documents | Check::Audit => irregularity.field().is_some(),
+            Check::Nothing => false,
         }
     }
 
     /// Returns the declared fields that this kind of check verifies.
     pub(crate) fn fields(self) -> &'static [Field] {
         match self {
-            Look::Goods => &[Field::Description, Field::Hs, Field::NetMass],
-            Look::Images => &[Field::Description],
-            Look::Documents => &[Field::Documents, Field::Value],
-            Look::Audit => &[Field::Documents, Field::Origin, Field::Value],
-            Look::Nothing => &[],
+            Check::Goods => &[Field::Description, Field::Hs, Field::NetMass],
+            Check::Images => &[Field::Description],
+            Check::Documents => &[Field::Documents, Field::Value],
+            Check::Audit => &[Field::Documents, Field::Origin, Field::Value],
+            Check::Nothing => &[],
         }
     }
 }
@@ -178,13 +178,13 @@ impl Look {
 /// Selects the declaration for a control. The declarations are split evenly into one range per
 /// control, so no two controls select the same one. A random control takes any declaration in its
 /// range.
-fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, dice: &mut Dice) -> Declaration<'w> {
+fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, rng: &mut Rng) -> Declaration<'w> {
     let Options { declarations, control_results, .. } = sample.options;
     let first = |control: u64| {
         (u128::from(control) * u128::from(declarations) / u128::from(control_results)) as u64
     };
     let last = first(number + 1) - 1;
-    let mut draw = || Declaration::draw(sample, dice.between(first(number), last));
+    let mut draw = || Declaration::draw(sample, rng.between(first(number), last));
     let targeting = if reason.suspects() { sample.targeting(number) } else { Targeting::Blind };
     let candidates = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
     let worse = |worst: Declaration<'w>, next: Declaration<'w>| {

@@ -2,7 +2,7 @@
 
 use crate::{
     consignment::Consignment,
-    dice::Dice,
+    rng::Rng,
     sample::Sample,
     world::{countries::AIR, goods::Goods},
 };
@@ -37,10 +37,10 @@ impl<'w> Declaration<'w> {
     /// Generates the declaration with this number. It is the same whether or not a control selects
     /// it.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Declaration<'w> {
-        let mut dice = sample.dice("declaration", number);
-        let accepted = sample.calendar.event(number, sample.options.declarations, &mut dice);
+        let mut rng = sample.rng("declaration", number);
+        let accepted = sample.calendar.event(number, sample.options.declarations, &mut rng);
         let late = sample.calendar.is_late(accepted);
-        let consignment = Consignment::draw(&sample.world, sample.country, late, &mut dice);
+        let consignment = Consignment::draw(&sample.world, sample.country, late, &mut rng);
         Declaration::of(sample, number, accepted, consignment)
     }
 
@@ -51,7 +51,7 @@ impl<'w> Declaration<'w> {
         accepted: u64,
         consignment: Consignment<'w>,
     ) -> Declaration<'w> {
-        let (items, main_line) = items(&consignment, &mut sample.dice("lines", number));
+        let (items, main_line) = items(&consignment, &mut sample.rng("lines", number));
         Declaration { number, accepted, consignment, items, main_line }
     }
 
@@ -71,20 +71,20 @@ impl<'w> Declaration<'w> {
 /// Additional lines hold other exports of the country of departure that suit the mode of transport;
 /// there are fewer lines if the country has too few such exports. Neither the position nor the mass
 /// of a line reveals the main line.
-fn items(consignment: &Consignment<'_>, dice: &mut Dice) -> (Vec<Item>, u32) {
+fn items(consignment: &Consignment<'_>, rng: &mut Rng) -> (Vec<Item>, u32) {
     let Consignment { goods, kilograms, cents, from, office, .. } = *consignment;
-    let wanted = if dice.chance(SEVERAL_LINES) { dice.between(1, 3) } else { 0 };
+    let wanted = if rng.chance(SEVERAL_LINES) { rng.between(1, 3) } else { 0 };
     let exports = from.exports.iter().map(|hs| Goods::of(hs));
     let mut others: Vec<_> =
-        exports.filter(|it| *it != goods && (office.1 != AIR || it.flies())).collect();
+        exports.filter(|it| *it != goods && (office.1 != AIR || it.is_air_freight())).collect();
     let count = 1 + wanted.min(others.len() as u64);
     let additional = |_| {
-        let goods = others.swap_remove(dice.below(others.len() as u64) as usize);
-        let kilograms = goods.kilograms * dice.between(40, 120) / 100;
-        Item { goods, kilograms, cents: kilograms * goods.cents * dice.between(70, 130) / 100 }
+        let goods = others.swap_remove(rng.below(others.len() as u64) as usize);
+        let kilograms = goods.kilograms * rng.between(40, 120) / 100;
+        Item { goods, kilograms, cents: kilograms * goods.cents * rng.between(70, 130) / 100 }
     };
     let mut items: Vec<Item> = (1..count).map(additional).collect();
-    let position = dice.below(count) as usize;
+    let position = rng.below(count) as usize;
     items.insert(position, Item { goods, kilograms, cents });
     // The lines share one load.
     for item in &mut items {

@@ -1,6 +1,6 @@
 //! The types of irregularity that a consignment can have.
 
-use crate::{dice::Dice, world::goods::Class};
+use crate::{rng::Rng, world::goods::Class};
 
 /// A type of irregularity, with the details that a control result states about it.
 #[derive(Debug, PartialEq)]
@@ -28,7 +28,7 @@ pub(crate) enum Trace {
     /// A wrong field of the declaration. A check of documents is enough to find it.
     Declared(Field),
     /// Hidden goods. A check of documents does not find them.
-    Hidden(Hidden),
+    Hidden(HiddenGoods),
 }
 
 /// Fields of a declared line.
@@ -44,7 +44,7 @@ pub(crate) enum Field {
 
 /// Goods that are not declared.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Hidden {
+pub(crate) struct HiddenGoods {
     pub(crate) goods: &'static str,
     pub(crate) hs: &'static str,
     /// Minimum and maximum mass, in kilograms.
@@ -74,7 +74,7 @@ const fn hidden(
     code: &'static str,
     weight: u64,
     classes: &'static [Class],
-    hidden: Hidden,
+    hidden: HiddenGoods,
 ) -> Irregularity {
     Irregularity { code, severity: Serious, weight, classes, trace: Trace::Hidden(hidden) }
 }
@@ -89,7 +89,7 @@ pub(crate) const COCAINE_IN_REEFER: &Irregularity = &hidden(
     "drugs",
     3,
     &[Fresh],
-    Hidden {
+    HiddenGoods {
         goods: "Bricks behind the evaporator",
         hs: "293972",
         kilograms: (15, 90),
@@ -101,7 +101,7 @@ pub(crate) const COCAINE_AMONG_CARTONS: &Irregularity = &hidden(
     "drugs",
     3,
     ANY,
-    Hidden {
+    HiddenGoods {
         goods: "Bricks in a carton among the others",
         hs: "293972",
         kilograms: (100, 800),
@@ -113,7 +113,7 @@ pub(crate) const CIGARETTES: &Irregularity = &hidden(
     "tobacco",
     6,
     ANY,
-    Hidden {
+    HiddenGoods {
         goods: "Cigarettes without tax stamps",
         hs: "240220",
         kilograms: (200, 6_000),
@@ -125,7 +125,7 @@ pub(crate) const FIREARMS: &Irregularity = &hidden(
     "firearms",
     1,
     &[Consumer, Industrial],
-    Hidden {
+    HiddenGoods {
         goods: "Pistols in parts",
         hs: "930200",
         kilograms: (2, 40),
@@ -137,7 +137,7 @@ pub(crate) const COUNTERFEITS: &Irregularity = &hidden(
     "counterfeit",
     12,
     &[Consumer],
-    Hidden {
+    HiddenGoods {
         goods: "Sports shoes with a forged trademark",
         hs: "640411",
         kilograms: (300, 4_000),
@@ -149,7 +149,7 @@ const SMARTPHONES: &Irregularity = &hidden(
     "undeclared-goods",
     5,
     &[Consumer, Industrial],
-    Hidden {
+    HiddenGoods {
         goods: "Smartphones in unmarked cartons",
         hs: "851713",
         kilograms: (20, 400),
@@ -161,7 +161,7 @@ const CANNABIS: &Irregularity = &hidden(
     "drugs",
     2,
     &[Food, Consumer, Industrial],
-    Hidden {
+    HiddenGoods {
         goods: "Pressed blocks in the pallets",
         hs: "121190",
         kilograms: (50, 900),
@@ -189,9 +189,9 @@ pub(crate) const IRREGULARITIES: &[&Irregularity] = &[
 
 impl Irregularity {
     /// Draws, by weight, an irregularity that occurs with this class of goods.
-    pub(crate) fn any(class: Class, dice: &mut Dice) -> &'static Irregularity {
+    pub(crate) fn any(class: Class, rng: &mut Rng) -> &'static Irregularity {
         let weight = |it: &&Irregularity| if it.classes.contains(&class) { it.weight } else { 0 };
-        dice.weigh::<&Irregularity>(IRREGULARITIES, weight)
+        rng.pick_weighted::<&Irregularity>(IRREGULARITIES, weight)
     }
 
     /// Returns the misdeclared field, if any.
@@ -203,7 +203,7 @@ impl Irregularity {
     }
 
     /// Returns the undeclared goods, if any.
-    pub(crate) fn hidden(&self) -> Option<&Hidden> {
+    pub(crate) fn hidden(&self) -> Option<&HiddenGoods> {
         match &self.trace {
             Trace::Hidden(hidden) => Some(hidden),
             Trace::Declared(_) => None,

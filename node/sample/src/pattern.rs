@@ -149,7 +149,7 @@ impl Pattern {
 /// A planted pattern, as the manifest of a sample lists it.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Planted {
+pub struct PlantedPattern {
     /// Name of the pattern in this crate's overview.
     pub name: &'static str,
     /// Whether other members also see the pattern.
@@ -173,9 +173,9 @@ pub struct Planted {
 }
 
 /// Lists the patterns that are planted in a member's sample.
-pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> Vec<Planted> {
+pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> Vec<PlantedPattern> {
     let patterns = PATTERNS.iter().filter(|it| it.concerns(member));
-    let planted = |it: &Pattern| Planted {
+    let planted = |it: &Pattern| PlantedPattern {
         name: it.name,
         shared: it.only.is_none(),
         since: if it.new { calendar.middle() } else { calendar.from }.to_string(),

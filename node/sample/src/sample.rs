@@ -8,10 +8,10 @@ use crate::{
     company::{self, Company},
     control::Control,
     declaration::Declaration,
-    dice::Dice,
     document,
     offender::{self, RepeatOffender},
-    pattern::{Planted, planted},
+    pattern::{PlantedPattern, planted},
+    rng::Rng,
     shape::Shape,
     trade_document::{self, TradeDocument},
     world::{World, countries::Country},
@@ -71,7 +71,7 @@ impl Sample {
         if options.declarations < options.control_results {
             return Err(SampleError::TooFewDeclarations);
         }
-        let calendar = Calendar { from, until, hours: country.hours };
+        let calendar = Calendar { from, until, utc_offset_hours: country.utc_offset_hours };
         Ok(Sample {
             world: World::new(options.seed),
             country,
@@ -146,7 +146,7 @@ impl Sample {
     }
 
     /// Lists the patterns that a model could find in the control results.
-    pub fn planted(&self) -> Vec<Planted> {
+    pub fn planted(&self) -> Vec<PlantedPattern> {
         planted(&self.world, self.country, &self.calendar)
     }
 
@@ -165,8 +165,8 @@ impl Sample {
     }
 
     /// Returns the seeded RNG for one item of this member's sample.
-    pub(crate) fn dice(&self, what: &str, number: u64) -> Dice {
-        Dice::of(self.options.seed, &format!("{}/{what}", self.options.member), number)
+    pub(crate) fn rng(&self, what: &str, number: u64) -> Rng {
+        Rng::of(self.options.seed, &format!("{}/{what}", self.options.member), number)
     }
 
     /// Returns the administration's own reference for a record. It marks the record as synthetic
@@ -176,14 +176,14 @@ impl Sample {
     }
 
     /// Draws the pseudonym of one of the member's officers.
-    pub(crate) fn officer(&self, dice: &mut Dice) -> String {
-        self.pseudonym("officer", dice.below(OFFICERS))
+    pub(crate) fn officer(&self, rng: &mut Rng) -> String {
+        self.pseudonym("officer", rng.below(OFFICERS))
     }
 
     /// Returns the pseudonym of person `number` in a `group` of the member's staff, such as
     /// officers or annotators.
     pub(crate) fn pseudonym(&self, group: &str, number: u64) -> String {
-        let mut name = self.dice(group, number);
+        let mut name = self.rng(group, number);
         format!("{:016x}{:016x}", name.bits(), name.bits())
     }
 }

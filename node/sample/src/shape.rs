@@ -5,7 +5,7 @@
 //! truth.
 
 use crate::{
-    control::Look, declaration::Declaration, document::hundredths, sample::Sample,
+    control::Check, declaration::Declaration, document::hundredths, sample::Sample,
     world::goods::GOODS,
 };
 
@@ -96,7 +96,7 @@ pub(crate) enum Targeting {
 
 /// An optional field of a declaration and of its control result.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Optional {
+pub(crate) enum OptionalField {
     Importer,
     Exporter,
     Declarant,
@@ -133,27 +133,27 @@ impl Sample {
         match self.country.code {
             _ if !self.has(Shape::UnequalHitRates) => Targeting::Suspicion,
             "BO" | "CL" | "GT" | "PY" | "UY" => Targeting::Blind,
-            "BR" | "CO" | "MX" if self.dice("tip", control).chance(TIPS) => Targeting::Tip,
+            "BR" | "CO" | "MX" if self.rng("tip", control).chance(TIPS) => Targeting::Tip,
             _ => Targeting::Suspicion,
         }
     }
 
     /// Returns the kind of check for a declaration. `plain` is the check that it would get without
     /// shapes.
-    pub(crate) fn look(&self, declaration: &Declaration<'_>, plain: Look) -> Look {
+    pub(crate) fn check(&self, declaration: &Declaration<'_>, plain: Check) -> Check {
         let mut affected = GOODS.iter().skip((self.options.seed % 3) as usize).step_by(3);
         let is_replaced = self.has(Shape::DocumentaryChecks)
-            && matches!(plain, Look::Goods | Look::Images)
+            && matches!(plain, Check::Goods | Check::Images)
             && affected.any(|it| it == declaration.consignment.goods)
-            && self.dice("documentary", declaration.number).chance(DOCUMENTARY);
-        if is_replaced { Look::Documents } else { plain }
+            && self.rng("documentary", declaration.number).chance(DOCUMENTARY);
+        if is_replaced { Check::Documents } else { plain }
     }
 
     /// Returns whether a declaration states an optional field, on all its lines and in its control
     /// result.
-    pub(crate) fn states(&self, declaration: &Declaration<'_>, field: Optional) -> bool {
-        let dice = || self.dice("absent", (declaration.number << 4) | field as u64);
-        !(self.has(Shape::AbsentFields) && dice().chance(ABSENT))
+    pub(crate) fn states(&self, declaration: &Declaration<'_>, field: OptionalField) -> bool {
+        let rng = || self.rng("absent", (declaration.number << 4) | field as u64);
+        !(self.has(Shape::AbsentFields) && rng().chance(ABSENT))
     }
 
     /// Returns a result's time of entry. `plain` is the time that it would have without shapes.

@@ -80,10 +80,10 @@ pub(crate) fn documents(sample: &Sample) -> Vec<TradeDocument> {
 
 /// Returns the fields that depend on the kind of document.
 fn fields_of_kind(sample: &Sample, kind: DocumentKind, index: usize) -> Value {
-    let mut dice = sample.dice("trade-document", index as u64);
+    let mut rng = sample.rng("trade-document", index as u64);
     let origin = sample.country.code;
     let (destination, port) = if origin == "BR" { ("UY", "UYMVD") } else { ("BR", "BRSSZ") };
-    let kilograms = dice.between(40, 240) * 100;
+    let kilograms = rng.between(40, 240) * 100;
     let goods = |description: &str| {
         json!([{
             "number": 1,
@@ -109,7 +109,7 @@ fn fields_of_kind(sample: &Sample, kind: DocumentKind, index: usize) -> Value {
             "items": goods("Fresh blueberries"),
         }),
         DocumentKind::BillOfLading => json!({
-            "identifiers": [{ "scheme": "container", "value": sample.world.any_container(&mut dice) }],
+            "identifiers": [{ "scheme": "container", "value": sample.world.any_container(&mut rng) }],
             "loading": sample.country.offices[0].0,
             "discharge": port,
         }),

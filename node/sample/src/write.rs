@@ -8,7 +8,7 @@ use std::{
 
 use serde::Serialize;
 
-use crate::{Options, Planted, RepeatOffender, Sample, SampleError, Scan};
+use crate::{Options, PlantedPattern, RepeatOffender, Sample, SampleError, Scan};
 
 /// Summary of a sample's directory, which also contains it as `manifest.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -40,7 +40,7 @@ pub struct Manifest {
     /// digests.
     pub images: u64,
     /// Patterns that a model could find in the control results.
-    pub planted: Vec<Planted>,
+    pub planted: Vec<PlantedPattern>,
     /// Planted operators whose consignments are irregular more often, whatever the goods.
     pub repeat_offenders: Vec<RepeatOffender>,
 }

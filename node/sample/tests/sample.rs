@@ -11,7 +11,7 @@ use std::{
 
 use precinto_protocol::{aeo::Date, hash::sha256};
 use precinto_records::{Checker, RecordType, Schema, Tables};
-use precinto_sample::{Options, Planted, Sample, SampleError, write};
+use precinto_sample::{Options, PlantedPattern, Sample, SampleError, write};
 use serde_json::Value;
 
 const MEMBERS: [&str; 12] = [
@@ -23,7 +23,7 @@ const MEMBERS: [&str; 12] = [
 const DECLARATIONS: u64 = 4;
 
 /// Samples of the members that have a pattern of their own, with their control results.
-static LEARNERS: LazyLock<Vec<(Sample, Vec<Value>)>> = LazyLock::new(|| {
+static MEMBER_SAMPLES: LazyLock<Vec<(Sample, Vec<Value>)>> = LazyLock::new(|| {
     let members = ["br-rfb", "cl-sna", "pe-sunat", "uy-dna"].into_iter();
     let learner = |member| {
         let sample = sample(member, 8_000, 0);
@@ -59,7 +59,7 @@ fn rate<'r>(records: impl Iterator<Item = &'r Value>) -> usize {
 }
 
 #[test]
-fn all_records_of_all_members_are_good() {
+fn all_records_of_all_members_are_valid() {
     let checker = Checker::new(Tables::default());
     // Validate as a node would on the day after the sample's period.
     let now_ms = options("", 0, 0).until.start_ms();
@@ -139,7 +139,7 @@ const SHARED: [&str; 7] =
 const SHARED_OF_LINE: [&str; 6] = ["line", "hs", "description", "origin", "net_mass", "value"];
 
 #[test]
-fn every_control_result_is_of_another_declaration() {
+fn each_control_result_has_its_own_declaration() {
     let schema = include_str!("../../../schemas/declaration/1.json");
     let schema = jsonschema::validator_for(&serde_json::from_str(schema).unwrap()).unwrap();
     for member in MEMBERS {
@@ -170,9 +170,9 @@ fn every_control_result_is_of_another_declaration() {
 /// Targeted controls overstate the rate of irregularities, while random controls reflect all
 /// declarations.
 #[test]
-fn random_controls_tell_what_is_wrong_with_all_declarations() {
-    let truth: usize = LEARNERS.iter().map(|(sample, _)| sample.truth().count()).sum();
-    let all = || LEARNERS.iter().flat_map(|(_, records)| records);
+fn random_controls_reflect_the_true_rate() {
+    let truth: usize = MEMBER_SAMPLES.iter().map(|(sample, _)| sample.truth().count()).sum();
+    let all = || MEMBER_SAMPLES.iter().flat_map(|(_, records)| records);
     let irregular = 1_000 * truth / (DECLARATIONS as usize * all().count());
     let (suspected, random): (Vec<_>, Vec<_>) =
         all().partition(|it| it["selection"].get("suspicions").is_some());
@@ -206,7 +206,7 @@ fn operators_in_control_results_are_on_the_list() {
 
 #[test]
 fn findings_are_rare_and_rarer_among_random_controls() {
-    for (_, records) in LEARNERS.iter() {
+    for (_, records) in MEMBER_SAMPLES.iter() {
         let random = records.iter().filter(|it| it["selection"]["reason"] == "random");
         let all = rate(records.iter());
         let random = rate(random);
@@ -218,8 +218,8 @@ fn findings_are_rare_and_rarer_among_random_controls() {
 /// The consignments that match a pattern in the manifest are often irregular, unless the pattern is
 /// an innocent one.
 #[test]
-fn what_is_planted_can_be_found() {
-    for (sample, records) in LEARNERS.iter() {
+fn planted_patterns_can_be_found() {
+    for (sample, records) in MEMBER_SAMPLES.iter() {
         for planted in sample.planted() {
             let rate = rate(records.iter().filter(|record| fits(&planted, record)));
             let innocent = planted.irregular_per_mille < 20;
@@ -228,7 +228,7 @@ fn what_is_planted_can_be_found() {
     }
 }
 
-fn fits(planted: &Planted, record: &Value) -> bool {
+fn fits(planted: &PlantedPattern, record: &Value) -> bool {
     let Some(line) = lines(record).iter().find(|it| it["hs"] == planted.hs) else { return false };
     record["route"]["departure"] == planted.departure
         && planted.via.is_none_or(|via| record["route"]["via"][0] == via)
@@ -264,7 +264,7 @@ fn a_fifth_of_the_declarations_have_two_to_four_lines_of_different_goods() {
 #[test]
 fn a_finding_names_the_only_wrong_line_and_agrees_with_the_truth() {
     let mut named = BTreeSet::new();
-    for (sample, records) in LEARNERS.iter() {
+    for (sample, records) in MEMBER_SAMPLES.iter() {
         // A declaration's reference counts from 1, and its UCR from 0.
         let number = |text: &Value, digits: usize| {
             let text = text.as_str().unwrap();
@@ -302,7 +302,7 @@ fn a_finding_names_the_only_wrong_line_and_agrees_with_the_truth() {
 
 #[test]
 fn repeat_offenders_have_more_findings_across_goods() {
-    for (sample, records) in LEARNERS.iter() {
+    for (sample, records) in MEMBER_SAMPLES.iter() {
         let offenders = sample.repeat_offenders();
         let involves = |record: &Value, role: &str| {
             let operators = record["operators"].as_array().unwrap();
@@ -397,7 +397,7 @@ fn the_same_seed_writes_the_same_bytes() {
 }
 
 #[test]
-fn what_cannot_be_drawn_is_refused() {
+fn invalid_options_are_refused() {
     for member in ["", "ñandú", "cn-gacc", "xx"] {
         let refused = Sample::new(options(member, 1, 0)).unwrap_err();
         assert_eq!(refused.code(), "unknown-member", "{member}");

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::{
-    dice::Dice,
+    rng::Rng,
     sample::Sample,
     xray::{Area, Feature, Mark, Plan, Review, View},
 };
@@ -89,7 +89,7 @@ impl Annotations {
         views: &[View],
         author: &str,
         entered: u64,
-        dice: &mut Dice,
+        rng: &mut Rng,
     ) -> Annotations {
         let review = if plan.review == Review::Proposed { "proposed" } else { "accepted" };
         let mut all = Annotations::of_one(views, author, review);
@@ -102,7 +102,7 @@ impl Annotations {
         match plan.review {
             Review::Unannotated => Annotations::default(),
             Review::Proposed | Review::Accepted => all,
-            review => all.with_second_annotator(sample, review, views, entered, dice),
+            review => all.with_second_annotator(sample, review, views, entered, rng),
         }
     }
 
@@ -114,13 +114,13 @@ impl Annotations {
         review: Review,
         views: &[View],
         entered: u64,
-        dice: &mut Dice,
+        rng: &mut Rng,
     ) -> Annotations {
         let disputed = marks(views).position(|(_, mark)| mark.object.is_some()).unwrap_or(0);
         let objects = self.annotations.len() as u64;
         let mut overlap = 0;
         for (index, (image, mark)) in marks(views).enumerate() {
-            let area = enclose(mark.area, dice);
+            let area = enclose(mark.area, rng);
             let first = &mut self.annotations[index];
             let mut second = Annotation {
                 id: format!("b{}", index + 1),
@@ -166,8 +166,8 @@ fn marks(views: &[View]) -> impl Iterator<Item = (usize, &Mark)> {
 }
 
 /// Enlarges an area by up to 2 pixels on each side, and by at least 1 on the right.
-fn enclose(area: Area, dice: &mut Dice) -> Area {
-    let [left, top, right, bottom] = [0, 0, 1, 0].map(|least| dice.between(least, 2) as u32);
+fn enclose(area: Area, rng: &mut Rng) -> Area {
+    let [left, top, right, bottom] = [0, 0, 1, 0].map(|least| rng.between(least, 2) as u32);
     Area {
         x: area.x - left,
         y: area.y - top,

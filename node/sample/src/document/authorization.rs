@@ -28,22 +28,22 @@ const TYPES: [&str; 3] = ["AEOC+AEOS", "AEOC", "AEOS"];
 /// starts before the sample's period, and is still valid after it.
 pub(crate) fn authorization(
     sample: &Sample,
-    place: u64,
+    index: u64,
     (operator, number): (&Operator, &str),
 ) -> String {
-    let mut dice = sample.dice("authorization", place);
-    let from = Date(sample.options.from.0.saturating_sub(dice.between(30, 1_500) as u32));
-    let until = Date(sample.options.until.0 + dice.between(100, 1_500) as u32);
+    let mut rng = sample.rng("authorization", index);
+    let from = Date(sample.options.from.0.saturating_sub(rng.between(30, 1_500) as u32));
+    let until = Date(sample.options.until.0 + rng.between(100, 1_500) as u32);
     let answer = |yes| if yes { "yes" } else { "no" };
     text(&Row {
         scheme: sample.country.register.0.name(),
         identifier: &operator.identifier,
         number,
-        types: TYPES[place as usize % TYPES.len()],
+        types: TYPES[index as usize % TYPES.len()],
         roles: if operator.is_broker { "broker" } else { "importer+exporter" },
         valid_from: from.to_string(),
-        valid_until: dice.chance(700).then(|| until.to_string()),
-        consent: answer(dice.chance(900)),
-        publish: answer(dice.chance(800)),
+        valid_until: rng.chance(700).then(|| until.to_string()),
+        consent: answer(rng.chance(900)),
+        publish: answer(rng.chance(800)),
     })
 }

@@ -1,7 +1,7 @@
 //! Maps generated values to the codes that records use.
 
 use crate::{
-    control::{Control, Look, Reason},
+    control::{Check, Control, Reason},
     irregularity::{Field, Severity},
 };
 
@@ -20,33 +20,33 @@ impl Reason {
     }
 }
 
-impl Look {
+impl Check {
     /// Returns the `kind` field of the control result.
     pub(super) fn kind(self) -> &'static str {
         match self {
-            Look::Audit => "post-clearance",
-            Look::Nothing => "dismissal",
-            Look::Goods | Look::Images | Look::Documents => "control",
+            Check::Audit => "post-clearance",
+            Check::Nothing => "dismissal",
+            Check::Goods | Check::Images | Check::Documents => "control",
         }
     }
 
     /// Returns the codes in the list of control types.
     pub(super) fn controls(self) -> &'static [&'static str] {
         match self {
-            Look::Goods => &["10", "42", "44"],
-            Look::Images => &["10", "30"],
-            Look::Documents | Look::Audit => &["10"],
-            Look::Nothing => &[],
+            Check::Goods => &["10", "42", "44"],
+            Check::Images => &["10", "30"],
+            Check::Documents | Check::Audit => &["10"],
+            Check::Nothing => &[],
         }
     }
 
     /// Returns the author's method and confidence.
     pub(super) fn method(self) -> (&'static str, &'static str) {
         match self {
-            Look::Goods => ("goods", "high"),
-            Look::Images => ("images", "medium"),
-            Look::Audit => ("audit", "high"),
-            Look::Documents | Look::Nothing => ("documents", "medium"),
+            Check::Goods => ("goods", "high"),
+            Check::Images => ("images", "medium"),
+            Check::Audit => ("audit", "high"),
+            Check::Documents | Check::Nothing => ("documents", "medium"),
         }
     }
 }
@@ -59,7 +59,7 @@ impl Control<'_> {
             Some(Severity::Minor) => "A4",
             Some(Severity::Major) => "A5",
             Some(Severity::Serious) => "B1",
-            None if self.look == Look::Goods => "A1",
+            None if self.check == Check::Goods => "A1",
             None => "A2",
         }
     }

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::{
-    HS_EDITION, Identifier, Money, Participant, Quantity, Route, Stated, identifiers, participants,
-    place, route, text,
+    DeclaredFields, HS_EDITION, Identifier, Money, Participant, Quantity, Route, identifiers,
+    participants, place, route, text,
 };
 use crate::{
-    control::{Control, Look, Reason},
+    control::{Check, Control, Reason},
     declaration::{Declaration, Item},
-    dice::Dice,
     irregularity::{Field, Irregularity, Severity},
+    rng::Rng,
     sample::Sample,
     shape::Shape,
     world::countries::AIR,
@@ -112,13 +112,13 @@ struct Author {
 
 /// Returns the JSON text of a control result.
 pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
-    let Control { declaration, look, found, settled, .. } = control;
+    let Control { declaration, check, found, settled, .. } = control;
     let consignment = &declaration.consignment;
-    let mut dice = control.details.clone();
+    let mut rng = control.details.clone();
     let office = consignment.office;
     text(&ControlResult {
         reference: sample.reference("CR", control.number),
-        kind: look.kind(),
+        kind: check.kind(),
         controlled: sample.calendar.text(control.ended),
         entered: sample.calendar.text(sample.entered(control.entered)),
         place: place(sample, declaration),
@@ -129,18 +129,18 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         route: route(sample, declaration),
         hs_edition: HS_EDITION,
         selection: selection(control),
-        controls: look.controls(),
+        controls: check.controls(),
         seals: if office.1 == AIR { "none-expected" } else { "intact" },
         result: control.result(),
         // Drawn before the fields that a correction may omit, so that all versions have the same
         // officer.
-        author: author(sample, control, &mut dice),
+        author: author(sample, control, &mut rng),
         lines: (found.is_some() || sample.details_clean_results()).then(|| {
             let items = (1..).zip(&declaration.items);
-            items.map(|(number, item)| line(sample, control, number, item, &mut dice)).collect()
+            items.map(|(number, item)| line(sample, control, number, item, &mut rng)).collect()
         }),
         irregularities: found
-            .map(|it| [finding(it, declaration.irregular_line(), *settled, &mut dice)]),
+            .map(|it| [finding(it, declaration.irregular_line(), *settled, &mut rng)]),
         measures: control.measures(),
         recovered: recovered(sample, control),
     })
@@ -158,7 +158,7 @@ fn recovered(sample: &Sample, control: &Control<'_>) -> Option<Money> {
 }
 
 fn selection(control: &Control<'_>) -> Selection {
-    let Control { reason, look, found, .. } = control;
+    let Control { reason, check, found, .. } = control;
     let consignment = &control.declaration.consignment;
     let suspected = consignment.suspected;
     let suspicion = || Suspicion {
@@ -166,7 +166,7 @@ fn selection(control: &Control<'_>) -> Selection {
         verdict: match found {
             Some(found) if found.code == suspected.code => "right",
             // An officer who dismisses a suspicion marks it as wrong, and may be mistaken.
-            _ if *look == Look::Nothing || look.finds(suspected) => "wrong",
+            _ if *check == Check::Nothing || check.finds(suspected) => "wrong",
             _ => "not-checked",
         },
     };
@@ -180,41 +180,42 @@ fn selection(control: &Control<'_>) -> Selection {
     }
 }
 
-fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, dice: &mut Dice) -> Line {
+fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, rng: &mut Rng) -> Line {
     let declaration = &control.declaration;
     let found = control.found.filter(|_| declaration.irregular_line() == Some(number));
     let wrong = found.and_then(Irregularity::field);
     let right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
-    let mut checked: BTreeMap<_, _> = control.look.fields().iter().map(right).collect();
+    let mut checked: BTreeMap<_, _> = control.check.fields().iter().map(right).collect();
     if let Some(field) = wrong {
-        let found = Some(truth(sample, declaration, field, dice));
+        let found = Some(truth(sample, declaration, field, rng));
         checked.insert(field.name(), Verdict { verdict: "wrong", found });
     }
-    let Stated { hs, origin, net_mass, value } = Stated::of(sample, declaration, item);
+    let DeclaredFields { hs, origin, net_mass, value } =
+        DeclaredFields::of(sample, declaration, item);
     Line { line: number, hs, description: item.goods.text, origin, net_mass, value, checked }
 }
 
 /// Returns the correct value of a misdeclared field.
-fn truth(sample: &Sample, declaration: &Declaration<'_>, field: Field, dice: &mut Dice) -> String {
+fn truth(sample: &Sample, declaration: &Declaration<'_>, field: Field, rng: &mut Rng) -> String {
     let Item { goods, kilograms, cents: declared } = declaration.main_item();
     let from = declaration.consignment.from;
     match field {
         Field::Description => format!("{}, used", goods.text),
         Field::Documents => "No certificate for this lot".into(),
         Field::Hs => goods.resembling().hs.into(),
-        Field::NetMass => (kilograms * dice.between(105, 160) / 100).to_string(),
+        Field::NetMass => (kilograms * rng.between(105, 160) / 100).to_string(),
         Field::Origin => if from.code == "CN" { "VN" } else { "CN" }.into(),
         Field::Value => {
-            let cents = kilograms * goods.cents * dice.between(90, 110) / 100;
+            let cents = kilograms * goods.cents * rng.between(90, 110) / 100;
             let Money { amount, currency } = Money::of(sample, cents.max(declared * 5 / 4));
             format!("{amount} {currency}")
         }
     }
 }
 
-fn finding(found: &Irregularity, line: Option<u32>, settled: bool, dice: &mut Dice) -> Finding {
+fn finding(found: &Irregularity, line: Option<u32>, settled: bool, rng: &mut Rng) -> Finding {
     let hidden = found.hidden();
-    let purity = dice.between(40, 95);
+    let purity = rng.between(40, 95);
     let drug = |(drug, form, packaging): (&'static str, &'static str, &'static str)| Drug {
         r#type: drug,
         form,
@@ -228,18 +229,17 @@ fn finding(found: &Irregularity, line: Option<u32>, settled: bool, dice: &mut Di
         line,
         goods: hidden.map(|it| it.goods),
         hs: hidden.map(|it| it.hs),
-        quantity: hidden
-            .map(|it| Quantity::kilograms(dice.between(it.kilograms.0, it.kilograms.1))),
+        quantity: hidden.map(|it| Quantity::kilograms(rng.between(it.kilograms.0, it.kilograms.1))),
         drug: hidden.and_then(|it| it.drug).map(drug),
         concealment: hidden.map(|it| it.concealment),
     }
 }
 
-fn author(sample: &Sample, control: &Control<'_>, dice: &mut Dice) -> Author {
-    let Control { look, found, settled, .. } = control;
-    let (method, confidence) = look.method();
+fn author(sample: &Sample, control: &Control<'_>, rng: &mut Rng) -> Author {
+    let Control { check, found, settled, .. } = control;
+    let (method, confidence) = check.method();
     Author {
-        pseudonym: sample.officer(dice),
+        pseudonym: sample.officer(rng),
         method,
         confidence: if *settled { "high" } else { confidence },
         remarks: settled.then_some(match found {

@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use super::{
-    HS_EDITION, Identifier, Money, Participant, Route, Stated, identifiers, participants, place,
-    route, text,
+    DeclaredFields, HS_EDITION, Identifier, Money, Participant, Route, identifiers, participants,
+    place, route, text,
 };
 use crate::{
     consignment::Consignment,
@@ -16,7 +16,7 @@ use crate::{
 const VALUE_ADDED_TAX: u64 = 20;
 
 #[derive(Serialize)]
-struct Form {
+struct DeclarationDocument {
     reference: String,
     accepted: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -57,7 +57,7 @@ pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> Str
         "export" => ("export", "none"),
         _ => ("transit", "guarantee"),
     };
-    text(&Form {
+    text(&DeclarationDocument {
         reference: reference(sample, declaration),
         accepted: sample.calendar.text(declaration.accepted),
         place: place(sample, declaration),
@@ -93,7 +93,8 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
         "import" => duty + (cents + duty) * VALUE_ADDED_TAX / 100,
         _ => 0,
     };
-    let Stated { hs, origin, net_mass, value } = Stated::of(sample, declaration, item);
+    let DeclaredFields { hs, origin, net_mass, value } =
+        DeclaredFields::of(sample, declaration, item);
     let money = |cents| value.is_some().then(|| Money::of(sample, cents));
     Line {
         line: number,

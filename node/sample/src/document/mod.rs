@@ -16,12 +16,12 @@ pub(crate) use self::{
     authorization::authorization,
     control_result::control_result,
     declaration::{declaration, truth},
-    reference_data::{Picture, reference_data},
+    reference_data::{ScanInput, reference_data},
 };
 use crate::{
     declaration::{Declaration, Item},
     sample::Sample,
-    shape::{Currency, Optional},
+    shape::{Currency, OptionalField},
     world::{
         Operator,
         countries::{AIR, Country},
@@ -82,9 +82,9 @@ fn identifiers(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Identifier
 fn participants(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Participant> {
     let consignment = &declaration.consignment;
     let participants = [
-        (Optional::Exporter, ("exporter", consignment.from, consignment.exporter)),
-        (Optional::Importer, ("importer", consignment.to, consignment.importer)),
-        (Optional::Declarant, ("declarant", sample.country, consignment.declarant)),
+        (OptionalField::Exporter, ("exporter", consignment.from, consignment.exporter)),
+        (OptionalField::Importer, ("importer", consignment.to, consignment.importer)),
+        (OptionalField::Declarant, ("declarant", sample.country, consignment.declarant)),
     ];
     let stated = participants.into_iter().filter(|(field, _)| sample.states(declaration, *field));
     stated.flat_map(|(_, it)| participant(it)).collect()
@@ -106,30 +106,30 @@ fn route(sample: &Sample, declaration: &Declaration<'_>) -> Route {
     let consignment = &declaration.consignment;
     let via = consignment.via.map(|it| [it]);
     let departure =
-        sample.states(declaration, Optional::Departure).then_some(consignment.from.code);
+        sample.states(declaration, OptionalField::Departure).then_some(consignment.from.code);
     Route { departure, via, destination: consignment.to.code }
 }
 
 fn place(sample: &Sample, declaration: &Declaration<'_>) -> Option<&'static str> {
-    sample.states(declaration, Optional::Place).then_some(declaration.consignment.office.0)
+    sample.states(declaration, OptionalField::Place).then_some(declaration.consignment.office.0)
 }
 
 /// The fields that a declared line and the line of its control result share.
-struct Stated {
+struct DeclaredFields {
     hs: &'static str,
     origin: Option<&'static str>,
     net_mass: Option<String>,
     value: Option<Money>,
 }
 
-impl Stated {
-    fn of(sample: &Sample, declaration: &Declaration<'_>, item: &Item) -> Stated {
+impl DeclaredFields {
+    fn of(sample: &Sample, declaration: &Declaration<'_>, item: &Item) -> DeclaredFields {
         let states = |field| sample.states(declaration, field);
-        Stated {
-            hs: if states(Optional::Subheading) { item.goods.hs } else { &item.goods.hs[..4] },
-            origin: states(Optional::Origin).then_some(declaration.consignment.from.code),
-            net_mass: states(Optional::NetMass).then(|| item.kilograms.to_string()),
-            value: states(Optional::Value).then(|| Money::of(sample, item.cents)),
+        DeclaredFields {
+            hs: if states(OptionalField::Subheading) { item.goods.hs } else { &item.goods.hs[..4] },
+            origin: states(OptionalField::Origin).then_some(declaration.consignment.from.code),
+            net_mass: states(OptionalField::NetMass).then(|| item.kilograms.to_string()),
+            value: states(OptionalField::Value).then(|| Money::of(sample, item.cents)),
         }
     }
 }

@@ -5,14 +5,14 @@ use serde::Serialize;
 use super::{HS_EDITION, Identifier, Quantity, annotations::Annotations, text};
 use crate::{
     consignment::Consignment,
-    dice::Dice,
-    irregularity::{Hidden, Irregularity},
+    irregularity::{HiddenGoods, Irregularity},
+    rng::Rng,
     sample::Sample,
     xray::{HEIGHT, Plan, View, WIDTH},
 };
 
 /// The inputs for the reference data record of one scan.
-pub(crate) struct Picture<'a> {
+pub(crate) struct ScanInput<'a> {
     /// Index of the scan, starting at 0.
     pub(crate) number: u64,
     /// Unix time in seconds.
@@ -100,16 +100,16 @@ struct Licence {
 }
 
 /// Returns the JSON text of a reference data record.
-pub(crate) fn reference_data(sample: &Sample, picture: &Picture<'_>, dice: &mut Dice) -> String {
-    let Picture { number, views, consignment, hidden, plan, .. } = picture;
-    let captured = picture.captured;
-    let entered = sample.calendar.entered(captured, dice);
-    let author = sample.officer(dice);
+pub(crate) fn reference_data(sample: &Sample, input: &ScanInput<'_>, rng: &mut Rng) -> String {
+    let ScanInput { number, views, consignment, hidden, plan, .. } = input;
+    let captured = input.captured;
+    let entered = sample.calendar.entered(captured, rng);
+    let author = sample.officer(rng);
     // A quarter of the scans still wait for a review.
-    let review = if dice.chance(250) { "proposed" } else { "accepted" };
-    let goods = contents(consignment, *hidden, dice);
+    let review = if rng.chance(250) { "proposed" } else { "accepted" };
+    let goods = contents(consignment, *hidden, rng);
     let annotations = match plan {
-        Some(plan) => Annotations::planned(sample, *plan, views, &author, entered, dice),
+        Some(plan) => Annotations::planned(sample, *plan, views, &author, entered, rng),
         None => Annotations::of_one(views, &author, review),
     };
     text(&ReferenceData {
@@ -133,11 +133,11 @@ pub(crate) fn reference_data(sample: &Sample, picture: &Picture<'_>, dice: &mut 
 fn contents(
     consignment: &Consignment<'_>,
     irregularity: Option<&Irregularity>,
-    dice: &mut Dice,
+    rng: &mut Rng,
 ) -> Contents {
     let hidden = irregularity.and_then(Irregularity::hidden);
-    let found = |it: &Hidden| {
-        let kilograms = dice.between(it.kilograms.0, it.kilograms.1);
+    let found = |it: &HiddenGoods| {
+        let kilograms = rng.between(it.kilograms.0, it.kilograms.1);
         [Goods { description: it.goods, hs: it.hs, quantity: Quantity::kilograms(kilograms) }]
     };
     let Consignment { goods, kilograms, .. } = consignment;

@@ -12,12 +12,12 @@ pub(crate) struct Country {
     /// HS subheadings of the country's exports.
     pub(crate) exports: &'static [&'static str],
     /// The scheme of the country's operator register, and the template for its identifiers (see
-    /// [`super::identifier::invent`]). The numbers are higher than any that the real register has
+    /// [`super::identifier::generate`]). The numbers are higher than any that the real register has
     /// issued.
     pub(crate) register: (Scheme, &'static str),
     /// UTC offset in hours, and the customs offices. A country that cannot be a member has no
     /// offices.
-    pub(crate) hours: i64,
+    pub(crate) utc_offset_hours: i64,
     pub(crate) offices: &'static [Office],
 }
 
@@ -35,11 +35,11 @@ const fn member(
     code: &'static str,
     weight: u64,
     register: (Scheme, &'static str),
-    hours: i64,
+    utc_offset_hours: i64,
     exports: &'static [&'static str],
     offices: &'static [Office],
 ) -> Country {
-    Country { code, weight, exports, register, hours, offices }
+    Country { code, weight, exports, register, utc_offset_hours, offices }
 }
 
 /// Defines a country that is only a trading partner.
@@ -49,7 +49,7 @@ const fn partner(
     register: (Scheme, &'static str),
     exports: &'static [&'static str],
 ) -> Country {
-    Country { code, weight, exports, register, hours: 0, offices: &[] }
+    Country { code, weight, exports, register, utc_offset_hours: 0, offices: &[] }
 }
 
 /// All countries.

@@ -94,12 +94,12 @@ pub(crate) const GOODS: &[Goods] = &[
 impl Goods {
     /// Returns the goods with this subheading, which must be in the table.
     pub(crate) fn of(hs: &str) -> &'static Goods {
-        let place = GOODS.binary_search_by(|goods| goods.hs.cmp(hs));
-        &GOODS[place.expect("codes of this crate are in the table, which is sorted")]
+        let index = GOODS.binary_search_by(|goods| goods.hs.cmp(hs));
+        &GOODS[index.expect("codes of this crate are in the table, which is sorted")]
     }
 
     /// Returns whether the goods are light enough for air freight.
-    pub(crate) fn flies(&self) -> bool {
+    pub(crate) fn is_air_freight(&self) -> bool {
         self.kilograms <= 3_000
     }
 

@@ -1,17 +1,17 @@
 //! Generates identifiers with valid check digits.
 
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 /// Generates an identifier from a template: `#` is any digit, `@` any letter, and `?` a check
 /// digit. A template has at most two check digits, at its end. They are found by trying each value
 /// with `fits`, so that the check digit rules are not duplicated here.
-pub(crate) fn invent(dice: &mut Dice, form: &str, fits: impl Fn(&str) -> bool) -> String {
-    let body = form.trim_end_matches('?');
-    let checks = form.len() - body.len();
+pub(crate) fn generate(rng: &mut Rng, template: &str, fits: impl Fn(&str) -> bool) -> String {
+    let body = template.trim_end_matches('?');
+    let checks = template.len() - body.len();
     loop {
-        let draw = |place| match place {
-            '#' => char::from(b'0' + dice.below(10) as u8),
-            '@' => char::from(b'A' + dice.below(26) as u8),
+        let draw = |symbol| match symbol {
+            '#' => char::from(b'0' + rng.below(10) as u8),
+            '@' => char::from(b'A' + rng.below(26) as u8),
             other => other,
         };
         let drawn: String = body.chars().map(draw).collect();

@@ -11,9 +11,9 @@ use precinto_protocol::records::ConsignmentScheme;
 
 use self::{
     countries::{COUNTRIES, Country},
-    identifier::invent,
+    identifier::generate,
 };
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 /// Number of operators per country. The last `BROKERS` of them are brokers, who declare goods for
 /// the others.
@@ -48,8 +48,8 @@ impl World {
     pub(crate) fn new(seed: u64) -> World {
         let container = |number| {
             let fits = |it: &str| ConsignmentScheme::Container.normalize(it).is_ok();
-            let mut dice = Dice::of(seed, "container", number);
-            invent(&mut dice, "QZ@U######?", fits)
+            let mut rng = Rng::of(seed, "container", number);
+            generate(&mut rng, "QZ@U######?", fits)
         };
         World {
             operators: COUNTRIES.iter().map(|country| operators(seed, country)).collect(),
@@ -59,8 +59,8 @@ impl World {
 
     /// Returns all operators of a country. A lower number means a larger trader.
     pub(crate) fn operators(&self, country: &Country) -> &[Operator] {
-        let place = COUNTRIES.iter().position(|it| it.code == country.code);
-        &self.operators[place.expect("a country of the table")]
+        let index = COUNTRIES.iter().position(|it| it.code == country.code);
+        &self.operators[index.expect("a country of the table")]
     }
 
     /// Returns the operator with this number.
@@ -69,30 +69,30 @@ impl World {
     }
 
     /// Draws a trader of a country, large ones more often.
-    pub(crate) fn any_operator(&self, country: &Country, dice: &mut Dice) -> &Operator {
+    pub(crate) fn any_operator(&self, country: &Country, rng: &mut Rng) -> &Operator {
         let traders = OPERATORS - BROKERS;
-        let number = dice.below(traders).min(dice.below(traders));
+        let number = rng.below(traders).min(rng.below(traders));
         self.operator(country, number)
     }
 
     /// Draws a broker of a country.
-    pub(crate) fn any_broker(&self, country: &Country, dice: &mut Dice) -> &Operator {
-        self.operator(country, OPERATORS - 1 - dice.below(BROKERS))
+    pub(crate) fn any_broker(&self, country: &Country, rng: &mut Rng) -> &Operator {
+        self.operator(country, OPERATORS - 1 - rng.below(BROKERS))
     }
 
-    pub(crate) fn any_container(&self, dice: &mut Dice) -> &str {
-        dice.pick::<String>(&self.containers)
+    pub(crate) fn any_container(&self, rng: &mut Rng) -> &str {
+        rng.pick::<String>(&self.containers)
     }
 }
 
 /// Generates the operators of a country, each with a unique identifier.
 fn operators(seed: u64, country: &Country) -> Vec<Operator> {
-    let (scheme, form) = country.register;
+    let (scheme, template) = country.register;
     let mut known = BTreeSet::new();
     let operator = |number| {
-        let mut dice = Dice::of(seed, country.code, number);
+        let mut rng = Rng::of(seed, country.code, number);
         let fits = |it: &str| scheme.normalize(it).is_ok() && !known.contains(it);
-        let identifier = invent(&mut dice, form, fits);
+        let identifier = generate(&mut rng, template, fits);
         known.insert(identifier.clone());
         let authorized = number % AEO_EVERY == AEO_EVERY - 1;
         Operator {

@@ -1,6 +1,6 @@
 //! Simulates an X-ray detector: each object in the beam lets only part of the radiation through.
 
-use crate::dice::Dice;
+use crate::rng::Rng;
 
 /// Size of an image, in pixels.
 pub(crate) const WIDTH: u32 = 640;
@@ -38,14 +38,14 @@ impl Canvas {
     }
 
     /// Returns the pixels with 8 bits each, with the noise of a detector.
-    pub(crate) fn pixels(&self, dice: &mut Dice) -> Vec<u8> {
-        let pixel = |light: &u32| (light * 245 / FULL) as u8 + dice.below(9) as u8;
+    pub(crate) fn pixels(&self, rng: &mut Rng) -> Vec<u8> {
+        let pixel = |light: &u32| (light * 245 / FULL) as u8 + rng.below(9) as u8;
         self.0.iter().map(pixel).collect()
     }
 
     /// Returns the pixels with 16 bits each, big-endian, with the noise of a detector.
-    pub(crate) fn pixels_16(&self, dice: &mut Dice) -> Vec<u8> {
-        let pixel = |light: &u32| (light * 62_000 / FULL) as u16 + dice.below(2_300) as u16;
+    pub(crate) fn pixels_16(&self, rng: &mut Rng) -> Vec<u8> {
+        let pixel = |light: &u32| (light * 62_000 / FULL) as u16 + rng.below(2_300) as u16;
         self.0.iter().map(pixel).flat_map(u16::to_be_bytes).collect()
     }
 }

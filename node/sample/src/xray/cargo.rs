@@ -3,8 +3,8 @@
 
 use super::canvas::{Area, Canvas, HEIGHT, WIDTH};
 use crate::{
-    dice::Dice,
     irregularity::{CIGARETTES, COCAINE_AMONG_CARTONS, FIREARMS, Irregularity},
+    rng::Rng,
     world::goods::Class,
 };
 
@@ -98,24 +98,24 @@ const CARTON: (u32, u32) = (17, 14);
 pub(crate) fn draw(
     class: Class,
     object: Option<&'static Object>,
-    dice: &mut Dice,
+    rng: &mut Rng,
 ) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
     draw_box(&mut canvas);
-    let hiding = dice.below(u64::from(PALLETS)) as u32;
+    let hiding = rng.below(u64::from(PALLETS)) as u32;
     let mut marks = Vec::new();
     for number in 0..PALLETS {
-        let layers = dice.between(7, 12) as u32;
+        let layers = rng.between(7, 12) as u32;
         let height = layers * CARTON.1;
         let load = area(BOX.x + 6 + number * PALLET_STEP, FLOOR - WOOD - height, PALLET, height);
-        draw_load(&mut canvas, load, class, dice);
+        draw_load(&mut canvas, load, class, rng);
         marks.push(Mark {
             label: "cargo.pallet",
             area: Area { height: height + WOOD, ..load },
             object: None,
         });
         if let Some(object) = object.filter(|_| number == hiding) {
-            marks.push(hide(&mut canvas, load, object, dice));
+            marks.push(hide(&mut canvas, load, object, rng));
         }
     }
     (canvas, marks)
@@ -123,11 +123,7 @@ pub(crate) fn draw(
 
 /// Draws the top view that matches a side view: each of the side view's `marks` keeps its distance
 /// from the doors.
-pub(crate) fn draw_from_above(
-    class: Class,
-    marks: &[Mark],
-    dice: &mut Dice,
-) -> (Canvas, Vec<Mark>) {
+pub(crate) fn draw_from_above(class: Class, marks: &[Mark], rng: &mut Rng) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
     let floor = Area { y: 56, height: 144, ..BOX };
     canvas.put(floor, 80);
@@ -137,9 +133,9 @@ pub(crate) fn draw_from_above(
     let draw_mark = |mark: &Mark| {
         let load = Area { y: floor.y + 9, height: 9 * CARTON.1, ..mark.area };
         match mark.object {
-            Some(object) => hide(&mut canvas, load, object, dice),
+            Some(object) => hide(&mut canvas, load, object, rng),
             None => {
-                draw_cartons(&mut canvas, load, class, dice);
+                draw_cartons(&mut canvas, load, class, rng);
                 Mark { area: load, ..*mark }
             }
         }
@@ -161,7 +157,7 @@ fn draw_box(canvas: &mut Canvas) {
     canvas.put(area(BOX.x + 40, FLOOR + 7, BOX.width - 80, 6), 25);
 }
 
-fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
+fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
     let light = match class {
         Class::Consumer => 76,
         Class::Fresh => 62,
@@ -171,15 +167,15 @@ fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) 
     let (width, height) = CARTON;
     for y in (load.y..load.y + load.height).step_by(height as usize) {
         for x in (load.x..load.x + load.width).step_by(width as usize) {
-            canvas.put(area(x, y, width, height), light + dice.below(5) as u32);
+            canvas.put(area(x, y, width, height), light + rng.below(5) as u32);
             canvas.put(area(x, y, width, 1), 85);
             canvas.put(area(x, y, 1, height), 85);
         }
     }
 }
 
-fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
-    draw_cartons(canvas, load, class, dice);
+fn draw_load(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
+    draw_cartons(canvas, load, class, rng);
     // The pallet: boards on blocks.
     let below = load.y + load.height;
     canvas.put(area(load.x, below, load.width, 2), 70);
@@ -189,10 +185,10 @@ fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
 }
 
 /// Draws an object at a random position in a load.
-fn hide(canvas: &mut Canvas, load: Area, object: &'static Object, dice: &mut Dice) -> Mark {
+fn hide(canvas: &mut Canvas, load: Area, object: &'static Object, rng: &mut Rng) -> Mark {
     let Object { label, width, height, .. } = *object;
-    let x = load.x + dice.below(u64::from(load.width - width) + 1) as u32;
-    let y = load.y + dice.below(u64::from(load.height - height) + 1) as u32;
+    let x = load.x + rng.below(u64::from(load.width - width) + 1) as u32;
+    let y = load.y + rng.below(u64::from(load.height - height) + 1) as u32;
     for (part, light) in object.parts {
         canvas.put(Area { x: x + part.x, y: y + part.y, ..*part }, *light);
     }

@@ -15,8 +15,8 @@ pub(crate) use self::{
 use crate::{
     consignment::Consignment,
     control::Control,
-    dice::Dice,
-    document::{self, Picture},
+    document::{self, ScanInput},
+    rng::Rng,
     sample::Sample,
     world::countries::AIR,
 };
@@ -51,9 +51,9 @@ impl View {
         name: &'static str,
         bit_depth: u8,
         (canvas, marks): (canvas::Canvas, Vec<Mark>),
-        dice: &mut Dice,
+        rng: &mut Rng,
     ) -> View {
-        let pixels = if bit_depth == 16 { canvas.pixels_16(dice) } else { canvas.pixels(dice) };
+        let pixels = if bit_depth == 16 { canvas.pixels_16(rng) } else { canvas.pixels(rng) };
         let file = png::grey(WIDTH, HEIGHT, bit_depth, &pixels);
         View { name, bit_depth, sha256: sha256(&[&file]).to_hex(), file, marks }
     }
@@ -62,9 +62,9 @@ impl View {
 /// Generates a scan. Without a plan, half of the images show hidden goods. That is far more than at
 /// a real border, because the images are training data.
 pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
-    let mut dice = sample.dice("scan", number);
-    let consignment = Consignment::draw(&sample.world, sample.country, false, &mut dice);
-    let object = dice.chance(500).then(|| *dice.pick(cargo::OBJECTS));
+    let mut rng = sample.rng("scan", number);
+    let consignment = Consignment::draw(&sample.world, sample.country, false, &mut rng);
+    let object = rng.chance(500).then(|| *rng.pick(cargo::OBJECTS));
     let object = plan.map_or(object, |it| it.object);
     let confirmed = plan.and(object).map(|it| Consignment {
         irregularity: Some(it.irregularity),
@@ -75,18 +75,18 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let class = consignment.goods.class;
     let feature = plan.and_then(|it| it.feature);
     let bit_depth = if feature == Some(Feature::SixteenBits) { 16 } else { 8 };
-    let side = cargo::draw(class, object, &mut dice);
-    let mut views = vec![View::new("side", bit_depth, side, &mut dice)];
+    let side = cargo::draw(class, object, &mut rng);
+    let mut views = vec![View::new("side", bit_depth, side, &mut rng)];
     if feature == Some(Feature::TwoViews) {
-        let top = cargo::draw_from_above(class, &views[0].marks, &mut dice);
-        views.push(View::new("top", bit_depth, top, &mut dice));
+        let top = cargo::draw_from_above(class, &views[0].marks, &mut rng);
+        views.push(View::new("top", bit_depth, top, &mut rng));
     }
     let hidden = object.map(|it| it.irregularity);
-    let captured = sample.calendar.event(number, sample.options.images, &mut dice);
+    let captured = sample.calendar.event(number, sample.options.images, &mut rng);
     let control = confirmed.map(|it| Control::after_scan(sample, number, captured, it));
     let confirmation = control.map(|it| document::control_result(sample, &it));
-    let picture = Picture { number, captured, views: &views, consignment, hidden, plan };
-    let record = document::reference_data(sample, &picture, &mut dice);
+    let input = ScanInput { number, captured, views: &views, consignment, hidden, plan };
+    let record = document::reference_data(sample, &input, &mut rng);
     let View { sha256, file: image, .. } = views.remove(0);
     let other_views = views.into_iter().map(|it| (it.sha256, it.file)).collect();
     Scan { record, sha256, image, other_views, confirmation }
@@ -95,9 +95,9 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
 /// Generates a container consignment that really has hidden goods, so that the scan's finding
 /// agrees with the patterns that risk models learn.
 fn smuggling(sample: &Sample, number: u64) -> Consignment<'_> {
-    let mut dice = sample.dice("smuggling", number);
+    let mut rng = sample.rng("smuggling", number);
     loop {
-        let drawn = Consignment::draw(&sample.world, sample.country, false, &mut dice);
+        let drawn = Consignment::draw(&sample.world, sample.country, false, &mut rng);
         if drawn.office.1 != AIR && drawn.irregularity.is_some_and(|it| it.hidden().is_some()) {
             return drawn;
         }

@@ -1,16 +1,16 @@
-//! [`Dice`], the seeded random number generator (SplitMix64) and this crate's only source of
+//! [`Rng`], the seeded random number generator (SplitMix64) and this crate's only source of
 //! randomness.
 
 /// A SplitMix64 generator. It is implemented here, so that no library update can change its output.
 #[derive(Debug, Clone)]
-pub(crate) struct Dice(u64);
+pub(crate) struct Rng(u64);
 
-impl Dice {
+impl Rng {
     /// Creates the generator for one item of a sample. Each item has its own, so that it can be
     /// generated without the items before it.
-    pub(crate) fn of(seed: u64, what: &str, number: u64) -> Dice {
+    pub(crate) fn of(seed: u64, what: &str, number: u64) -> Rng {
         let parts = what.bytes().map(u64::from).chain([number]);
-        Dice(parts.fold(seed, |state, part| mix(state ^ part)))
+        Rng(parts.fold(seed, |state, part| mix(state ^ part)))
     }
 
     /// Returns the next 64 random bits.
@@ -41,7 +41,11 @@ impl Dice {
 
     /// Picks one of `items`, with a probability proportional to its weight. At least one weight
     /// must be positive.
-    pub(crate) fn weigh<'a, T>(&mut self, items: &'a [T], weight: impl Fn(&T) -> u64) -> &'a T {
+    pub(crate) fn pick_weighted<'a, T>(
+        &mut self,
+        items: &'a [T],
+        weight: impl Fn(&T) -> u64,
+    ) -> &'a T {
         let mut left = self.below(items.iter().map(&weight).sum());
         let chosen = items.iter().find(|item| match left.checked_sub(weight(item)) {
             Some(rest) => {
