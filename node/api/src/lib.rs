@@ -72,7 +72,7 @@ pub use access::{
 pub use file_key::FileKey;
 pub use grounds::discloses_grounds;
 pub use http::{
-    channels::{Channels, FurtherChannels, Siblings},
+    channels::{ChannelStates, Channels, Siblings},
     limits,
     metrics::{HttpMetrics, MetricsError},
     outbound::{Outbound, OutboundError},
@@ -84,15 +84,15 @@ pub use http::{
 pub use keyed_lock::{KeyGuard, KeyedLock};
 pub use ports::{
     analytics::{
-        AnalyticsPort, EvaluationQuery, ModelHealth, ModelStanding, ModelWarning, MoneyAtStake,
-        ResultsPage, ResultsQuery, ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores,
+        AnalyticsPort, DeclarationScore, EvaluationQuery, ModelHealth, ModelStanding, ModelWarning,
+        MoneyAtStake, ResultsPage, ResultsQuery, ScoreDetails, ScoreReason, ScoreRequest, Scores,
         ThreatAnswer, TrainingResult,
     },
     exchange::{
-        Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords, OutstandingErasures, Partner,
-        ReadBy, Recovery, ReplacedErasure, Told, UnerasedRecord,
+        AccessReport, Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords,
+        OutstandingErasures, Partner, ReadBy, Recovery, ReplacedErasure, UnerasedRecord,
     },
-    feed::{ChangesQuestion, RecordChanges, ShownRecord},
+    feed::{ChangesQuery, RecordChanges, ShownRecord},
     governance::{
         AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
     },
@@ -108,12 +108,13 @@ pub use ports::{
     proof::{ProofPort, StateValue},
     read_context::ReadContext,
     records::{
-        ChangedSince, Checked, Coverage, CoveredRecords, EarlierCopy, FileState, Filed, KeptRecord,
-        Mentioning, Mentions, Opened, Pending, PendingPage, Proposed, RecordQuestion, RecordsFound,
-        RecordsPort, Sharing, TableObstacle, TableReceivers, Unfiled,
+        AcceptedChange, ChangedSince, CheckResult, Coverage, CoveredRecords, EarlierCopy,
+        FileState, FilingError, MentioningDocument, Mentions, PendingChange, PendingPage,
+        ProposalRef, RecordOpening, RecordPage, RecordSearch, RecordsPort, Sharing, StoredRecord,
+        TableObstacle, TableReceivers,
     },
     search::{
-        CategoryCount, ChapterCount, ControlSummary, DelayCount, Held, HitRateRow, LeftOut,
+        CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, IndexGuard, LeftOut,
         NameMatches, OriginCount, SearchPort, SeizedQuantity, SummaryRow, SummaryScope,
         TransactionFilter, TransactionOutline, TransactionPage,
     },

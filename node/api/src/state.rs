@@ -8,12 +8,12 @@ use prometheus::Registry;
 use tokio::sync::{Semaphore, watch};
 
 use crate::{
-    access::{accounts::Accounts, audit::Trail, reading::FilesRead, sso::Sso},
+    access::{accounts::Accounts, audit::Trail, read_audit::FilesRead, sso::Sso},
     extender::Extender,
     feed::StateFeed,
     grounds::Grounds,
     http::{
-        channels::{FurtherChannels, Siblings},
+        channels::{ChannelStates, Siblings},
         limits::{
             MAX_ANONYMOUS_REQUESTS, MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS,
         },
@@ -28,7 +28,7 @@ use crate::{
     routes::mappings::Mappings,
     spellings::Spellings,
     training::Trainer,
-    watching::Watching,
+    watching::WatchLists,
     webhooks::Webhooks,
 };
 
@@ -61,7 +61,7 @@ pub struct ApiConfig {
     /// The audit trail, which records reads.
     pub trail: Trail,
     /// The node's other channels.
-    pub channels: watch::Receiver<FurtherChannels>,
+    pub channels: watch::Receiver<ChannelStates>,
     /// The APIs of all channels of the node.
     pub siblings: Siblings,
     /// The reverse proxy whose `X-Forwarded-For` is trusted.
@@ -95,14 +95,14 @@ pub(crate) struct Shared {
     pub(crate) feed: Arc<StateFeed>,
     pub(crate) grounds: Arc<Grounds>,
     pub(crate) extender: Arc<Extender>,
-    pub(crate) watching: Watching,
+    pub(crate) watching: WatchLists,
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
     pub(crate) keys: Arc<Keys>,
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
     pub(crate) trainer: Trainer,
-    pub(crate) channels: watch::Receiver<FurtherChannels>,
+    pub(crate) channels: watch::Receiver<ChannelStates>,
     pub(crate) siblings: Siblings,
     pub(crate) trusted_proxy: Option<IpAddr>,
     pub(crate) registry: Registry,
@@ -143,7 +143,7 @@ impl AppState {
             accounts: config.accounts,
             sso: config.sso,
             webhooks: config.webhooks,
-            watching: Watching::new(config.saved.join("watch")),
+            watching: WatchLists::new(config.saved.join("watch")),
             spellings: Spellings::new(config.saved.clone()),
             mappings: Mappings::new(config.saved.join("mappings")),
             keys: Keys::new(config.saved.join("idempotency")),

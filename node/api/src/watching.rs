@@ -51,15 +51,15 @@ pub(crate) struct Watch {
 }
 
 /// The watch lists of one channel.
-pub(crate) struct Watching {
+pub(crate) struct WatchLists {
     directory: PathBuf,
     /// Held from reading a file to replacing it.
     change_lock: Mutex<()>,
 }
 
-impl Watching {
-    pub(crate) fn new(directory: PathBuf) -> Watching {
-        Watching { directory, change_lock: Mutex::default() }
+impl WatchLists {
+    pub(crate) fn new(directory: PathBuf) -> WatchLists {
+        WatchLists { directory, change_lock: Mutex::default() }
     }
 
     /// Returns an account's watch list.

@@ -157,7 +157,7 @@ fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
         // A browser reopens an event stream automatically, and cannot add a header to that request.
         let is_activity = is_activity && request.uri().path() != "/v1/events";
         let login = state.accounts.authenticate(token, is_activity);
-        let login = login.filter(|it| matches!(it.by, Credential::Session(..)));
+        let login = login.filter(|it| matches!(it.by, Credential::Session { .. }));
         return login
             .map(Caller)
             .ok_or_else(|| unauthorized("the session is unknown or has expired"));

@@ -4,6 +4,6 @@ pub(crate) mod accounts;
 pub mod audit;
 pub(crate) mod auth;
 pub(crate) mod cookie;
-pub(crate) mod reading;
+pub(crate) mod read_audit;
 pub(crate) mod scope;
 pub(crate) mod sso;

@@ -18,7 +18,7 @@ use crate::{
     error::ApiError,
     extender::{Extender, Naming, Snapshot},
     model::AsOf,
-    ports::{feed::ChangesQuestion, port::NodePort, records::RecordsPort, search::SearchPort},
+    ports::{feed::ChangesQuery, port::NodePort, records::RecordsPort, search::SearchPort},
     routes::{aeo::names::Names, register::rows::Rows},
 };
 
@@ -291,7 +291,7 @@ impl StateFeed {
         if page.wanted.records.is_empty() || (page.more && page.remaining == 0) {
             return Ok(());
         }
-        let query = ChangesQuestion {
+        let query = ChangesQuery {
             after: page.cursor.records,
             types: page.wanted.records.clone(),
             purpose: page.wanted.purpose,

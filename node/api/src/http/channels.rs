@@ -16,7 +16,7 @@ use crate::{codes, error::ApiError, state::Shared};
 
 /// A node's additional channels by name. Each has its genesis hash, or the reason why the channel
 /// cannot be served.
-pub type FurtherChannels = BTreeMap<String, Result<Hash, String>>;
+pub type ChannelStates = BTreeMap<String, Result<Hash, String>>;
 
 /// Lets the APIs of a node's channels read each other, without keeping a closed channel alive.
 /// `main` is the first.
@@ -54,7 +54,7 @@ pub struct Channels {
     routers: RwLock<Routers>,
     /// Publishes the list of channels to their APIs. The APIs must not hold strong references to
     /// each other, because a node stops only once all are dropped.
-    announcer: watch::Sender<FurtherChannels>,
+    announcer: watch::Sender<ChannelStates>,
 }
 
 /// The routers that are currently served.
@@ -67,7 +67,7 @@ struct Routers {
 impl Channels {
     /// Serves only `main` at first. Channels that are added later are announced to all APIs through
     /// `announcer`.
-    pub fn new(main: Router, announcer: watch::Sender<FurtherChannels>) -> Arc<Channels> {
+    pub fn new(main: Router, announcer: watch::Sender<ChannelStates>) -> Arc<Channels> {
         let routers = RwLock::new(Routers { additional: BTreeMap::new(), all: main.clone() });
         Arc::new(Channels { main, routers, announcer })
     }

@@ -22,7 +22,7 @@ use tracing::Instrument;
 use crate::{
     access::{
         auth::{Caller, require_account},
-        reading::require_reading,
+        read_audit::require_read_audit,
     },
     codes,
     error::ApiError,
@@ -94,7 +94,7 @@ pub(crate) async fn for_reader(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    Ok(with_limits(&state, require_reading(request, next)).await)
+    Ok(with_limits(&state, require_read_audit(request, next)).await)
 }
 
 /// Serves the preview of an import: a read that may take minutes.
@@ -105,7 +105,7 @@ pub(crate) async fn for_preview(
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
     cut_off::check_age(request.headers(), state.node.cut_off())?;
-    let served = with_deadline(&state, PREVIEW_TIMEOUT, require_reading(request, next)).await;
+    let served = with_deadline(&state, PREVIEW_TIMEOUT, require_read_audit(request, next)).await;
     served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 

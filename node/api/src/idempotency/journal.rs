@@ -21,7 +21,7 @@ use precinto_protocol::{cbor, hash::Hash, transaction::TransactionId};
 use super::nonces::COMMAND;
 use crate::{
     http::limits::{KEY_JOURNAL_BYTES, KEY_RETENTION},
-    ports::records::Filed,
+    ports::records::AcceptedChange,
 };
 
 /// The submissions of a request with a key. An entry holds only hashes and ids, because erasing a
@@ -45,7 +45,7 @@ pub(super) struct Entry {
     pub(super) calls: Vec<Option<TransactionId>>,
     /// For each change of a record, its result unless the node has refused the change.
     #[n(5)]
-    pub(super) records: Vec<Option<Filed>>,
+    pub(super) records: Vec<Option<AcceptedChange>>,
     /// Whether the contract commits at most one attempt of each call, so that a lost call can be
     /// signed again.
     #[n(6)]

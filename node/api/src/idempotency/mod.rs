@@ -75,7 +75,7 @@ use crate::{
     model::WaitParams,
     ports::{
         port::{NodeError, NodePort, OfficerCall, Wait},
-        records::{Filed, Unfiled},
+        records::{AcceptedChange, FilingError},
     },
     routes::command_outcome,
     state::AppState,
@@ -341,7 +341,7 @@ pub(crate) async fn submit_one(
     reply: Reply,
 ) -> Result<TransactionId, ApiError> {
     let result = submit(node, officer, vec![Ok(call)], reply).await.pop();
-    result.unwrap_or_else(|| Err(miscounted().into()))
+    result.unwrap_or_else(|| Err(missing_result().into()))
 }
 
 /// Makes the changes of records that no earlier attempt has made, and returns one result for each
@@ -349,9 +349,9 @@ pub(crate) async fn submit_one(
 pub(crate) async fn change_records<T: Send + 'static, F>(
     items: Vec<T>,
     change: impl FnOnce(Vec<T>) -> F + Send + 'static,
-) -> Vec<Result<Filed, Unfiled>>
+) -> Vec<Result<AcceptedChange, FilingError>>
 where
-    F: Future<Output = Vec<Result<Filed, Unfiled>>> + Send + 'static,
+    F: Future<Output = Vec<Result<AcceptedChange, FilingError>>> + Send + 'static,
 {
     let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
         return change(items).await;
@@ -376,10 +376,10 @@ where
 /// Like [`change_records`], for one change. `change` is not polled if an earlier attempt has made
 /// it.
 pub(crate) async fn change_record(
-    change: impl Future<Output = Result<Filed, Unfiled>> + Send + 'static,
-) -> Result<Filed, Unfiled> {
+    change: impl Future<Output = Result<AcceptedChange, FilingError>> + Send + 'static,
+) -> Result<AcceptedChange, FilingError> {
     let result = change_records(vec![()], |_| async move { vec![change.await] }).await.pop();
-    result.unwrap_or_else(|| Err(miscounted().into()))
+    result.unwrap_or_else(|| Err(missing_result().into()))
 }
 
 impl Attempt {
@@ -459,14 +459,17 @@ async fn submit_valid_calls(
     let checked: Vec<_> = calls.into_iter().map(|it| it.map(|call| valid.push(call))).collect();
     let sent = if valid.is_empty() { Vec::new() } else { node.call_as(officer, valid).await };
     let mut sent = sent.into_iter();
-    let mut next = || sent.next().unwrap_or_else(|| Err(miscounted())).map_err(ApiError::from);
+    let mut next = || sent.next().unwrap_or_else(|| Err(missing_result())).map_err(ApiError::from);
     checked.into_iter().map(|it| it.and_then(|()| next())).collect()
 }
 
 /// Forgets the changes whose transactions the node has lost in a restart, so that this attempt
 /// makes them again.
-async fn forget_lost(node: &dyn NodePort, records: &mut [Option<Filed>]) -> Result<(), NodeError> {
-    let sent = |it: &Option<Filed>| it.as_ref()?.transaction;
+async fn forget_lost(
+    node: &dyn NodePort,
+    records: &mut [Option<AcceptedChange>],
+) -> Result<(), NodeError> {
+    let sent = |it: &Option<AcceptedChange>| it.as_ref()?.transaction;
     let ids: Vec<_> = records.iter().filter_map(sent).collect();
     if ids.is_empty() {
         return Ok(());
@@ -492,12 +495,12 @@ fn merge<T: Clone, E: From<NodeError>>(
     let fill = |slot: &mut Option<T>| -> Result<T, E> {
         match slot {
             Some(earlier) => Ok(earlier.clone()),
-            None => Ok(slot.insert(new.next().ok_or_else(miscounted)??).clone()),
+            None => Ok(slot.insert(new.next().ok_or_else(missing_result)??).clone()),
         }
     };
     slots.iter_mut().map(fill).collect()
 }
 
-fn miscounted() -> NodeError {
+fn missing_result() -> NodeError {
     NodeError::new(codes::INTERNAL, "the node did not return a result for every item")
 }

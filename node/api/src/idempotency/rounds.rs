@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::{outcome::Status, statement::OnBehalf, transaction::TransactionId};
 use tokio::time::Instant;
 
-use super::{changes::Change, miscounted, nonces::Nonces};
+use super::{changes::Change, missing_result, nonces::Nonces};
 use crate::{
     codes,
     error::ApiError,
@@ -117,7 +117,7 @@ impl Rounds<'_> {
         }
         if !missing.is_empty() {
             let mut answers = self.node.call_keyed(self.officer, missing).await.into_iter();
-            let mut next = || answers.next().unwrap_or_else(|| Err(miscounted()));
+            let mut next = || answers.next().unwrap_or_else(|| Err(missing_result()));
             results.extend(positions.into_iter().map(|it| (it, next().map_err(Into::into))));
         }
         Ok(())

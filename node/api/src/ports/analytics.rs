@@ -129,12 +129,12 @@ pub struct Scores {
     /// Whether the model still works.
     pub since_training: ModelStanding,
     /// The score or the validation errors of each declaration, in order.
-    pub scores: Vec<Result<Scored, Vec<Problem>>>,
+    pub scores: Vec<Result<DeclarationScore, Vec<Problem>>>,
 }
 
 /// The score of a declaration.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Scored {
+pub struct DeclarationScore {
     /// The declaration's reference.
     pub reference: String,
     /// Score of the riskiest line, from 0 to 1.

@@ -178,7 +178,7 @@ pub struct ReadBy {
 
 /// The access report of another member's node for one period.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Told {
+pub struct AccessReport {
     /// The reporting node's member.
     pub member: MemberId,
     /// The part of the report that the node notarized.

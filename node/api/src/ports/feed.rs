@@ -9,11 +9,11 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-use crate::ports::records::KeptRecord;
+use crate::ports::records::StoredRecord;
 
 /// A query for a page of record changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ChangesQuestion {
+pub struct ChangesQuery {
     /// The number of the last change that the consumer has. Numbers start at 1 with each start of
     /// the node.
     pub after: u64,
@@ -41,7 +41,7 @@ pub struct RecordChanges {
 /// The newest version of a record, of which the node holds a readable document.
 pub struct ShownRecord {
     /// The version and its visible fields.
-    pub kept: KeptRecord,
+    pub kept: StoredRecord,
     /// A digest that changes whenever the visible fields do.
     pub digest: Hash,
     /// If the record may be used for the purpose: the digest of the fields for that purpose, and

@@ -86,17 +86,17 @@ pub(crate) enum ProofParam {
     Bare,
 }
 
-/// Responds with a proof of `subjects` as of the newest state that members have signed. The file is
+/// Responds with a proof of `claims` as of the newest state that members have signed. The file is
 /// named `name`.
 pub(crate) async fn bundle(
     node: &dyn NodePort,
     format: ProofParam,
     name: &str,
-    what: Vec<ProofOf>,
+    claims: Vec<ProofOf>,
 ) -> Result<Response, ApiError> {
     let file = match format {
-        ProofParam::Bundle | ProofParam::Bare => node.prove(what).await?,
-        ProofParam::Short => decoded(node, format, what).await?.encode(),
+        ProofParam::Bundle | ProofParam::Bare => node.prove(claims).await?,
+        ProofParam::Short => decoded(node, format, claims).await?.encode(),
     };
     Ok(download(name, file))
 }
@@ -115,14 +115,14 @@ pub(crate) enum Recipient {
 
 impl Recipient {
     /// Whether an earlier SDK can have sent this request, and therefore expects a bare bundle.
-    fn expects_bare(self, asked: &Asked) -> bool {
-        asked.details.is_empty()
-            && match (self, &asked.subject) {
+    fn expects_bare(self, request: &ProofRequest) -> bool {
+        request.details.is_empty()
+            && match (self, &request.subject) {
                 (Recipient::Current, _) | (Recipient::EarlierPython, Subject::Benefit { .. }) => {
                     false
                 }
                 (Recipient::EarlierRust, Subject::Benefit { .. }) => true,
-                _ => asked.as_of.is_none(),
+                _ => request.as_of.is_none(),
             }
     }
 }
@@ -143,12 +143,12 @@ impl<S: Sync> FromRequestParts<S> for Recipient {
 }
 
 /// A question whose proof is requested.
-pub(crate) struct Asked {
+pub(crate) struct ProofRequest {
     pub(crate) subject: Subject,
     /// The requested times; `None` for the present.
     pub(crate) as_of: Option<aeo::AsOf>,
     /// The listings on which the answer depends.
-    pub(crate) what: Vec<ProofOf>,
+    pub(crate) claims: Vec<ProofOf>,
     /// The issuers' details, each with the listing of its record.
     pub(crate) details: Vec<(ProofOf, Disclosure)>,
 }
@@ -158,19 +158,19 @@ pub(crate) async fn answer(
     node: &dyn NodePort,
     (format, recipient): (ProofParam, Recipient),
     name: &str,
-    asked: Asked,
+    request: ProofRequest,
 ) -> Result<Response, ApiError> {
-    if format == ProofParam::Bare && asked.as_of.is_some() {
+    if format == ProofParam::Bare && request.as_of.is_some() {
         return Err(ApiError::parameter(
             "proof",
             "`bare` stores no question, so it cannot be combined with a date or time",
         ));
     }
-    if format == ProofParam::Bare || recipient.expects_bare(&asked) {
-        return bundle(node, format, name, asked.what).await;
+    if format == ProofParam::Bare || recipient.expects_bare(&request) {
+        return bundle(node, format, name, request.claims).await;
     }
-    let Asked { subject, as_of, what, details } = asked;
-    let (bundle, details) = with_details(node, format, what, details).await?;
+    let ProofRequest { subject, as_of, claims, details } = request;
+    let (bundle, details) = with_details(node, format, claims, details).await?;
     // A node that is cut off takes the effective time from its clock, which is later than its
     // newest block.
     let proven_ms = bundle.head.block.time_ms;
@@ -181,17 +181,17 @@ pub(crate) async fn answer(
     Ok(download(name, file))
 }
 
-/// Proves `subjects` and the records behind `details`. Returns the bundle, and the details that the
+/// Proves `claims` and the records behind `details`. Returns the bundle, and the details that the
 /// bundle supports.
 pub(crate) async fn with_details(
     node: &dyn NodePort,
     format: ProofParam,
-    mut what: Vec<ProofOf>,
+    mut claims: Vec<ProofOf>,
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<(ProofBundle, Vec<Disclosure>), ApiError> {
     let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().unzip();
-    what.extend(records);
-    let bundle = decoded(node, format, what).await?;
+    claims.extend(records);
+    let bundle = decoded(node, format, claims).await?;
     Details::retain_listed(&mut details, &bundle);
     Ok((bundle, details))
 }
@@ -206,24 +206,24 @@ fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Like [`bundle`], and adds disclosed fields of a private record that `subjects` covers.
+/// Like [`bundle`], and adds disclosed fields of a private record that `claims` covers.
 pub(crate) async fn bundle_with(
     node: &dyn NodePort,
     format: ProofParam,
     name: &str,
-    what: Vec<ProofOf>,
+    claims: Vec<ProofOf>,
     disclosure: Disclosure,
 ) -> Result<Response, ApiError> {
-    Ok(download(name, with_fields(decoded(node, format, what).await?, disclosure)?))
+    Ok(download(name, with_fields(decoded(node, format, claims).await?, disclosure)?))
 }
 
-/// Returns the bundle that proves `subjects`.
+/// Returns the bundle that proves `claims`.
 pub(crate) async fn decoded(
     node: &dyn NodePort,
     format: ProofParam,
-    what: Vec<ProofOf>,
+    claims: Vec<ProofOf>,
 ) -> Result<ProofBundle, ApiError> {
-    let bundle = ProofBundle::decode(&node.prove(what).await?);
+    let bundle = ProofBundle::decode(&node.prove(claims).await?);
     let bundle = bundle.map_err(|error| ApiError::undecodable("a proof", error))?;
     Ok(if format == ProofParam::Short { bundle.short() } else { bundle })
 }
@@ -267,12 +267,12 @@ fn of_operator(operator: &Hash) -> ProofOf {
 /// and its aliases.
 pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
     let others: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
-    let mut what = vec![of_operator(&tag)];
+    let mut claims = vec![of_operator(&tag)];
     if !others.is_empty() {
-        what.push(of_aeo([aeo::ALIAS, tag.as_bytes()]));
-        what.extend(others.iter().map(of_operator));
+        claims.push(of_aeo([aeo::ALIAS, tag.as_bytes()]));
+        claims.extend(others.iter().map(of_operator));
     }
-    what
+    claims
 }
 
 /// Selects all inputs of a benefit decision, for any time and any two `parties`. These are the
@@ -298,8 +298,11 @@ pub(crate) fn of_benefit(
 
 /// Selects all inputs of the verdicts on `tags`. `alias_targets` are the operators to which the
 /// aliases of these tags point.
-pub(crate) fn of_list(tags: &BTreeSet<Hash>, meanings: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
-    let operators: BTreeSet<Hash> = meanings.chain(tags.iter().copied()).collect();
+pub(crate) fn of_list(
+    tags: &BTreeSet<Hash>,
+    alias_targets: impl Iterator<Item = Hash>,
+) -> Vec<ProofOf> {
+    let operators: BTreeSet<Hash> = alias_targets.chain(tags.iter().copied()).collect();
     let aliases = tags.iter().map(|tag| of_aeo([aeo::ALIAS, tag.as_bytes()]));
     operators.iter().map(of_operator).chain(aliases).chain([of_aeo([aeo::MRA])]).collect()
 }

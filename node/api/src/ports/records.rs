@@ -1,7 +1,7 @@
 //! `RecordsPort`: files, finds and reads private records. The server implements it in
 //! `services::records`.
 //!
-//! A search is a `RecordQuestion`: search terms (`precinto_records::Terms`), and other filters as
+//! A search is a `RecordSearch`: search terms (`precinto_records::Terms`), and other filters as
 //! separate fields.
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -28,8 +28,8 @@ use utoipa::ToSchema;
 use crate::{
     ReadContext, Upload,
     ports::{
-        exchange::{ExchangeStatus, Holder, Told},
-        feed::{ChangesQuestion, RecordChanges},
+        exchange::{AccessReport, ExchangeStatus, Holder},
+        feed::{ChangesQuery, RecordChanges},
         port::{BoxFuture, Cursor, EventView, NodeError, OfficerCall, PortFuture},
         submission::{Comparison, Submission},
     },
@@ -43,7 +43,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         &self,
         record_type: RecordType,
         documents: Vec<Submission>,
-    ) -> PortFuture<'_, Vec<Checked>>;
+    ) -> PortFuture<'_, Vec<CheckResult>>;
 
     /// Stores and notarizes documents on behalf of an officer. Returns one result per document, in
     /// order. A changed document with a known reference becomes a new version. With `strict`,
@@ -58,7 +58,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         record_type: RecordType,
         documents: Vec<Submission>,
         strict: bool,
-    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>>;
+    ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>>;
 
     /// Returns all members' published tables of labels.
     fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>>;
@@ -72,7 +72,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         id: RecordId,
         reason: WithdrawalReason,
         follows: Option<u32>,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>>;
 
     /// Orders on behalf of an officer that every holder erases a record's replaced versions. Fails
     /// with `not-newest` if `follows` is not the newest version.
@@ -82,7 +82,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         record_type: RecordType,
         id: RecordId,
         follows: Option<u32>,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>>;
 
     /// Checks an order to erase the member's copies of another member's records, and returns its
     /// call.
@@ -110,19 +110,15 @@ pub trait RecordsPort: Send + Sync + 'static {
         &self,
         officer: OnBehalf,
         record_type: RecordType,
-        proposed: Vec<Proposed>,
-    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>>;
+        proposed: Vec<ProposalRef>,
+    ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>>;
 
     /// Drops a proposal.
-    fn decline(&self, record_type: RecordType, proposed: Proposed) -> PortFuture<'_, ()>;
+    fn decline(&self, record_type: RecordType, proposed: ProposalRef) -> PortFuture<'_, ()>;
 
     /// Finds the records whose newest version matches, newest first unless
-    /// [`RecordQuestion::oldest_first`] is set.
-    fn find(
-        &self,
-        record_type: RecordType,
-        question: RecordQuestion,
-    ) -> PortFuture<'_, RecordsFound>;
+    /// [`RecordSearch::oldest_first`] is set.
+    fn find(&self, record_type: RecordType, query: RecordSearch) -> PortFuture<'_, RecordPage>;
 
     /// Discloses the fields at or below each JSON pointer in `fields`, from a version of a record
     /// (default: newest).
@@ -139,18 +135,20 @@ pub trait RecordsPort: Send + Sync + 'static {
         record_type: RecordType,
         id: RecordId,
         version: Option<u32>,
-    ) -> PortFuture<'_, Opened>;
+    ) -> PortFuture<'_, RecordOpening>;
 
     /// Returns a version of a record (default: newest); `None` if there is none.
-    fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>>;
+    fn show(&self, record: RecordRef, version: Option<u32>)
+    -> PortFuture<'_, Option<StoredRecord>>;
 
     /// Returns the newest version with the fields that are shared for a purpose; `None` if it may
     /// not be used for that.
-    fn show_for(&self, record: RecordRef, purpose: Purpose) -> PortFuture<'_, Option<KeptRecord>>;
+    fn show_for(&self, record: RecordRef, purpose: Purpose)
+    -> PortFuture<'_, Option<StoredRecord>>;
 
     /// Returns the records whose visible state changed, for any cause, in the order of their last
     /// changes.
-    fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges>;
+    fn changes(&self, query: ChangesQuery) -> PortFuture<'_, RecordChanges>;
 
     /// Returns how much of the file with this SHA-256 the node holds.
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>>;
@@ -205,11 +203,11 @@ pub trait RecordsPort: Send + Sync + 'static {
         &self,
         officer: OnBehalf,
         version: Publish,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>>;
 
     /// Records one read of each record for the access reports to the owners. Own records are
     /// skipped.
-    fn note_reads(
+    fn report_reads(
         &self,
         reader: ReadContext,
         content: Content,
@@ -236,7 +234,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>>;
 
     /// Returns the access report that another member's node notarized in this transaction.
-    fn told(&self, transaction: TransactionId) -> PortFuture<'_, Option<Told>>;
+    fn access_report(&self, transaction: TransactionId) -> PortFuture<'_, Option<AccessReport>>;
 
     /// Returns the verified arrivals of other members' records, in order, starting at `from`. Each
     /// is an event `<contract>.received`, with the arrival's number as height and the record's
@@ -272,7 +270,7 @@ pub struct FileState {
 }
 
 /// The comparison of a document with its record, or the reason why the document is refused.
-pub type Checked = Result<Comparison, Unfiled>;
+pub type CheckResult = Result<Comparison, FilingError>;
 
 /// The members that can fetch a table's file, or the reason why none can.
 pub type TableReceivers = Result<Vec<MemberId>, TableObstacle>;
@@ -299,7 +297,7 @@ pub enum TableObstacle {
 
 /// An accepted change. The journal of idempotency keys stores its encoding.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Filed {
+pub struct AcceptedChange {
     /// Id of the record.
     #[n(0)]
     pub id: RecordId,
@@ -317,7 +315,7 @@ pub struct Filed {
 
 /// Identifies a proposal for four-eyes approval, as the approver saw it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Proposed {
+pub struct ProposalRef {
     /// Id of the record.
     pub id: RecordId,
     /// Commitment of the document that is to be filed, or of the version that is to be withdrawn.
@@ -326,9 +324,9 @@ pub struct Proposed {
 
 /// A change that awaits four-eyes approval.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Pending {
+pub struct PendingChange {
     /// The record and the document concerned.
-    pub proposed: Proposed,
+    pub proposed: ProposalRef,
     /// The reason for the proposed withdrawal; `None` if the document is to be filed.
     pub withdrawal: Option<WithdrawalReason>,
     /// Whether the replaced versions are to be erased instead. The document is then the last of
@@ -348,14 +346,14 @@ pub struct Pending {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PendingPage {
     /// The changes, by record id. A page may be short although more follow.
-    pub pending: Vec<Pending>,
+    pub pending: Vec<PendingChange>,
     /// The `after` of the next page; `None` after the last.
     pub next: Option<RecordId>,
 }
 
 /// The reason why a change was not accepted.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Unfiled {
+pub enum FilingError {
     /// The change has validation errors.
     Invalid(Vec<Problem>),
     /// The change is valid, but others in the same request are not.
@@ -364,15 +362,15 @@ pub enum Unfiled {
     Refused(NodeError),
 }
 
-impl From<NodeError> for Unfiled {
-    fn from(error: NodeError) -> Unfiled {
-        Unfiled::Refused(error)
+impl From<NodeError> for FilingError {
+    fn from(error: NodeError) -> FilingError {
+        FilingError::Refused(error)
     }
 }
 
 /// A query for records.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RecordQuestion {
+pub struct RecordSearch {
     /// Search terms, all of which must match.
     pub terms: Terms,
     /// Earliest time, inclusive, Unix time in milliseconds.
@@ -447,9 +445,9 @@ pub struct Sharing {
 
 /// A page of records.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RecordsFound {
+pub struct RecordPage {
     /// The records, newest first by default. A page may be short, or empty, although more follow.
-    pub records: Vec<KeptRecord>,
+    pub records: Vec<StoredRecord>,
     /// Cursor of the next page; `None` after the last.
     pub next: Option<String>,
     /// Records that fit the query but are not shared for its purpose.
@@ -460,7 +458,7 @@ pub struct RecordsFound {
 
 /// A version of a record, and its document.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct KeptRecord {
+pub struct StoredRecord {
     /// The version as the ledger records it.
     pub version: Version<Facts>,
     /// The time at which the document was filed. A partner's agreement or a withdrawal is a later
@@ -498,7 +496,7 @@ pub struct EarlierCopy {
 }
 
 /// A version of a record with all inputs of its commitment.
-pub struct Opened {
+pub struct RecordOpening {
     /// Number of the version.
     pub version: u32,
     /// Hash of its schema.
@@ -513,7 +511,7 @@ pub struct Opened {
 #[derive(Default)]
 pub struct Mentions {
     /// The documents, in the order of their commitments.
-    pub found: Vec<Mentioning>,
+    pub found: Vec<MentioningDocument>,
     /// Number of damaged documents, which could not be examined.
     pub damaged: u64,
     /// The commitment with which the next page begins; `None` after the last.
@@ -521,7 +519,7 @@ pub struct Mentions {
 }
 
 /// A stored document that mentions a person or a firm.
-pub struct Mentioning {
+pub struct MentioningDocument {
     /// The record.
     pub record: RecordRef,
     /// The record's newest version, if the ledger has one.

@@ -29,7 +29,7 @@ use crate::ports::{
 };
 
 /// A read guard for an index. The index is not updated from the ledger while the guard is held.
-pub type Held<T> = Box<dyn Deref<Target = T> + Send + Sync>;
+pub type IndexGuard<T> = Box<dyn Deref<Target = T> + Send + Sync>;
 
 /// Lookups in the ledger, and in the private records that the node's member may use now. No method
 /// scans the vault.
@@ -43,19 +43,19 @@ pub trait SearchPort: Send + Sync + 'static {
 
     /// Returns the register with everything that the node has executed; `index-incomplete` if that
     /// takes too long.
-    fn register(&self) -> PortFuture<'_, Held<Register>>;
+    fn register(&self) -> PortFuture<'_, IndexGuard<Register>>;
 
     /// Returns the names that the member may use now; `index-incomplete` if that takes longer than
     /// `within`.
-    fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>>;
+    fn names(&self, within: Duration) -> PortFuture<'_, IndexGuard<NameIndex>>;
 
     /// Returns the findings that may raise an alert now; `index-incomplete` if that takes longer
     /// than `within`.
-    fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>>;
+    fn findings(&self, within: Duration) -> PortFuture<'_, IndexGuard<Findings>>;
 
     /// Returns the fields of each finding's version that may appear in an alert now; null if there
     /// are none.
-    fn alert_documents(&self, of: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>>;
+    fn alert_documents(&self, requested: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>>;
 
     /// Returns the agreements that the member has signed.
     fn agreements(&self) -> PortFuture<'_, Vec<Agreement>>;
@@ -69,13 +69,13 @@ pub trait SearchPort: Send + Sync + 'static {
 
     /// Returns the details of those authorizations, given by member and number, that have a usable
     /// record.
-    fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
+    fn details(&self, requested: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
 
     /// Discloses fields of usable `aeo` records: the legal name, and the identifiers that match one
     /// of the record's texts. The argument maps each record's owner and id to those texts.
     fn disclose(
         &self,
-        of: BTreeMap<(MemberId, RecordId), Vec<String>>,
+        requested: BTreeMap<(MemberId, RecordId), Vec<String>>,
     ) -> PortFuture<'_, BTreeMap<(MemberId, RecordId), Disclosure>>;
 
     /// Counts the usable control results of a scope.

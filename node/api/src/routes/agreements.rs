@@ -21,8 +21,8 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     agreement_changes::changes,
     common::{
-        calls::{Answer, Submitted, ask_contract, run},
-        fields::{Wrong, bounded, date, hash, named, set},
+        calls::{CommandResult, Submitted, query_contract, run},
+        fields::{FieldError, bounded, date, hash, named, set},
     },
 };
 use crate::{
@@ -126,7 +126,7 @@ pub(crate) struct AgreementForm {
 }
 
 impl AgreementForm {
-    fn read(self) -> Result<Propose, Wrong> {
+    fn read(self) -> Result<Propose, FieldError> {
         let parties: BTreeSet<String> = self.parties.into_iter().collect();
         let id = bounded("id", &self.id)?.into();
         Ok(Propose { id, parties: parties.into_iter().collect(), terms: self.terms.read()? })
@@ -134,7 +134,7 @@ impl AgreementForm {
 }
 
 impl TermsForm {
-    fn read(self) -> Result<Terms, Wrong> {
+    fn read(self) -> Result<Terms, FieldError> {
         let shares = self.shares.into_iter().map(ShareForm::read);
         let mut shares = shares.collect::<Result<Vec<_>, _>>()?;
         shares.sort_by_key(|share| share.record_type);
@@ -155,11 +155,11 @@ impl TermsForm {
 }
 
 impl ShareForm {
-    fn read(self) -> Result<Share, Wrong> {
+    fn read(self) -> Result<Share, FieldError> {
         let record_type = named::<RecordType>("type", &self.record_type)?;
         if !FILED.contains(&record_type) {
             let known = FILED.map(RecordType::name).join(", ");
-            return Err(Wrong::new("type", format!("must be one of {known}")));
+            return Err(FieldError::new("type", format!("must be one of {known}")));
         }
         // Refuse unknown fields, because a misspelled pointer would silently withhold nothing.
         let schema = Schema::newest(record_type);
@@ -167,12 +167,12 @@ impl ShareForm {
             let rule = format!(
                 "{unknown:?} is not a field of {record_type}; expected a path such as /author or /lines/*/hs"
             );
-            return Err(Wrong::new("withheld", rule));
+            return Err(FieldError::new("withheld", rule));
         }
         let mut withheld = BTreeSet::from_iter(self.withheld);
         if self.photos {
             if record_type != RecordType::ControlResult || withheld.contains(Share::PHOTOS) {
-                return Err(Wrong::new(
+                return Err(FieldError::new(
                     "photos",
                     "needs a share of control results that does not withhold /photos",
                 ));
@@ -194,7 +194,7 @@ impl ShareForm {
 fn limits<T: FromStr<Err = UnknownName> + Ord>(
     field: &'static str,
     names: &[String],
-) -> Result<Vec<T>, Wrong> {
+) -> Result<Vec<T>, FieldError> {
     if names.is_empty() { Ok(Vec::new()) } else { set(field, names) }
 }
 
@@ -243,7 +243,7 @@ pub(crate) async fn propose(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<AgreementForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let proposal = form.read()?;
     super::filters::check_parties(&*node, &proposal.parties).await?;
@@ -267,12 +267,12 @@ pub(crate) async fn change(
     caller: Caller,
     ApiPath((id, change)): ApiPath<(String, String)>,
     ApiQuery(wait): ApiQuery<WaitParams>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     if !["sign", "suspend", "resume", "leave"].contains(&change.as_str()) {
         return Err(ApiError::parameter("change", "must be one of sign, suspend, resume, leave"));
     }
-    let id = bounded("id", &id).map_err(Wrong::parameter)?.into();
+    let id = bounded("id", &id).map_err(FieldError::parameter)?.into();
     run(&*node, supervisor, &wait, call(&change, &Change { id })).await
 }
 
@@ -363,7 +363,7 @@ async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
         let query = ListQuery { after, limit: PAGE };
         let local = ConsistencyParam::default();
         let (page, _): (AgreementPage, _) =
-            ask_contract(node, (CONTRACT, "list"), &query, local).await?;
+            query_contract(node, (CONTRACT, "list"), &query, local).await?;
         all.extend(page.items.into_iter().map(|it| it.after_removals(&former)));
         after = page.next;
         if after.is_empty() {
@@ -395,9 +395,9 @@ pub(crate) async fn show(
     ApiQuery(params): ApiQuery<ShowParams>,
 ) -> Result<Json<AgreementAnswer>, ApiError> {
     let query =
-        AgreementQuery { id: bounded("id", &id).map_err(Wrong::parameter)?.into(), from: 0 };
+        AgreementQuery { id: bounded("id", &id).map_err(FieldError::parameter)?.into(), from: 0 };
     let (found, _): (Option<Agreement>, _) =
-        ask_contract(&*node, (CONTRACT, "agreement"), &query, params.consistency).await?;
+        query_contract(&*node, (CONTRACT, "agreement"), &query, params.consistency).await?;
     let found = found.ok_or_else(|| unknown(&id))?.after_removals(&node.former_members().await?);
     Ok(Json(AgreementAnswer::new(found, &all(&*node).await?)))
 }
@@ -436,7 +436,7 @@ pub(crate) async fn compare(
     ApiPath(id): ApiPath<String>,
     ApiJson(form): ApiJson<SuccessorForm>,
 ) -> Result<Json<TermChanges>, ApiError> {
-    let id = bounded("id", &id).map_err(Wrong::parameter)?;
+    let id = bounded("id", &id).map_err(FieldError::parameter)?;
     let terms = form.terms.read()?;
     let old = all(&*node).await?.into_iter().find(|it| it.id == id).ok_or_else(|| unknown(id))?;
     Ok(Json(TermChanges { changes: changes(&old, &form.parties, &terms) }))

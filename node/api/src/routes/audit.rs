@@ -11,7 +11,7 @@ use crate::{
     access::{
         audit::{Entry, Gap, Kind, Search},
         auth::Caller,
-        reading::Reading,
+        read_audit::ReadAudit,
     },
     codes,
     error::{ApiError, Cause},
@@ -80,10 +80,10 @@ pub(crate) struct AuditAnswer {
 pub(crate) async fn reads(
     state: State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     params: ApiQuery<AuditParams>,
 ) -> Result<Json<AuditAnswer>, ApiError> {
-    search(state, &caller, reading, params, Kind::Read).await
+    search(state, &caller, audit, params, Kind::Read).await
 }
 
 /// Lists the audit trail entries for logins, logouts, and changes of accounts and saved mappings at
@@ -97,16 +97,16 @@ pub(crate) async fn reads(
 pub(crate) async fn accounts(
     state: State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     params: ApiQuery<AuditParams>,
 ) -> Result<Json<AuditAnswer>, ApiError> {
-    search(state, &caller, reading, params, Kind::Account).await
+    search(state, &caller, audit, params, Kind::Account).await
 }
 
 async fn search(
     State(state): State<AppState>,
     caller: &Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<AuditParams>,
     kind: Kind,
 ) -> Result<Json<AuditAnswer>, ApiError> {
@@ -115,7 +115,7 @@ async fn search(
     let after = after.map_err(|rule| ApiError::parameter("after", rule))?;
     let subjects = read_subjects(&state, params.subject.as_deref()).await?;
     let known = params.account.as_ref().filter(|it| state.accounts.exists(it));
-    let asked = json!({
+    let audit_params = json!({
         "account": known, "from_ms": params.from_ms, "to_ms": params.to_ms,
         "after": params.after,
         // Record only the number of subjects. The trail must not hold searched text, and this entry
@@ -151,7 +151,7 @@ async fn search(
             "failed to read the audit trail; see the node's log for the cause",
         )
     })?;
-    reading.record(asked, None, found.entries.len())?;
+    audit.record(audit_params, None, found.entries.len())?;
     // A refused login can name a person who has no account. In the account entries, an unknown name
     // is therefore an error only after the whole trail was searched.
     let is_absent = found.entries.is_empty()

@@ -14,7 +14,7 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::{
@@ -83,7 +83,7 @@ pub(crate) async fn module(
 pub(crate) async fn blocks(
     State(node): State<Arc<dyn NodePort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(CopyParams { from }): ApiQuery<CopyParams>,
 ) -> Result<Response, ApiError> {
     caller.require(Role::Auditor)?;
@@ -94,7 +94,7 @@ pub(crate) async fn blocks(
         ));
     }
     let range = node.whole_blocks(from, MAX_BLOCKS_BYTES).await?;
-    reading.record(json!({ "from": from }), range.newest, range.blocks.len())?;
+    audit.record(json!({ "from": from }), range.newest, range.blocks.len())?;
     Ok(bytes(CBOR, cbor::encode(&range)))
 }
 

@@ -21,7 +21,7 @@ use super::{
     records::{check_reader, read_id, read_type},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
@@ -82,7 +82,7 @@ impl DownloadParams {
 pub(crate) async fn download(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((record_type, id, sha256)): ApiPath<(String, String, String)>,
     ApiQuery(params): ApiQuery<DownloadParams>,
 ) -> Result<Response, ApiError> {
@@ -93,7 +93,7 @@ pub(crate) async fn download(
     let size = params.size()?;
     let width = params.width;
     let owner = params.member.unwrap_or_else(|| state.node.member());
-    let asked = json!({
+    let audit_params = json!({
         "type": record_type.name(), "id": id.to_string(), "member": owner, "file": sha256, "width": width,
     });
     let record = RecordRef { owner, record_type, id };
@@ -104,8 +104,8 @@ pub(crate) async fn download(
             ([(CONTENT_TYPE, "image/png")], png).into_response()
         }
     };
-    reading.record(asked, None, 1)?;
-    state.records.note_reads(ReadContext::of(&caller), Content::Attachment, vec![record]).await?;
+    audit.record(audit_params, None, 1)?;
+    state.records.report_reads(ReadContext::of(&caller), Content::Attachment, vec![record]).await?;
     // A partner chose the content, so a browser must never run it.
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }

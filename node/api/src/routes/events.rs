@@ -31,7 +31,7 @@ use crate::{
     access::{
         accounts::{Accounts, Credential},
         auth::Caller,
-        reading::Reading,
+        read_audit::ReadAudit,
     },
     codes,
     error::ApiError,
@@ -172,7 +172,7 @@ pub(crate) struct ClosedData {
 pub(crate) async fn follow(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<EventsParams>,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
@@ -192,12 +192,12 @@ pub(crate) async fn follow(
     // Fail before the stream opens if the node lacks these events. After a `closed` message, the
     // client would only reconnect at the same position.
     source.events(cursor, 1).await?;
-    let asked = json!({
+    let audit_params = json!({
         "from": cursor.to_string(), "contract": params.contract, "topic": params.topic,
         "received": params.received,
     });
     let height = *state.node.heights().borrow();
-    reading.record(asked, height, None)?;
+    audit.record(audit_params, height, None)?;
     // The first message has only an id, so that a client that is disconnected before its first
     // event still resumes here.
     let opening = cursor.previous().map(|before| sse::Event::default().id(before.to_string()));

@@ -8,7 +8,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     codes,
     error::ApiError,
     http::extract::ApiPath,
@@ -71,12 +71,12 @@ impl From<EvidenceView> for EvidenceItem {
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
 ) -> Result<Json<EvidenceAnswer>, ApiError> {
     let as_of = AsOf::newest(&*node).await?;
     let evidence: Vec<EvidenceItem> =
         node.evidence().await?.into_iter().map(EvidenceItem::from).collect();
-    reading.record(json!({}), as_of.height, evidence.len())?;
+    audit.record(json!({}), as_of.height, evidence.len())?;
     Ok(Json(EvidenceAnswer { evidence, as_of }))
 }
 
@@ -90,12 +90,12 @@ pub(crate) async fn list(
 )]
 pub(crate) async fn file(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(number): ApiPath<u64>,
 ) -> Result<Response, ApiError> {
     let unknown =
         || ApiError::new(codes::UNKNOWN_EVIDENCE, format!("this node has no evidence {number}"));
     let file = node.evidence_file(number).await?.ok_or_else(unknown)?;
-    reading.record(json!({ "evidence": number }), None, 1)?;
+    audit.record(json!({ "evidence": number }), None, 1)?;
     Ok(download(&format!("evidence-{number}"), file))
 }

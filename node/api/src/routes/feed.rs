@@ -13,7 +13,7 @@ use super::{
     register::watch,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     feed::{FeedPage, Selection},
     http::{
@@ -55,7 +55,7 @@ pub(crate) struct FeedParams {
 pub(crate) async fn page(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     headers: HeaderMap,
     ApiQuery(params): ApiQuery<FeedParams>,
 ) -> Result<Json<FeedPage>, ApiError> {
@@ -84,7 +84,7 @@ pub(crate) async fn page(
     let page = state.feed.page(&wanted, params.after.as_deref(), limit, wait).await?;
     // The outage may have begun during the wait.
     check_age(&headers, page.as_of.cut_off)?;
-    let asked = json!({ "types": params.types, "purpose": params.purpose });
-    reading.record(asked, page.as_of.height, page.items.len())?;
+    let audit_params = json!({ "types": params.types, "purpose": params.purpose });
+    audit.record(audit_params, page.as_of.height, page.items.len())?;
     Ok(Json(page))
 }

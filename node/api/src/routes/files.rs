@@ -14,11 +14,14 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    common::fields::{Wrong, hash},
+    common::fields::{FieldError, hash},
     records::{check_reader, read_id, read_type},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{
+        auth::Caller,
+        read_audit::{FileRead, ReadAudit},
+    },
     codes,
     error::ApiError,
     http::extract::{ApiBytes, ApiPath, ApiQuery},
@@ -49,7 +52,7 @@ impl From<FileState> for FileAnswer {
 }
 
 pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
-    hash("sha256", text).map_err(Wrong::parameter)
+    hash("sha256", text).map_err(FieldError::parameter)
 }
 
 /// Checks that the caller has a role that may upload files: images, photos, documents, models or
@@ -73,12 +76,12 @@ pub(super) fn check_author(caller: &Caller) -> Result<(), ApiError> {
     responses((status = 200, description = "The upload status", body = FileAnswer)),
 )]
 pub(crate) async fn show(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath(sha256): ApiPath<String>,
 ) -> Result<Json<FileAnswer>, ApiError> {
     check_author(&caller)?;
-    let state = keeper.file_state(digest(&sha256)?).await?;
+    let state = records_port.file_state(digest(&sha256)?).await?;
     let unknown = || ApiError::new(codes::UNKNOWN_FILE, format!("this node has no file {sha256}"));
     state.map(|state| Json(state.into())).ok_or_else(unknown)
 }
@@ -108,7 +111,7 @@ pub(crate) struct ChunkParams {
     responses((status = 200, description = "The upload status after this chunk", body = FileAnswer)),
 )]
 pub(crate) async fn add(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath((sha256, chunk)): ApiPath<(String, u32)>,
     ApiQuery(params): ApiQuery<ChunkParams>,
@@ -116,7 +119,7 @@ pub(crate) async fn add(
 ) -> Result<Json<FileAnswer>, ApiError> {
     check_author(&caller)?;
     let digest = digest(&sha256)?;
-    let state = keeper.add_chunk(digest, params.bytes, chunk, content.into()).await?;
+    let state = records_port.add_chunk(digest, params.bytes, chunk, content.into()).await?;
     Ok(Json(state.into()))
 }
 
@@ -161,7 +164,7 @@ pub(crate) struct ReadParams {
 pub(crate) async fn read(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((record_type, id, sha256, chunk)): ApiPath<(String, String, String, u32)>,
     ApiQuery(params): ApiQuery<ReadParams>,
 ) -> Result<impl IntoResponse, ApiError> {
@@ -169,19 +172,19 @@ pub(crate) async fn read(
     let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let owner = params.member.unwrap_or_else(|| state.node.member());
-    let asked = json!({
+    let audit_params = json!({
         "type": record_type.name(), "id": id.to_string(), "member": owner, "file": sha256, "chunk": chunk,
     });
     let record = RecordRef { owner, record_type, id };
     let digest = digest(&sha256)?;
     let content = state.records.chunk(record.clone(), digest, chunk).await?;
-    reading.record(asked, None, 1)?;
-    let read = (caller.name().to_owned(), record.clone(), digest);
+    audit.record(audit_params, None, 1)?;
+    let read = FileRead { account: caller.name().to_owned(), record: record.clone(), file: digest };
     // A client may start at any chunk, so the read is also reported if none is in progress.
     if chunk == 0 || !state.files_read.is_in_progress(&read) {
         let reader =
             if params.training { ReadContext::training(&caller) } else { ReadContext::of(&caller) };
-        state.records.note_reads(reader, Content::Attachment, vec![record]).await?;
+        state.records.report_reads(reader, Content::Attachment, vec![record]).await?;
     }
     state.files_read.touch(read);
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))

@@ -14,7 +14,7 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{common::calls::ask_contract, receipts::SealsParams};
+use super::{common::calls::query_contract, receipts::SealsParams};
 use crate::{
     access::auth::Caller,
     codes,
@@ -155,7 +155,7 @@ pub(super) async fn of_member(
     let mut identities = Vec::new();
     for _ in 0..MAX_IDENTITIES / MAX_PAGE as usize {
         let (page, _): (IdentityPage, _) =
-            ask_contract(node, (CONTRACT, "identities"), &query, ConsistencyParam::Local).await?;
+            query_contract(node, (CONTRACT, "identities"), &query, ConsistencyParam::Local).await?;
         identities.extend(page.items);
         query.after = page.next;
         if query.after.is_none() {

@@ -9,7 +9,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
-    access::{auth::Caller, reading::Reading, scope},
+    access::{auth::Caller, read_audit::ReadAudit, scope},
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_PAGE},
     model::{AsOf, ConsistencyParam},
@@ -53,16 +53,16 @@ pub(crate) struct QueryResult {
 pub(crate) async fn query(
     State(node): State<Arc<dyn NodePort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiJson(form): ApiJson<QueryForm>,
 ) -> Result<Json<QueryResult>, ApiError> {
     let args = hex::decode(&form.args).map_err(|error| ApiError::field("args", error))?;
     let call = QueryCall { contract: form.contract, method: form.method, args };
     scope::check_query(&caller, &call)?;
-    let asked =
+    let audit_params =
         json!({ "contract": call.contract, "method": call.method, "hashes": hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;
-    reading.record(asked, answer.height, None)?;
+    audit.record(audit_params, answer.height, None)?;
     Ok(Json(QueryResult {
         result: hex::encode(&answer.result),
         as_of: AsOf::new(&*node, answer.height, answer.time_ms),

@@ -22,7 +22,7 @@ use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
-        reading::act,
+        read_audit::act,
     },
     clock::now_ms,
     codes,

@@ -1,7 +1,7 @@
 //! The router and the OpenAPI document. Each resource has a module of handlers, which are
 //! registered here in one of these groups:
 //!
-//! * `record_routes` are audited: the handler must call `Reading::record`.
+//! * `record_routes` are audited: the handler must call `ReadAudit::record`.
 //! * `write_routes` are refused under overload.
 //! * `import_routes` take large bodies.
 //! * `account_routes` are all others that need a token.

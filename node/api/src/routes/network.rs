@@ -72,8 +72,8 @@ pub(crate) async fn prove_members(
         contract: governance::CONTRACT.into(),
         components: vec![kind.into()],
     };
-    let what = vec![listing("member"), listing("former-member")];
-    proof::bundle(&*node, ProofParam::Bundle, "members", what).await
+    let claims = vec![listing("member"), listing("former-member")];
+    proof::bundle(&*node, ProofParam::Bundle, "members", claims).await
 }
 
 /// The channel's nodes.

@@ -14,7 +14,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     ports::{port::NodePort, tlog::TlogPort},
@@ -60,13 +60,13 @@ impl SealsParams {
 pub(crate) async fn of_transaction(
     State(tlog): State<Arc<dyn TlogPort>>,
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
     ApiQuery(params): ApiQuery<SealsParams>,
 ) -> Result<Response, ApiError> {
     let id = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let statement = tlog.receipt(id).await?;
-    reading.record(json!({ "transaction": id.to_string() }), None, None)?;
+    audit.record(json!({ "transaction": id.to_string() }), None, None)?;
     params.respond(&*node, statement)
 }
 
@@ -83,13 +83,13 @@ pub(crate) async fn of_transaction(
 pub(crate) async fn of_all_nodes(
     State(tlog): State<Arc<dyn TlogPort>>,
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
     ApiQuery(params): ApiQuery<SealsParams>,
 ) -> Result<Response, ApiError> {
     let id = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let statement = tlog.receipts(id).await?;
-    reading.record(json!({ "transaction": id.to_string() }), None, None)?;
+    audit.record(json!({ "transaction": id.to_string() }), None, None)?;
     params.respond(&*node, statement)
 }
 

@@ -27,13 +27,13 @@ use super::{
         list::next_change,
         names::{Names, key, may_read},
     },
-    common::calls::{ask, ask_contract},
+    common::calls::{query_aeo, query_contract},
     filters,
-    records::note_reads,
+    records::report_reads,
     register::rows::FlawAnswer,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::ApiQuery,
@@ -41,7 +41,7 @@ use crate::{
     ports::{
         loading::{LoadProgress, progress},
         read_context::ReadContext,
-        records::{KeptRecord, RecordQuestion, Sharing},
+        records::{RecordSearch, Sharing, StoredRecord},
     },
     routes::register::{firms, withheld},
     state::AppState,
@@ -160,7 +160,7 @@ struct RecordHit {
 pub(crate) async fn search(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<SearchParams>,
 ) -> Result<Json<SearchAnswer>, ApiError> {
     let text = params.q.trim();
@@ -211,18 +211,18 @@ pub(crate) async fn search(
     }
     let keys: Vec<_> = shown.iter().map(|it| key(&it.authorization)).collect();
     // The text may be a name or an identifier, so the trail has what was found instead.
-    let asked = json!({
+    let audit_params = json!({
         "authorizations": keys.iter().map(|(a, b)| format!("{a}/{b}")).collect::<Vec<_>>(),
         "records": records.iter().map(|it| it.1.version.id.to_string()).collect::<Vec<_>>(),
         "transactions": transactions, "documents": documents,
     });
     let names = Names::read(&state, &caller, true, keys).await;
     let results = shown.len() + records.len() + transactions.len() + documents.len();
-    reading.record(names.audited(asked), None, results + blocks.len())?;
+    audit.record(names.audited(audit_params), None, results + blocks.len())?;
     let names = names.reported(&state, &caller).await;
     for same in records.chunk_by(|a, b| a.0 == b.0) {
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
-        note_reads(&*state.records, ReadContext::of(&caller), same[0].0, &read).await?;
+        report_reads(&*state.records, ReadContext::of(&caller), same[0].0, &read).await?;
     }
     // Extending withholdings to linked operators needs the indexes. A search does not wait for
     // them, and uses only the recorded withholdings while they load.
@@ -273,19 +273,19 @@ impl OperatorHit {
     }
 }
 
-impl From<(RecordType, KeptRecord)> for RecordHit {
-    fn from((record_type, kept): (RecordType, KeptRecord)) -> RecordHit {
-        let document = kept.document.and_then(|it| serde_json::from_str::<Value>(&it).ok());
+impl From<(RecordType, StoredRecord)> for RecordHit {
+    fn from((record_type, stored): (RecordType, StoredRecord)) -> RecordHit {
+        let document = stored.document.and_then(|it| serde_json::from_str::<Value>(&it).ok());
         let reference = document.and_then(|it| Some(it["reference"].as_str()?.to_owned()));
         RecordHit {
             record_type: record_type.name(),
-            member: kept.version.member,
-            id: kept.version.id.to_string(),
-            replaces_held: kept.earlier.as_ref().map(|it| it.version),
-            reference: reference.or(kept.earlier.and_then(|it| it.reference)),
-            state: kept.state.name(),
-            withdrawn: kept.version.withdrawn.map(|it| it.name()),
-            sharing: kept.sharing,
+            member: stored.version.member,
+            id: stored.version.id.to_string(),
+            replaces_held: stored.earlier.as_ref().map(|it| it.version),
+            reference: reference.or(stored.earlier.and_then(|it| it.reference)),
+            state: stored.state.name(),
+            withdrawn: stored.version.withdrawn.map(|it| it.name()),
+            sharing: stored.sharing,
         }
     }
 }
@@ -344,14 +344,14 @@ impl Search<'_> {
         number: String,
     ) -> Result<Option<StandingAuthorization>, ApiError> {
         let query = NumberQuery { member, number, as_of: None };
-        let answer = optional(ask(&*self.state.node, "number", &query, Local).await)?;
+        let answer = optional(query_aeo(&*self.state.node, "number", &query, Local).await)?;
         let mut found: Option<StandingAuthorization> = answer.and_then(|(found, _)| found);
         date_statuses(&*self.state.node, found.iter_mut().collect(), query.as_of).await?;
         Ok(found)
     }
 
     /// Finds records by id, and control results and scans by reference and by identifier.
-    async fn records(&mut self) -> Result<Vec<(RecordType, KeptRecord)>, ApiError> {
+    async fn records(&mut self) -> Result<Vec<(RecordType, StoredRecord)>, ApiError> {
         let mut found = Vec::new();
         if let Ok(id) = self.text.to_ascii_lowercase().parse::<RecordId>() {
             for record_type in NOTARIZED {
@@ -397,8 +397,8 @@ impl Search<'_> {
         Ok(self.identifiers.clone())
     }
 
-    async fn find(&mut self, of: RecordType, terms: Terms) -> Result<Vec<KeptRecord>, ApiError> {
-        let question = RecordQuestion {
+    async fn find(&mut self, of: RecordType, terms: Terms) -> Result<Vec<StoredRecord>, ApiError> {
+        let question = RecordSearch {
             terms,
             from_ms: 0,
             until_ms: u64::MAX,
@@ -429,7 +429,7 @@ impl Search<'_> {
         let status = node.transaction(TransactionId(digest)).await?.status;
         let query = DocumentQuery { digest, as_of_ms: None };
         let document: Option<(Option<DocumentAnswer>, _)> =
-            optional(ask_contract(node, (documents::CONTRACT, "document"), &query, Local).await)?;
+            optional(query_contract(node, (documents::CONTRACT, "document"), &query, Local).await)?;
         let hit = |is_found: bool| is_found.then(|| digest.to_hex()).into_iter().collect();
         Ok((hit(status != Status::Unknown), hit(document.is_some_and(|it| it.0.is_some()))))
     }

@@ -18,7 +18,7 @@ use crate::{
         audit::{Act, Kind},
         auth::{Caller, source},
         cookie,
-        reading::anonymous_act,
+        read_audit::anonymous_act,
     },
     clock::now_ms,
     codes,
@@ -71,7 +71,7 @@ pub(crate) struct WhoAnswer {
 impl WhoAnswer {
     fn new(state: &AppState, login: &Login) -> WhoAnswer {
         let (by, remaining) = match &login.by {
-            Credential::Session(_, remaining) => ("session", Some(remaining)),
+            Credential::Session { remaining, .. } => ("session", Some(remaining)),
             Credential::Token(_) => ("token", None),
         };
         WhoAnswer {
@@ -136,7 +136,7 @@ pub(super) fn record_login(
     let account = session.login.account.name().to_owned();
     let roles = session.login.roles.clone();
     if let Err(unavailable) = state.trail.record(Act { account, roles, ..act }) {
-        if let Credential::Session(digest, _) = &session.login.by {
+        if let Credential::Session { digest, .. } = &session.login.by {
             state.accounts.log_out(digest);
         }
         return Err(unavailable.into());
@@ -184,12 +184,12 @@ pub(crate) async fn log_out(
     caller: Caller,
     parts: Parts,
 ) -> Result<Response, ApiError> {
-    let Credential::Session(digest, _) = &caller.login().by else {
+    let Credential::Session { digest, .. } = &caller.login().by else {
         let detail = "these credentials are a token, not a session";
         return Err(ApiError::new(codes::NO_SESSION, detail));
     };
     // Logging out must succeed even if the audit trail is unavailable.
-    let _ = state.trail.record(crate::access::reading::act(&parts, &caller, Kind::Account));
+    let _ = state.trail.record(crate::access::read_audit::act(&parts, &caller, Kind::Account));
     state.accounts.log_out(digest);
     let by_cookie = !parts.headers.contains_key(header::AUTHORIZATION);
     let removal = by_cookie.then(|| [(header::SET_COOKIE, cookie::set(&parts.headers, None))]);

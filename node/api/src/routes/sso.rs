@@ -20,7 +20,7 @@ use crate::{
         audit::{Act, Kind},
         auth::source,
         cookie,
-        reading::anonymous_act,
+        read_audit::anonymous_act,
         sso::{Failure, Person, Sso},
     },
     codes,

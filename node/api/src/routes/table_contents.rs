@@ -13,11 +13,11 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    common::calls::ask_contract,
+    common::calls::query_contract,
     tables::{first_published, read_owner},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
@@ -49,7 +49,8 @@ impl VersionPath {
         let VersionPath { owner, name, number } = self;
         let query = HistoryQuery { owner: read_owner(owner), name: name.clone(), from: *number };
         let (entries, _): (Vec<RecordLogEntry>, AsOf) =
-            ask_contract(node, (CONTRACT, "history"), &query, ConsistencyParam::default()).await?;
+            query_contract(node, (CONTRACT, "history"), &query, ConsistencyParam::default())
+                .await?;
         let entry = entries.first().and_then(|it| cbor::decode::<TableVersion>(&it.payload).ok());
         // The entry of a withdrawal has the number of an earlier version.
         let version = entry.filter(|it| it.number == *number).ok_or_else(|| {
@@ -59,9 +60,10 @@ impl VersionPath {
         Ok(TableVersion { published_ms, ..version })
     }
 
-    fn record(&self, reading: Reading, results: usize) -> Result<(), ApiError> {
-        let asked = json!({ "owner": self.owner, "table": self.name, "version": self.number });
-        reading.record(asked, None, results)
+    fn record(&self, audit: ReadAudit, results: usize) -> Result<(), ApiError> {
+        let audit_params =
+            json!({ "owner": self.owner, "table": self.name, "version": self.number });
+        audit.record(audit_params, None, results)
     }
 }
 
@@ -106,9 +108,9 @@ pub(crate) struct TableRowsAnswer {
 )]
 pub(crate) async fn rows(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(path): ApiPath<VersionPath>,
     ApiQuery(page): ApiQuery<RowsParams>,
 ) -> Result<Json<TableRowsAnswer>, ApiError> {
@@ -120,7 +122,7 @@ pub(crate) async fn rows(
         return Err(ApiError::parameter("limit", format!("must be from 1 to {MAX_ITEMS}")));
     }
     let contents =
-        keeper.table_contents(ReadContext::of(&caller), path.find(&*node).await?).await?;
+        records_port.table_contents(ReadContext::of(&caller), path.find(&*node).await?).await?;
     if first > contents.row_count() {
         return Err(bad_cursor());
     }
@@ -133,7 +135,7 @@ pub(crate) async fn rows(
             break;
         }
     }
-    path.record(reading, rows.len())?;
+    path.record(audit, rows.len())?;
     let end = first + rows.len();
     let remarks = contents.remarks.iter().filter(|at| (first..end).contains(at));
     Ok(Json(TableRowsAnswer {
@@ -197,9 +199,9 @@ pub(crate) struct CorrelatedCode {
 )]
 pub(crate) async fn correlate(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(path): ApiPath<VersionPath>,
     ApiJson(form): ApiJson<CorrelateForm>,
 ) -> Result<Json<CorrelationAnswer>, ApiError> {
@@ -210,9 +212,10 @@ pub(crate) async fn correlate(
         ));
     }
     let version = path.find(&*node).await?;
-    let table = keeper.correlation(ReadContext::of(&caller), version, [form.from, form.to]).await?;
+    let table =
+        records_port.correlation(ReadContext::of(&caller), version, [form.from, form.to]).await?;
     // The refusal of a code also discloses a part of the table.
-    path.record(reading, form.codes.len())?;
+    path.record(audit, form.codes.len())?;
     let mut found = Vec::new();
     let mut bytes = 0;
     for text in &form.codes {

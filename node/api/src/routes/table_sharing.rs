@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    common::calls::{Answer, run},
+    common::calls::{CommandResult, run},
     files::digest,
-    transactions::{miscounted, settle_each},
+    transactions::{missing_result, settle_each},
 };
 use crate::{
     access::auth::Caller,
@@ -30,13 +30,13 @@ use crate::{
 /// Sends the call that publishes a version, and then files the describing record if partners need
 /// one.
 pub(super) async fn publish(
-    (node, keeper): (&dyn NodePort, &dyn RecordsPort),
+    (node, records_port): (&dyn NodePort, &dyn RecordsPort),
     officer: OnBehalf,
     wait: &WaitParams,
     (version, common): (Publish, bool),
     call: OfficerCall,
-) -> Answer {
-    match keeper.table_receivers(version.edition.digest, common).await? {
+) -> CommandResult {
+    match records_port.table_receivers(version.edition.digest, common).await? {
         Err(TableObstacle::NoRecord) => {}
         Err(TableObstacle::PrivateFile) if common => {
             let rule = "is that of a private record's file or of a partner's table, which cannot become a common table";
@@ -48,7 +48,8 @@ pub(super) async fn publish(
     // for it.
     let limit = wait.limit()?.or(Some(Wait { attested: false, within: DEFAULT_WAIT }));
     let settle = async |id| {
-        let view = settle_each(node, vec![Ok(id)], limit).await.pop().ok_or_else(miscounted)??;
+        let view =
+            settle_each(node, vec![Ok(id)], limit).await.pop().ok_or_else(missing_result)??;
         ApiError::of_transaction(&view).map_or_else(|| Ok(TransactionAnswer::from(view)), Err)
     };
     let id = submit_one(node, officer, call, Reply::Custom).await?;
@@ -59,7 +60,7 @@ pub(super) async fn publish(
     };
     if is_published {
         let hint = "The version is published, but partners cannot fetch it without its describing record. Publish it again.";
-        let filed = keeper.describe_table(officer, version).await;
+        let filed = records_port.describe_table(officer, version).await;
         if let Some(id) = filed.map_err(|it| ApiError::from(it).with_hint(hint))?.transaction {
             settle(id).await.map_err(|it| it.with_hint(hint))?;
         }
@@ -96,13 +97,13 @@ pub(crate) struct TableReceiversAnswer {
     responses((status = 200, description = "The members, or the reason why there are none", body = TableReceiversAnswer)),
 )]
 pub(crate) async fn receivers(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath(sha256): ApiPath<String>,
     ApiQuery(params): ApiQuery<ReceiversParams>,
 ) -> Result<Json<TableReceiversAnswer>, ApiError> {
     super::files::check_author(&caller)?;
-    let found = keeper.table_receivers(digest(&sha256)?, params.common).await?;
+    let found = records_port.table_receivers(digest(&sha256)?, params.common).await?;
     let obstacle = found.as_ref().err().copied();
     Ok(Json(TableReceiversAnswer { members: found.unwrap_or_default(), obstacle }))
 }

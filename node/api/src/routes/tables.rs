@@ -23,11 +23,11 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::common::{
-    calls::{Answer, Submitted, ask_contract, run},
-    fields::{Wrong, bounded, date, hash, named, read_limit},
+    calls::{CommandResult, Submitted, query_contract, run},
+    fields::{FieldError, bounded, date, hash, named, read_limit},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
@@ -91,11 +91,11 @@ pub(crate) struct PublishForm {
 )]
 pub(crate) async fn publish(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<PublishForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(role(form.common), &node.channel())?;
     Layout::split(&form.source).map_err(|it| ApiError::field("source", it.message))?;
     let publish = Publish {
@@ -110,8 +110,14 @@ pub(crate) async fn publish(
         },
     };
     let call = call("publish", form.common, &publish);
-    super::table_sharing::publish((&*node, &*keeper), officer, &wait, (publish, form.common), call)
-        .await
+    super::table_sharing::publish(
+        (&*node, &*records_port),
+        officer,
+        &wait,
+        (publish, form.common),
+        call,
+    )
+    .await
 }
 
 /// A version that was published by mistake.
@@ -141,7 +147,7 @@ pub(crate) async fn withdraw(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<WithdrawTableForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(role(form.common), &node.channel())?;
     let WithdrawTableForm { name, number, reason, common } = form;
     let withdraw = Withdraw { name: bounded("name", &name)?.into(), number, reason };
@@ -232,7 +238,7 @@ pub(crate) async fn in_force(
     ApiQuery(params): ApiQuery<InForceParams>,
 ) -> Result<Response, ApiError> {
     let known = params.known.as_deref().map(read_time).transpose();
-    let day = params.day.map(|day| date("day", &day)).transpose().map_err(Wrong::parameter)?;
+    let day = params.day.map(|day| date("day", &day)).transpose().map_err(FieldError::parameter)?;
     let query = InForceQuery {
         owner: read_owner(&owner),
         name: name.clone(),
@@ -242,7 +248,7 @@ pub(crate) async fn in_force(
     if let Some(format) = params.proof {
         let InForceQuery { owner: key, day, known_ms, .. } = query;
         let components = vec![HISTORY.to_vec(), key.into(), name.clone().into()];
-        let what = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
+        let claims = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
         let today_ms = AsOf::newest(&*node).await?.now_ms();
         let effective_ms = day.map(|it| it.end_ms() - 1).or(known_ms.map(|_| today_ms));
         let as_of = effective_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
@@ -255,13 +261,13 @@ pub(crate) async fn in_force(
             &*node,
             (format, recipient),
             &file,
-            proof::Asked { subject, as_of, what, details: Vec::new() },
+            proof::ProofRequest { subject, as_of, claims, details: Vec::new() },
         )
         .await;
     }
     let local = ConsistencyParam::default();
     let (found, _): (Option<TableVersion>, AsOf) =
-        ask_contract(&*node, (CONTRACT, "in-force"), &query, local).await?;
+        query_contract(&*node, (CONTRACT, "in-force"), &query, local).await?;
     let unknown = || {
         let detail = format!("{owner} has no table {name:?} that is in force on that day");
         ApiError::new(codes::UNKNOWN_TABLE, detail)
@@ -288,17 +294,18 @@ pub(crate) async fn in_force(
 )]
 pub(crate) async fn read(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((owner, name, sha256, chunk)): ApiPath<(String, String, String, u32)>,
 ) -> Result<impl IntoResponse, ApiError> {
-    let digest = hash("sha256", &sha256).map_err(Wrong::parameter)?;
+    let digest = hash("sha256", &sha256).map_err(FieldError::parameter)?;
     let published_ms = first_published(&*node, (&owner, &name), digest).await?;
     let content =
-        keeper.published_chunk(ReadContext::of(&caller), digest, published_ms, chunk).await?;
-    let asked = json!({ "owner": owner, "table": name, "file": digest.to_hex(), "chunk": chunk });
-    reading.record(asked, None, 1)?;
+        records_port.published_chunk(ReadContext::of(&caller), digest, published_ms, chunk).await?;
+    let audit_params =
+        json!({ "owner": owner, "table": name, "file": digest.to_hex(), "chunk": chunk });
+    audit.record(audit_params, None, 1)?;
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 
@@ -314,7 +321,7 @@ pub(super) async fn first_published(
     let query = DigestQuery { digest, after: Vec::new(), limit: TABLES };
     let local = ConsistencyParam::default();
     let (found, _): (VersionPage, AsOf) =
-        ask_contract(node, (CONTRACT, "digest"), &query, local).await?;
+        query_contract(node, (CONTRACT, "digest"), &query, local).await?;
     let owner_id = read_owner(owner);
     if !found.items.iter().any(|it| it.owner == owner_id && it.name == name) {
         let detail = format!("{digest} is not a version of {owner}/{name}");
@@ -377,7 +384,7 @@ pub(crate) async fn versions(
     let query = VersionsQuery { owner: read_owner(&owner), name, after, limit };
     let local = ConsistencyParam::default();
     let (page, _): (VersionPage, AsOf) =
-        ask_contract(&*node, (CONTRACT, "versions"), &query, local).await?;
+        query_contract(&*node, (CONTRACT, "versions"), &query, local).await?;
     let member = (query.owner != COMMON).then_some(owner.as_str());
     super::filters::check_member(&*node, "owner", member).await?;
     let versions = page.items.into_iter().map(TableVersionView::from).collect();
@@ -425,7 +432,7 @@ pub(crate) async fn list(
     let query = ListQuery { owner: None, after, limit };
     let local = ConsistencyParam::default();
     let (page, _): (TablePage, AsOf) =
-        ask_contract(&*node, (CONTRACT, "list"), &query, local).await?;
+        query_contract(&*node, (CONTRACT, "list"), &query, local).await?;
     let view = |table: precinto_protocol::tables::Table| TableView {
         owner: if table.owner == COMMON { COMMON_NAME.into() } else { table.owner },
         name: table.name,

@@ -13,7 +13,7 @@ use axum::{
 use serde_json::json;
 
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     error::ApiError,
     http::extract::ApiPath,
     ports::tlog::{Tile, TlogPort},
@@ -45,13 +45,13 @@ async fn policy(State(tlog): State<Arc<dyn TlogPort>>) -> Result<Response, ApiEr
 
 async fn tile(
     State(tlog): State<Arc<dyn TlogPort>>,
-    reading: Option<Reading>,
+    audit: Option<ReadAudit>,
     ApiPath(path): ApiPath<String>,
 ) -> Result<Response, ApiError> {
     let tile: Tile = path.parse().map_err(|error| ApiError::parameter("tile", error))?;
     let bytes = tlog.tile(tile).await?;
-    if let Some(reading) = reading {
-        reading.record(json!({ "tile": path }), None, None)?;
+    if let Some(audit) = audit {
+        audit.record(json!({ "tile": path }), None, None)?;
     }
     let headers = [
         (header::CONTENT_TYPE, "application/octet-stream"),
@@ -72,11 +72,11 @@ async fn tile(
 )]
 pub(crate) async fn proof(
     State(tlog): State<Arc<dyn TlogPort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
 ) -> Result<Response, ApiError> {
     let id = id.parse().map_err(|error| ApiError::parameter("id", error))?;
     let proof = tlog.proof(id).await?;
-    reading.record(json!({ "transaction": id.to_string() }), None, None)?;
+    audit.record(json!({ "transaction": id.to_string() }), None, None)?;
     Ok(([(header::CONTENT_TYPE, TEXT)], proof).into_response())
 }

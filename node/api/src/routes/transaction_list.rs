@@ -24,7 +24,7 @@ use super::{
     filters::{check_contract, check_member, check_range},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
     ports::search::{TransactionFilter, TransactionOutline},
@@ -232,7 +232,7 @@ impl From<TransactionOutline> for ListedTransaction {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<TransactionListParams>,
 ) -> Result<Json<TransactionListAnswer>, ApiError> {
     let committed = match params.status.as_deref() {
@@ -244,7 +244,7 @@ pub(crate) async fn list(
     let start = params.cursor.as_deref().map(str::parse).transpose().map_err(|_| {
         ApiError::parameter("cursor", "must be the `next` value of the previous page")
     })?;
-    let asked = json!({
+    let audit_params = json!({
         "member": params.member, "contract": params.contract, "status": params.status,
         "from_ms": params.from_ms, "until_ms": params.until_ms, "cursor": params.cursor,
     });
@@ -267,7 +267,7 @@ pub(crate) async fn list(
     let of: BTreeSet<_> =
         transactions.iter().filter_map(|it| it.subject.as_ref()?.authorization()).collect();
     let names = Names::read(&state, &caller, params.names, of.into_iter().collect()).await;
-    reading.record(names.audited(asked), None, transactions.len())?;
+    audit.record(names.audited(audit_params), None, transactions.len())?;
     let names = names.reported(&state, &caller).await;
     for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {
         let details = subject.authorization().and_then(|(member, it)| names.get(&member, &it));

@@ -20,7 +20,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading, scope},
+    access::{auth::Caller, read_audit::ReadAudit, scope},
     codes,
     error::{ApiError, Problem},
     http::{
@@ -178,7 +178,7 @@ pub(crate) async fn submit(
         Submission::One(transaction) => {
             let mut results =
                 submit_and_settle(&*node, &caller, vec![transaction], &params).await?;
-            let answer = results.pop().unwrap_or_else(|| Err(miscounted()))?;
+            let answer = results.pop().unwrap_or_else(|| Err(missing_result()))?;
             Ok(SubmitAnswer::One(Box::new(answer)))
         }
         Submission::Many(transactions) => {
@@ -274,7 +274,7 @@ async fn submit_and_settle(
     let accepted = accepted.into_iter().map(|item| item.map_err(ApiError::from));
     let settled = settle_each(node, accepted.collect(), limit).await.into_iter();
     let answers: Answers = settled.map(|view| view.map(TransactionAnswer::from)).collect();
-    if answers.len() == count { Ok(answers) } else { Err(miscounted()) }
+    if answers.len() == count { Ok(answers) } else { Err(missing_result()) }
 }
 
 /// Waits for the accepted transactions as requested. Returns, for each item, its transaction's
@@ -288,7 +288,7 @@ pub(crate) async fn settle_each(
     let mut views = settle(node, ids, limit).await.into_iter();
     let settled = accepted.into_iter().map(|item| {
         item?;
-        views.next().ok_or_else(miscounted)
+        views.next().ok_or_else(missing_result)
     });
     settled.collect()
 }
@@ -311,7 +311,7 @@ async fn settle(
 }
 
 /// Returns the internal error for a port that did not return one result for each item.
-pub(crate) fn miscounted() -> ApiError {
+pub(crate) fn missing_result() -> ApiError {
     ApiError::new(codes::INTERNAL, "the node did not return a result for every item")
 }
 
@@ -381,7 +381,7 @@ async fn events_of(
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
     ApiQuery(params): ApiQuery<ShowParams>,
 ) -> Result<Response, ApiError> {
@@ -391,10 +391,10 @@ pub(crate) async fn show(
     let first = node.first_height().await?;
     let view = match wait.limit()? {
         None => node.transaction(id).await?,
-        Some(limit) => node.wait(vec![id], limit).await?.pop().ok_or_else(miscounted)?,
+        Some(limit) => node.wait(vec![id], limit).await?.pop().ok_or_else(missing_result)?,
     };
     let height = view.outcome.as_ref().map(|record| record.height);
-    reading.record(json!({ "transaction": id.to_string() }), height, None)?;
+    audit.record(json!({ "transaction": id.to_string() }), height, None)?;
     match params.proof {
         None => {
             let events = match height.filter(|_| params.events) {
@@ -406,8 +406,8 @@ pub(crate) async fn show(
             Ok(Json(ShownTransaction { transaction, events }).into_response())
         }
         Some(format) => {
-            let what = vec![ProofOf::Transaction(id)];
-            proof::bundle(&*node, format, &id.to_string(), what).await
+            let claims = vec![ProofOf::Transaction(id)];
+            proof::bundle(&*node, format, &id.to_string(), claims).await
         }
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    common::fields::{Wrong, hash},
+    common::fields::{FieldError, hash},
     files::digest,
 };
 use crate::{
@@ -74,7 +74,7 @@ pub(crate) async fn list(
 ) -> Result<Json<UploadsAnswer>, ApiError> {
     caller.require(Role::Admin)?;
     let after =
-        params.cursor.map(|it| hash("cursor", &it).map_err(Wrong::parameter)).transpose()?;
+        params.cursor.map(|it| hash("cursor", &it).map_err(FieldError::parameter)).transpose()?;
     let uploads = records.uploads(after, PAGE).await?;
     let next = uploads.get(PAGE - 1).map(|it| it.sha256.to_hex());
     Ok(Json(UploadsAnswer { uploads, next }))

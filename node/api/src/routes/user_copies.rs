@@ -67,7 +67,7 @@ pub(crate) async fn import(
     }
     let name = account.name().to_owned();
     let tokens = account.tokens().iter().map(|it| &it.name);
-    let asked = json!({ "user": name, "roles": role_list(account.roles()), "tokens": Vec::from_iter(tokens) });
-    audited(&state, &parts, &caller, asked, state.accounts.import(account)).await?;
+    let audit_params = json!({ "user": name, "roles": role_list(account.roles()), "tokens": Vec::from_iter(tokens) });
+    audited(&state, &parts, &caller, audit_params, state.accounts.import(account)).await?;
     super::users::answer(&state, &name)
 }

@@ -14,7 +14,7 @@ use crate::{
         accounts::{Account, AccountError, ApiToken},
         audit::{Act, Kind},
         auth::Caller,
-        reading::act,
+        read_audit::act,
     },
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
@@ -113,17 +113,17 @@ pub(super) async fn audited<T>(
     state: &AppState,
     parts: &Parts,
     caller: &Caller,
-    asked: Value,
+    audit_params: Value,
     work: impl Future<Output = Result<T, AccountError>>,
 ) -> Result<T, ApiError> {
-    let act = Act { asked, ..act(parts, caller, Kind::Account) };
+    let act = Act { asked: audit_params, ..act(parts, caller, Kind::Account) };
     state.trail.record(act.clone())?;
     let done = work.await.map_err(ApiError::from);
     if let Err(error) = &done {
-        let mut asked = act.asked.clone();
-        asked["refused"] = error.problem().code.into();
+        let mut audit_params = act.asked.clone();
+        audit_params["refused"] = error.problem().code.into();
         // An error is ignored here, because the attempt is already recorded.
-        let _ = state.trail.record(Act { asked, ..act });
+        let _ = state.trail.record(Act { asked: audit_params, ..act });
     }
     done
 }
@@ -183,9 +183,9 @@ pub(crate) async fn add(
 ) -> Answer {
     caller.require(Role::Admin)?;
     let roles = read_roles(&form.roles)?;
-    let asked = json!({ "user": form.name, "roles": form.roles });
+    let audit_params = json!({ "user": form.name, "roles": form.roles });
     let work = state.accounts.add(&form.name, roles, form.password.map(Zeroizing::new));
-    audited(&state, &parts, &caller, asked, work).await?;
+    audited(&state, &parts, &caller, audit_params, work).await?;
     answer(&state, &form.name)
 }
 
@@ -215,9 +215,9 @@ pub(crate) async fn set_roles(
 ) -> Answer {
     caller.require(Role::Admin)?;
     let roles = read_roles(&form.roles)?;
-    let asked = json!({ "user": name, "roles": form.roles });
+    let audit_params = json!({ "user": name, "roles": form.roles });
     let work = state.accounts.set_roles(&name, roles);
-    audited(&state, &parts, &caller, asked, work).await?;
+    audited(&state, &parts, &caller, audit_params, work).await?;
     answer(&state, &name)
 }
 
@@ -366,9 +366,9 @@ pub(crate) async fn add_token(
         return Err(ApiError::field("days", format!("must be between 1 and {MAX_TOKEN_DAYS}")));
     }
     let lifetime = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
-    let asked = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
+    let audit_params = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
     let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lifetime);
-    let (token, kept) = audited(&state, &parts, &caller, asked, work).await?;
+    let (token, kept) = audited(&state, &parts, &caller, audit_params, work).await?;
     Ok(Json(NewTokenAnswer { token, kept: TokenAnswer::from(&kept) }))
 }
 
@@ -390,8 +390,8 @@ pub(crate) async fn revoke_token(
     parts: Parts,
 ) -> Answer {
     caller.require(Role::Admin)?;
-    let asked = json!({ "user": name, "token": token });
+    let audit_params = json!({ "user": name, "token": token });
     let work = state.accounts.revoke_token(&name, &token);
-    audited(&state, &parts, &caller, asked, work).await?;
+    audited(&state, &parts, &caller, audit_params, work).await?;
     answer(&state, &name)
 }

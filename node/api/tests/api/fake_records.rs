@@ -7,11 +7,12 @@ use std::{
 };
 
 use precinto_api::{
-    AnalyticsPort, BoxFuture, ChangesQuestion, Checked, Comparison, ControlSummary, Coverage,
-    Cursor, EventView, ExchangeStatus, FileState, Filed, Held, Holder, KeptRecord, LibraryPort,
-    NameMatches, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed, RecordChanges,
-    RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
-    SearchPort, Submission, Told, TransactionFilter, TransactionPage, Unfiled,
+    AcceptedChange, AccessReport, AnalyticsPort, BoxFuture, ChangesQuery, CheckResult, Comparison,
+    ControlSummary, Coverage, Cursor, EventView, ExchangeStatus, FileState, FilingError, Holder,
+    IndexGuard, LibraryPort, NameMatches, NodeError, Partner, PendingChange, PendingPage,
+    PortFuture, ProposalRef, RecordChanges, RecordPage, RecordSearch, RecordsPort, ResultsPage,
+    ResultsQuery, ScoreRequest, Scores, SearchPort, StoredRecord, Submission, TransactionFilter,
+    TransactionPage,
 };
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
@@ -36,8 +37,8 @@ pub(crate) const TRANSACTION: TransactionId = TransactionId(Hash([3; 32]));
 
 pub(crate) struct FakeRecords {
     checker: Checker,
-    kept: Mutex<Vec<(Record, KeptRecord)>>,
-    pending: Mutex<Vec<Pending>>,
+    kept: Mutex<Vec<(Record, StoredRecord)>>,
+    pending: Mutex<Vec<PendingChange>>,
     received: watch::Sender<u64>,
     /// The reads that were recorded for the owners' access reports.
     pub(crate) reads: Mutex<Vec<Content>>,
@@ -62,14 +63,14 @@ impl FakeRecords {
         self.kept.lock().unwrap().last_mut().unwrap().1.document = None;
     }
 
-    fn read(&self, record_type: RecordType, document: &str) -> Result<Record, Unfiled> {
+    fn read(&self, record_type: RecordType, document: &str) -> Result<Record, FilingError> {
         let schema = Schema::newest(record_type);
         // Records must be dated in the past, so validate them at a time far in the future.
         let now_ms = TIME_MS + 100 * 365 * 86_400_000;
-        self.checker.check(schema, document.as_bytes(), now_ms).map_err(Unfiled::Invalid)
+        self.checker.check(schema, document.as_bytes(), now_ms).map_err(FilingError::Invalid)
     }
 
-    fn keep(&self, record: Record, document: String) -> Filed {
+    fn keep(&self, record: Record, document: String) -> AcceptedChange {
         let digest = sha256(&[record.reference().unwrap().as_bytes()]);
         let id = RecordId(*digest.as_bytes().first_chunk().unwrap());
         let mut records = self.kept.lock().unwrap();
@@ -87,7 +88,7 @@ impl FakeRecords {
             withdrawn: None,
             approved_by: None,
         };
-        let kept = KeptRecord {
+        let kept = StoredRecord {
             filed_ms: 0,
             version,
             state: CopyState::Current,
@@ -101,11 +102,11 @@ impl FakeRecords {
         };
         records.push((record, kept));
         self.received.send_modify(|number| *number += 1);
-        Filed { id, version: number, transaction: Some(TRANSACTION), proposal: None }
+        AcceptedChange { id, version: number, transaction: Some(TRANSACTION), proposal: None }
     }
 
     /// A version of a record, the newest if none is named.
-    fn version(&self, id: RecordId, version: Option<u32>) -> Option<(Record, KeptRecord)> {
+    fn version(&self, id: RecordId, version: Option<u32>) -> Option<(Record, StoredRecord)> {
         let kept = self.kept.lock().unwrap();
         let mut versions = kept.iter().filter(|it| it.1.version.id == id);
         let found = match version {
@@ -124,7 +125,7 @@ impl RecordsPort for FakeRecords {
         &self,
         record_type: RecordType,
         documents: Vec<Submission>,
-    ) -> PortFuture<'_, Vec<Checked>> {
+    ) -> PortFuture<'_, Vec<CheckResult>> {
         let check =
             |it: &Submission| self.read(record_type, &it.document).map(|_| Comparison::default());
         let checked = documents.iter().map(check).collect();
@@ -137,12 +138,12 @@ impl RecordsPort for FakeRecords {
         record_type: RecordType,
         documents: Vec<Submission>,
         strict: bool,
-    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
+    ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>> {
         let read: Vec<_> =
             documents.iter().map(|it| self.read(record_type, &it.document)).collect();
         let stop = strict && read.iter().any(Result::is_err);
         let filed = read.into_iter().zip(documents).map(|(record, it)| match record? {
-            _ if stop => Err(Unfiled::OthersInvalid),
+            _ if stop => Err(FilingError::OthersInvalid),
             record => Ok(self.keep(record, it.document)),
         });
         let filed = filed.collect();
@@ -160,12 +161,12 @@ impl RecordsPort for FakeRecords {
         id: RecordId,
         reason: WithdrawalReason,
         _: Option<u32>,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         let withdrawn = self.version(id, None).map(|(_, kept)| {
-            let KeptRecord { version, document, .. } = kept;
-            let proposed = Proposed { id, commitment: version.commitment };
+            let StoredRecord { version, document, .. } = kept;
+            let proposed = ProposalRef { id, commitment: version.commitment };
             let withdrawal = Some(reason);
-            let pending = Pending {
+            let pending = PendingChange {
                 proposed,
                 withdrawal,
                 erases_replaced: false,
@@ -176,7 +177,7 @@ impl RecordsPort for FakeRecords {
             };
             self.pending.lock().unwrap().push(pending);
             let proposal = Some(proposed.commitment);
-            Filed { id, version: version.number + 1, transaction: None, proposal }
+            AcceptedChange { id, version: version.number + 1, transaction: None, proposal }
         });
         let unknown = || NodeError::new("unknown-record", "the member has no record of this id");
         Box::pin(async move { withdrawn.ok_or_else(|| unknown().into()) })
@@ -188,7 +189,7 @@ impl RecordsPort for FakeRecords {
         _: RecordType,
         _: RecordId,
         _: Option<u32>,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         Box::pin(async { Err(NodeError::new("nothing-replaced", "no record is corrected").into()) })
     }
 
@@ -217,10 +218,10 @@ impl RecordsPort for FakeRecords {
         &self,
         officer: OnBehalf,
         _: RecordType,
-        proposed: Vec<Proposed>,
-    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
+        proposed: Vec<ProposalRef>,
+    ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>> {
         let mut pending = self.pending.lock().unwrap();
-        let mut approve = |proposed: Proposed| {
+        let mut approve = |proposed: ProposalRef| {
             let at = pending.iter().position(|it| it.proposed == proposed);
             let at = at.ok_or_else(|| NodeError::new("unknown-proposal", "nothing of it waits"))?;
             if pending[at].by.pseudonym == officer.pseudonym {
@@ -228,24 +229,20 @@ impl RecordsPort for FakeRecords {
             }
             pending.remove(at);
             let transaction = Some(TRANSACTION);
-            Ok(Filed { id: proposed.id, version: 2, transaction, proposal: None })
+            Ok(AcceptedChange { id: proposed.id, version: 2, transaction, proposal: None })
         };
         let approved = proposed.into_iter().map(&mut approve).collect();
         Box::pin(async { approved })
     }
 
-    fn decline(&self, _: RecordType, proposed: Proposed) -> PortFuture<'_, ()> {
+    fn decline(&self, _: RecordType, proposed: ProposalRef) -> PortFuture<'_, ()> {
         self.pending.lock().unwrap().retain(|it| it.proposed != proposed);
         Box::pin(async { Ok(()) })
     }
 
-    fn find(
-        &self,
-        record_type: RecordType,
-        question: RecordQuestion,
-    ) -> PortFuture<'_, RecordsFound> {
+    fn find(&self, record_type: RecordType, question: RecordSearch) -> PortFuture<'_, RecordPage> {
         let wanted = question.terms.into_sorted();
-        let fits = |(record, kept): &&(Record, KeptRecord)| {
+        let fits = |(record, kept): &&(Record, StoredRecord)| {
             let mut has = record.terms();
             has.member(&kept.version.member);
             let has = has.into_sorted();
@@ -256,7 +253,7 @@ impl RecordsPort for FakeRecords {
         let kept = self.kept.lock().unwrap();
         let records =
             kept.iter().filter(fits).take(question.limit).map(|it| it.1.clone()).collect();
-        Box::pin(async { Ok(RecordsFound { records, next: None, excluded: 0, resume: None }) })
+        Box::pin(async { Ok(RecordPage { records, next: None, excluded: 0, resume: None }) })
     }
 
     fn disclose(
@@ -281,8 +278,8 @@ impl RecordsPort for FakeRecords {
         _: RecordType,
         id: RecordId,
         version: Option<u32>,
-    ) -> PortFuture<'_, precinto_api::Opened> {
-        let opened = self.version(id, version).map(|(record, kept)| precinto_api::Opened {
+    ) -> PortFuture<'_, precinto_api::RecordOpening> {
+        let opened = self.version(id, version).map(|(record, kept)| precinto_api::RecordOpening {
             version: kept.version.number,
             schema: record.schema().hash(),
             document: kept.document.unwrap(),
@@ -291,16 +288,20 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { opened.ok_or(NodeError::new("unknown-record", "no document")) })
     }
 
-    fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
+    fn show(
+        &self,
+        record: RecordRef,
+        version: Option<u32>,
+    ) -> PortFuture<'_, Option<StoredRecord>> {
         let found = self.version(record.id, version).map(|(_, kept)| kept);
         Box::pin(async { Ok(found) })
     }
 
-    fn show_for(&self, record: RecordRef, _: Purpose) -> PortFuture<'_, Option<KeptRecord>> {
+    fn show_for(&self, record: RecordRef, _: Purpose) -> PortFuture<'_, Option<StoredRecord>> {
         self.show(record, None)
     }
 
-    fn changes(&self, _: ChangesQuestion) -> PortFuture<'_, RecordChanges> {
+    fn changes(&self, _: ChangesQuery) -> PortFuture<'_, RecordChanges> {
         Box::pin(async { Ok(RecordChanges { is_current: true, ..RecordChanges::default() }) })
     }
 
@@ -353,11 +354,11 @@ impl RecordsPort for FakeRecords {
         &self,
         _: OnBehalf,
         _: precinto_protocol::tables::Publish,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         unreachable!("a table without a file is not described")
     }
 
-    fn note_reads(
+    fn report_reads(
         &self,
         _: precinto_api::ReadContext,
         content: Content,
@@ -379,7 +380,7 @@ impl RecordsPort for FakeRecords {
         Box::pin(async { Ok(Coverage::default()) })
     }
 
-    fn told(&self, _: TransactionId) -> PortFuture<'_, Option<Told>> {
+    fn access_report(&self, _: TransactionId) -> PortFuture<'_, Option<AccessReport>> {
         Box::pin(async { Ok(None) })
     }
 
@@ -404,7 +405,7 @@ impl RecordsPort for FakeRecords {
 
     fn received(&self, from: Cursor, _: usize) -> PortFuture<'_, Vec<EventView>> {
         let kept = self.kept.lock().unwrap();
-        let event = |(height, (_, kept)): (u64, &(Record, KeptRecord))| EventView {
+        let event = |(height, (_, kept)): (u64, &(Record, StoredRecord))| EventView {
             cursor: Cursor { height, index: 0 },
             time_ms: TIME_MS,
             transaction: TRANSACTION,
@@ -489,21 +490,25 @@ impl SearchPort for FakeRecords {
         Vec::new()
     }
 
-    fn register(&self) -> PortFuture<'_, Held<Register>> {
-        Box::pin(async { Ok(Box::new(Box::new(crate::executing::register())) as Held<Register>) })
+    fn register(&self) -> PortFuture<'_, IndexGuard<Register>> {
+        Box::pin(async {
+            Ok(Box::new(Box::new(crate::executing::register())) as IndexGuard<Register>)
+        })
     }
 
-    fn names(&self, _: Duration) -> PortFuture<'_, Held<NameIndex>> {
+    fn names(&self, _: Duration) -> PortFuture<'_, IndexGuard<NameIndex>> {
         let mut index = NameIndex::default();
         for (at, (number, name)) in (0..).zip(self.names.lock().unwrap().iter()) {
             let document = serde_json::json!({ "names": [{ "kind": "legal", "name": name }] });
             index.insert("uy-dna", number, RecordId([at; 16]), &document);
         }
-        Box::pin(async { Ok(Box::new(Box::new(index)) as Held<NameIndex>) })
+        Box::pin(async { Ok(Box::new(Box::new(index)) as IndexGuard<NameIndex>) })
     }
 
-    fn findings(&self, _: Duration) -> PortFuture<'_, Held<precinto_register::Findings>> {
-        Box::pin(async { Ok(Box::new(Box::<precinto_register::Findings>::default()) as Held<_>) })
+    fn findings(&self, _: Duration) -> PortFuture<'_, IndexGuard<precinto_register::Findings>> {
+        Box::pin(async {
+            Ok(Box::new(Box::<precinto_register::Findings>::default()) as IndexGuard<_>)
+        })
     }
 
     fn alert_documents(

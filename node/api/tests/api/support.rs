@@ -8,7 +8,7 @@ use axum::{
     http::{HeaderMap, Method, Request, StatusCode, header},
 };
 use precinto_api::{
-    Accounts, ApiConfig, FurtherChannels, HttpMetrics, SessionLimits, Sso, Webhooks,
+    Accounts, ApiConfig, ChannelStates, HttpMetrics, SessionLimits, Sso, Webhooks,
     audit::{Trail, TrailWriter},
     router, token_digest,
 };
@@ -41,7 +41,7 @@ pub(crate) struct Api {
     pub(crate) governance: Arc<FakeGovernance>,
     pub(crate) router: Router,
     /// Sets the additional channels that the API reports.
-    pub(crate) channels: watch::Sender<FurtherChannels>,
+    pub(crate) channels: watch::Sender<ChannelStates>,
     pub(crate) directory: TempDir,
     /// The audit trail's writer; `None` once it runs on its own thread.
     pub(crate) writer: Option<TrailWriter>,
@@ -106,7 +106,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
     let users = directory.path().join("users.json");
     let (trail, writer) = Trail::open(&directory.path().join("audit"), false).unwrap();
     let registry = Registry::new();
-    let channels = watch::Sender::new(FurtherChannels::new());
+    let channels = watch::Sender::new(ChannelStates::new());
     let records = Arc::new(FakeRecords::new());
     let webhooks = directory.path().join("webhooks.json");
     let governance = Arc::new(FakeGovernance::new());

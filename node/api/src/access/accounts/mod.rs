@@ -107,7 +107,7 @@ pub enum OpenError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Credential {
     /// A session: the digest of its token, and its maximum remaining lifetime.
-    Session(Hash, Duration),
+    Session { digest: Hash, remaining: Duration },
     /// An API token, identified by its digest.
     Token(Hash),
 }
@@ -130,7 +130,7 @@ pub(crate) struct NewSession {
 impl NewSession {
     fn begin(sessions: &mut Sessions, account: Arc<Account>) -> NewSession {
         let (token, remaining) = sessions.begin(account.name(), Instant::now());
-        let by = Credential::Session(token_digest(&token), remaining);
+        let by = Credential::Session { digest: token_digest(&token), remaining };
         NewSession { token, login: Login { roles: account.roles.clone(), account, by } }
     }
 }
@@ -203,7 +203,7 @@ impl Accounts {
 
     /// Whether a credential is still valid. The check does not restart a session's idle timer.
     pub(crate) fn is_in_force(&self, by: &Credential) -> bool {
-        let (Credential::Session(digest, _) | Credential::Token(digest)) = by;
+        let (Credential::Session { digest, .. } | Credential::Token(digest)) = by;
         let session = self.0.sessions.lock().get(digest, Instant::now());
         self.login(*digest, session).is_some()
     }
@@ -213,7 +213,7 @@ impl Accounts {
         if let Some((name, remaining)) = session {
             let account = account_set.get(&name).filter(|account| !account.disabled)?.clone();
             let roles = account.roles.clone();
-            let by = Credential::Session(digest, remaining);
+            let by = Credential::Session { digest, remaining };
             return Some(Login { account, roles, by });
         }
         let (account, token) =
@@ -341,7 +341,7 @@ impl Accounts {
         password::check(name, &new)?;
         self.0.verify_password(name, old, source).await?;
         let except = match &login.by {
-            Credential::Session(digest, _) => Some(*digest),
+            Credential::Session { digest, .. } => Some(*digest),
             Credential::Token(_) => None,
         };
         self.store_password(name, new, except).await

@@ -161,8 +161,8 @@ impl Trail {
     }
 }
 
-fn truncated(asked: Value) -> Value {
-    match asked {
+fn truncated(params: Value) -> Value {
+    match params {
         Value::String(text) if text.len() > MAX_PARAMETER_CHARS => {
             Value::String(text.chars().take(MAX_PARAMETER_CHARS).collect())
         }

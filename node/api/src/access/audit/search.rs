@@ -145,14 +145,14 @@ impl Search {
     }
 
     /// Whether a request's parameters, or a part of them, name one of the subjects.
-    fn names_subject(&self, asked: &Value) -> bool {
+    fn names_subject(&self, params: &Value) -> bool {
         let is_subject = |text: &str| self.subjects.iter().any(|it| it == text);
-        match asked {
+        match params {
             Value::String(text) => text.split(',').any(is_subject),
             Value::Array(items) => items.iter().any(|it| self.names_subject(it)),
             Value::Object(fields) => {
-                let number = asked["number"].as_str().and_then(normalize_number);
-                let authorization = asked["member"].as_str().zip(number);
+                let number = params["number"].as_str().and_then(normalize_number);
+                let authorization = params["member"].as_str().zip(number);
                 authorization.is_some_and(|(member, it)| is_subject(&format!("{member}/{it}")))
                     || fields.values().any(|it| self.names_subject(it))
             }
@@ -215,7 +215,7 @@ mod tests {
     #[test]
     fn a_subject_is_found_in_each_way_that_routes_record_it() {
         let search = search(&["ab12", "uy-dna/UY-1"]);
-        for (asked, is_named) in [
+        for (params, is_named) in [
             (json!({ "id": "ab12" }), true),
             (json!({ "records": ["cd34", "ab12"] }), true),
             (json!({ "operator": "cd34,ab12" }), true),
@@ -224,7 +224,7 @@ mod tests {
             (json!({ "member": "br-rfb", "number": "UY-1" }), false),
             (json!({ "id": "ab123", "authorizations": ["uy-dna/UY-10"] }), false),
         ] {
-            assert_eq!(search.names_subject(&asked), is_named, "{asked}");
+            assert_eq!(search.names_subject(&params), is_named, "{params}");
         }
     }
 }

@@ -94,10 +94,10 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// the wait times out.
     fn wait(&self, ids: Vec<TransactionId>, wait: Wait) -> PortFuture<'_, Vec<TransactionView>>;
 
-    /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `what`, from
+    /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `claims`, from
     /// the newest state that members have signed. If the subject changed since, waits briefly for
     /// signatures, then fails (`not-attested`).
-    fn prove(&self, what: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>>;
+    fn prove(&self, claims: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>>;
 
     /// Runs a contract's query.
     fn query(&self, call: QueryCall, consistency: Consistency) -> PortFuture<'_, QueryAnswer>;

@@ -12,14 +12,14 @@ use super::{
     answers::AliasAnswer, commands::ROLE, fields::Operator, forms::call, queries::read_operator,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::NodePort,
     routes::common::{
-        calls::{Answer, Submitted, ask, run},
-        fields::{self, Wrong},
+        calls::{CommandResult, Submitted, query_aeo, run},
+        fields::{self, FieldError},
         times,
     },
 };
@@ -37,7 +37,7 @@ pub(crate) struct IdentifierForm {
 }
 
 impl IdentifierForm {
-    pub(in crate::routes) fn read(&self, node: &dyn NodePort) -> Result<Operator, Wrong> {
+    pub(in crate::routes) fn read(&self, node: &dyn NodePort) -> Result<Operator, FieldError> {
         Operator::read(node, &self.scheme, &self.identifier)
     }
 }
@@ -82,7 +82,7 @@ pub(crate) async fn declare(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<AliasForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let alias = form.alias.read(&*node)?;
     let args = DeclareAlias {
@@ -106,7 +106,7 @@ pub(crate) async fn retire(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<RetireForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let alias = form.alias.read(&*node)?.tag;
     let operator = form.operator.read(&*node)?.tag;
@@ -150,7 +150,7 @@ pub(crate) struct AliasesAnswer {
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((scheme, identifier)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AliasesParams>,
 ) -> Result<Json<AliasesAnswer>, ApiError> {
@@ -158,8 +158,8 @@ pub(crate) async fn list(
     let known_ms = times::known(params.known.as_deref())?;
     let query = AliasesQuery { operator };
     let (aliases, as_of): (Vec<Alias>, _) =
-        ask(&*node, "aliases", &query, params.consistency).await?;
-    reading.record(json!({ "operator": operator.to_hex() }), as_of.height, aliases.len())?;
+        query_aeo(&*node, "aliases", &query, params.consistency).await?;
+    audit.record(json!({ "operator": operator.to_hex() }), as_of.height, aliases.len())?;
     let at_ms = known_ms.min(as_of.time_ms);
     let aliases = aliases.into_iter().filter_map(|alias| AliasAnswer::as_known(alias, at_ms));
     Ok(Json(AliasesAnswer { operator: operator.to_hex(), aliases: aliases.collect(), as_of }))

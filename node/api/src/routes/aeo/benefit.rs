@@ -23,15 +23,15 @@ use super::{
     queries::read_operator,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
     model::ConsistencyParam,
-    ports::proof::{self, Asked, ProofParam, Recipient},
+    ports::proof::{self, ProofParam, ProofRequest, Recipient},
     routes::{
         common::{
-            calls::ask,
-            fields::{self, Wrong},
+            calls::query_aeo,
+            fields::{self, FieldError},
             times,
         },
         filters,
@@ -130,7 +130,7 @@ pub(crate) struct BenefitAnswer {
 pub(crate) async fn benefit(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     recipient: Recipient,
     ApiQuery(params): ApiQuery<BenefitParams>,
 ) -> Result<Response, ApiError> {
@@ -141,8 +141,8 @@ pub(crate) async fn benefit(
         member: params.member.unwrap_or_else(|| node.member()),
         partner: params.partner,
         tag: operator.tag,
-        role: fields::named("role", &params.role).map_err(Wrong::parameter)?,
-        aeo_type: fields::named("type", &params.aeo_type).map_err(Wrong::parameter)?,
+        role: fields::named("role", &params.role).map_err(FieldError::parameter)?,
+        aeo_type: fields::named("type", &params.aeo_type).map_err(FieldError::parameter)?,
         as_of: times::as_of(params.date.as_deref(), params.known.as_deref())?,
     };
     for (field, id) in [("member", &query.member), ("partner", &query.partner)] {
@@ -155,7 +155,7 @@ pub(crate) async fn benefit(
     // The result is unused. The query makes the contract validate the arrangement's id, and
     // enforces the requested read consistency.
     let id = MraQuery { id: query.mra.clone() };
-    let _: (Option<Mra>, _) = ask(&*node, "mra", &id, params.consistency).await?;
+    let _: (Option<Mra>, _) = query_aeo(&*node, "mra", &id, params.consistency).await?;
     // The node computes the decision itself, so that it agrees with the verifiers whichever
     // contract module the network runs.
     let written = (&*params.identifier, &operator);
@@ -171,7 +171,7 @@ pub(crate) async fn benefit(
     let mra = identified.mras.iter().find(|it| it.id == query.mra);
     let reached = Vec::from_iter(identified.authorizations().cloned());
     let answer = decide(&query, as_of, mra, &reached, removals);
-    let asked = json!({
+    let audit_params = json!({
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
@@ -183,13 +183,13 @@ pub(crate) async fn benefit(
     let is_read = has_names || identified.is_private();
     let names = Names::read(&state, &caller, is_read, keys.clone()).await;
     let results = usize::from(answer.authorization.is_some());
-    reading.record(names.audited(asked), identified.height, results)?;
+    audit.record(names.audited(audit_params), identified.height, results)?;
     let names = identified.report(&state, &caller, names, has_names).await?;
     if let Some(format) = params.proof {
         let company =
             if found.is_empty() { &operator } else { subject(&identified, &query, mra, &answer)? };
         let parties = mra.map_or(&[][..], |it| &it.terms.parties);
-        let what = proof::of_benefit(&*node, company.tag, &query.mra, parties)?;
+        let claims = proof::of_benefit(&*node, company.tag, &query.mra, parties)?;
         let details =
             names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
         let BenefitQuery { mra, member: party, partner: issuer, role, aeo_type, as_of, .. } = query;
@@ -200,7 +200,7 @@ pub(crate) async fn benefit(
             &*node,
             (format, recipient),
             &name,
-            Asked { subject, as_of, what, details },
+            ProofRequest { subject, as_of, claims, details },
         )
         .await;
     }

@@ -18,7 +18,7 @@ use crate::{
     http::extract::{ApiJson, ApiQuery},
     model::{ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
-    routes::common::calls::{Answer, Submitted, run},
+    routes::common::calls::{CommandResult, Submitted, run},
 };
 
 /// A scheduled change to cancel.
@@ -50,7 +50,7 @@ pub(crate) async fn cancel(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<CancelScheduledForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     run(&*node, officer, &wait, form.read(&*node).await?).await
 }

@@ -11,7 +11,7 @@ use crate::{
     http::extract::{ApiJson, ApiQuery},
     model::WaitParams,
     ports::port::NodePort,
-    routes::common::calls::{Answer, Submitted, run},
+    routes::common::calls::{CommandResult, Submitted, run},
 };
 
 /// The role in which the officers of a member change its authorizations.
@@ -27,7 +27,7 @@ pub(crate) async fn certify(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<CertifyForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     run(&*node, officer, &wait, form.read(&*node)?).await
 }
@@ -46,7 +46,7 @@ pub(crate) async fn amend(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<AmendForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     run(&*node, officer, &wait, form.read(&*node).await?).await
 }
@@ -65,7 +65,7 @@ macro_rules! change {
             caller: Caller,
             ApiQuery(wait): ApiQuery<WaitParams>,
             ApiJson(form): ApiJson<ChangeForm>,
-        ) -> Answer {
+        ) -> CommandResult {
             let officer = caller.acting_as(ROLE, &node.channel())?;
             run(&*node, officer, &wait, form.read(&*node, $action).await?).await
         }

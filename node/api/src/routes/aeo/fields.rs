@@ -11,7 +11,7 @@ use precinto_protocol::{
 use crate::{
     error::Cause,
     ports::port::NodePort,
-    routes::common::fields::{Wrong, bounded, named, set},
+    routes::common::fields::{FieldError, bounded, named, set},
 };
 
 /// An operator's validated identifier, with its lookup tag.
@@ -29,17 +29,17 @@ impl Operator {
         node: &dyn NodePort,
         scheme: &str,
         identifier: &str,
-    ) -> Result<Operator, Wrong> {
+    ) -> Result<Operator, FieldError> {
         let scheme: Scheme = named("scheme", &bounded("scheme", scheme)?.to_ascii_lowercase())?;
         let identifier = scheme
             .normalize_lenient(bounded("identifier", identifier)?)
-            .map_err(Wrong::identifier)?;
+            .map_err(FieldError::identifier)?;
         if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
             let longest = node.tin_max_length();
             let rule = format!(
                 "{identifier:?} is too long: a TIN has at most {longest} characters in this channel"
             );
-            return Err(Wrong::new("identifier", rule).because(Cause::TooLong));
+            return Err(FieldError::new("identifier", rule).because(Cause::TooLong));
         }
         let tag = node.lookup_tag(scheme, &identifier);
         Ok(Operator { scheme, identifier, tag })
@@ -47,11 +47,11 @@ impl Operator {
 
     /// Refuses a Mexican tax number (RFC) with a wrong check digit: most such numbers are typing
     /// errors.
-    pub(super) fn check_regular(&self) -> Result<(), Wrong> {
+    pub(super) fn check_regular(&self) -> Result<(), FieldError> {
         self.scheme.normalize(&self.identifier).map(drop).map_err(|error| {
             let option = "`accept_irregular_rfc` (in the CLI: --accept-irregular-rfc)";
             let rule = format!("{error}; if the RFC was issued like this, specify {option}");
-            Wrong::new("identifier", rule).because(Cause::IrregularRfc)
+            FieldError::new("identifier", rule).because(Cause::IrregularRfc)
         })
     }
 
@@ -63,7 +63,7 @@ impl Operator {
 }
 
 /// Parses one or more AEO types, and sorts them. `AEOF` means both `AEOC` and `AEOS`.
-pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, Wrong> {
+pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, FieldError> {
     let expand = |name: &String| match parse_types(name) {
         Some(types) => types.iter().map(ToString::to_string).collect(),
         None => vec![name.clone()],
@@ -72,16 +72,16 @@ pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, Wrong> {
 }
 
 /// Parses one or more supply chain roles, and sorts them.
-pub(super) fn roles(names: &[String]) -> Result<Vec<SupplyChainRole>, Wrong> {
+pub(super) fn roles(names: &[String]) -> Result<Vec<SupplyChainRole>, FieldError> {
     set("roles", names)
 }
 
 /// Validates and normalizes an authorization number.
-pub(in crate::routes) fn number(text: &str) -> Result<String, Wrong> {
+pub(in crate::routes) fn number(text: &str) -> Result<String, FieldError> {
     normalize_number(bounded("number", text)?).ok_or_else(|| {
         let rule = format!(
             "{text:?} must have 1 to {MAX_NUMBER_BYTES} letters, digits, hyphens, spaces and slashes"
         );
-        Wrong::new("number", rule).because(Cause::BadAuthorizationNumber)
+        FieldError::new("number", rule).because(Cause::BadAuthorizationNumber)
     })
 }

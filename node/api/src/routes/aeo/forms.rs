@@ -22,7 +22,7 @@ use crate::{
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        fields::{Wrong, date, hash, named, set},
+        fields::{FieldError, date, hash, named, set},
         times::{self, TimeForm},
     },
 };
@@ -90,7 +90,7 @@ impl CertifyForm {
         let tag = operator.tag;
         let terms = raw_terms.read(operator.published(self.publish))?;
         if terms.valid_until.is_some_and(|until| until < valid_from) {
-            return Err(Wrong::new("valid_until", "must not be before valid_from")
+            return Err(FieldError::new("valid_until", "must not be before valid_from")
                 .because(Cause::EndsBeforeStart)
                 .into());
         }
@@ -164,7 +164,7 @@ impl AmendForm {
                 let present = own_authorization(node, &number, effective_ms, fresh).await?;
                 if self.publish == Some(true) && present.terms.identifier.is_none() {
                     let rule = "requires `scheme` and `identifier`, because the identifier is not published";
-                    return Err(Wrong::new("publish", rule).into());
+                    return Err(FieldError::new("publish", rule).into());
                 }
                 (present.operator, present.terms.identifier.filter(|_| self.publish != Some(false)))
             }
@@ -186,7 +186,7 @@ impl AmendForm {
             .count()
             > 1
         {
-            return Err(Wrong::new(
+            return Err(FieldError::new(
                 "effective",
                 "only one of `effective`, `renew_from` and `correct_from` is possible",
             )
@@ -204,18 +204,14 @@ fn specified_operator(
     node: &dyn NodePort,
     scheme: Option<String>,
     identifier: Option<String>,
-) -> Result<Option<Operator>, Wrong> {
+) -> Result<Option<Operator>, FieldError> {
     match (scheme, identifier) {
         (Some(scheme), Some(identifier)) => Operator::read(node, &scheme, &identifier).map(Some),
         (None, None) => Ok(None),
-        (Some(_), None) => {
-            Err(Wrong::new("identifier", "is required together with `scheme`")
-                .because(Cause::Required))
-        }
-        (None, Some(_)) => {
-            Err(Wrong::new("scheme", "is required together with `identifier`")
-                .because(Cause::Required))
-        }
+        (Some(_), None) => Err(FieldError::new("identifier", "is required together with `scheme`")
+            .because(Cause::Required)),
+        (None, Some(_)) => Err(FieldError::new("scheme", "is required together with `identifier`")
+            .because(Cause::Required)),
     }
 }
 
@@ -242,7 +238,7 @@ struct RawTerms {
 }
 
 impl RawTerms {
-    fn read(self, identifier: Option<PublicIdentifier>) -> Result<Terms, Wrong> {
+    fn read(self, identifier: Option<PublicIdentifier>) -> Result<Terms, FieldError> {
         let valid_until = self.valid_until.as_deref();
         let record = self.record.as_deref();
         Ok(Terms {
@@ -312,7 +308,7 @@ impl ChangeForm {
             reference: reference(self.reference)?,
         };
         if self.suspend && action != Action::Revoke {
-            return Err(Wrong::new("suspend", "applies only to a revocation").into());
+            return Err(FieldError::new("suspend", "applies only to a revocation").into());
         }
         let mut guard = guarding::following(self.follows);
         guard.suspends = self.suspend.then_some(true);
@@ -320,7 +316,7 @@ impl ChangeForm {
     }
 }
 
-pub(in crate::routes) fn reference(text: String) -> Result<String, Wrong> {
+pub(in crate::routes) fn reference(text: String) -> Result<String, FieldError> {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'/' | b'-');
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
         return Ok(text);
@@ -328,7 +324,7 @@ pub(in crate::routes) fn reference(text: String) -> Result<String, Wrong> {
     let rule = format!(
         "must have at most {MAX_REFERENCE_BYTES} letters, digits, dots, slashes and hyphens"
     );
-    Err(Wrong::new("reference", rule))
+    Err(FieldError::new("reference", rule))
 }
 
 /// A row of a batch: an action, and the request body of the single operation for that action.
@@ -352,12 +348,12 @@ pub(in crate::routes) async fn read_row(
     row: Value,
 ) -> Result<OfficerCall, ApiError> {
     let Value::Object(mut row) = row else {
-        return Err(Wrong::new("row", "expected an object").into());
+        return Err(FieldError::new("row", "expected an object").into());
     };
     let action = match row.remove("action") {
         None => Action::Certify,
         Some(Value::String(name)) => named("action", &name)?,
-        Some(_) => return Err(Wrong::new("action", "expected a string").into()),
+        Some(_) => return Err(FieldError::new("action", "expected a string").into()),
     };
     match action {
         Action::Certify => form::<CertifyForm>(row)?.read(node),
@@ -368,8 +364,9 @@ pub(in crate::routes) async fn read_row(
     }
 }
 
-fn form<T: DeserializeOwned>(row: Map<String, Value>) -> Result<T, Wrong> {
-    serde_json::from_value(Value::Object(row)).map_err(|error| Wrong::new("row", error.to_string()))
+fn form<T: DeserializeOwned>(row: Map<String, Value>) -> Result<T, FieldError> {
+    serde_json::from_value(Value::Object(row))
+        .map_err(|error| FieldError::new("row", error.to_string()))
 }
 
 /// Builds a call of the `aeo` contract.

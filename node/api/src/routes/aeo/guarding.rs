@@ -24,7 +24,7 @@ use crate::{
     idempotency::is_keyed,
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
-    routes::common::calls::ask,
+    routes::common::calls::query_aeo,
 };
 
 /// Returns a guard that names the version which the change follows.
@@ -115,7 +115,7 @@ fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall 
 
 /// Returns the revision of the channel's contract.
 pub(crate) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
-    match ask(node, "revision", &(), ConsistencyParam::Local).await {
+    match query_aeo(node, "revision", &(), ConsistencyParam::Local).await {
         Err(error) if error.problem().code == "unknown-method" => Ok(1),
         answer => Ok(answer?.0),
     }

@@ -21,12 +21,12 @@ use super::{
     queries::{by_number, read_operator, unknown_authorization},
 };
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     ports::port::NodePort,
-    routes::common::{calls::ask, times},
+    routes::common::{calls::query_aeo, times},
 };
 
 /// Selects one of an operator's authorizations, and a page of its history.
@@ -127,7 +127,7 @@ impl HistoryEntry {
 )]
 pub(crate) async fn of_operator(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((scheme, identifier)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<OperatorHistoryParams>,
 ) -> Result<Json<HistoryAnswer>, ApiError> {
@@ -135,7 +135,7 @@ pub(crate) async fn of_operator(
     let OperatorHistoryParams { member, number, from, known, consistency } = params;
     let part = NumberHistoryParams { from, known, consistency };
     let answer = history(&*node, operator, (member, number), part).await?;
-    answer.recorded(reading, &operator)
+    answer.recorded(audit, &operator)
 }
 
 /// Returns the history of an authorization, by authorization number.
@@ -152,7 +152,7 @@ pub(crate) async fn of_operator(
 )]
 pub(crate) async fn of_number(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<NumberHistoryParams>,
 ) -> Result<Json<HistoryAnswer>, ApiError> {
@@ -160,7 +160,7 @@ pub(crate) async fn of_number(
     let (found, _) = by_number(&*node, query.clone(), params.consistency).await?;
     let operator = found.authorization.operator;
     let answer = history(&*node, operator, (query.member, query.number), params).await?;
-    answer.recorded(reading, &operator)
+    answer.recorded(audit, &operator)
 }
 
 async fn history(
@@ -173,7 +173,7 @@ async fn history(
     let number = precinto_protocol::aeo::normalize_number(&number).unwrap_or(number);
     let query = HistoryQuery { operator, member, number, from: part.from };
     let (found, as_of): (Vec<RecordLogEntry>, _) =
-        ask(node, "history", &query, part.consistency).await?;
+        query_aeo(node, "history", &query, part.consistency).await?;
     let known = found.into_iter().take_while(|entry| entry.time_ms <= known_ms);
     let entries = (part.from..).zip(known).map(|(index, entry)| HistoryEntry::read(index, entry));
     let entries = entries.collect::<Result<Vec<_>, _>>()?;
@@ -186,9 +186,9 @@ async fn history(
 
 impl HistoryAnswer {
     /// Records the read in the audit trail, and returns the response.
-    fn recorded(self, reading: Reading, operator: &Hash) -> Result<Json<HistoryAnswer>, ApiError> {
-        let asked = json!({ "operator": operator.to_hex(), "history": true });
-        reading.record(asked, self.as_of.height, self.entries.len())?;
+    fn recorded(self, audit: ReadAudit, operator: &Hash) -> Result<Json<HistoryAnswer>, ApiError> {
+        let audit_params = json!({ "operator": operator.to_hex(), "history": true });
+        audit.record(audit_params, self.as_of.height, self.entries.len())?;
         Ok(Json(self))
     }
 }

@@ -30,7 +30,7 @@ use super::{
     versions::History,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
@@ -38,8 +38,8 @@ use crate::{
     ports::port::NodePort,
     routes::{
         common::{
-            calls::ask,
-            fields::{self, Wrong, read_limit},
+            calls::query_aeo,
+            fields::{self, FieldError, read_limit},
             times,
         },
         filters::check_member,
@@ -128,7 +128,7 @@ pub(crate) struct ListAnswer {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ListParams>,
 ) -> Result<Json<ListAnswer>, ApiError> {
     let node = state.node.clone();
@@ -158,7 +158,7 @@ pub(crate) async fn list(
         if params.changes { next_change(&*node, &items, read_ms).await? } else { None };
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
-    reading.record(names.audited(cursor.audit_params()), at.height, items.len())?;
+    audit.record(names.audited(cursor.audit_params()), at.height, items.len())?;
     let names = names.reported(&state, &caller).await;
     let items = items.into_iter().map(|it| names.standing(it, &removals, as_of)).collect();
     let next = (!cursor.after.is_empty()).then(|| hex::encode(cbor::encode(&cursor)));
@@ -233,7 +233,7 @@ impl ListCursor {
 
     async fn first(node: &dyn NodePort, params: &ListParams) -> Result<ListCursor, ApiError> {
         let as_of = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
-        let mut filter = params.filter().map_err(Wrong::parameter)?;
+        let mut filter = params.filter().map_err(FieldError::parameter)?;
         let mut ends_from = None;
         if let Some(days) = params.ends_within_days {
             if days > MAX_DAYS || filter.ends_by.is_some() {
@@ -275,7 +275,7 @@ impl ListCursor {
             after: self.after.clone(),
             limit: u32::try_from(wanted).unwrap_or(u32::MAX),
         };
-        let (mut page, at): (ListPage, _) = ask(node, "list", &query, consistency).await?;
+        let (mut page, at): (ListPage, _) = query_aeo(node, "list", &query, consistency).await?;
         date_statuses(node, page.items.iter_mut().collect(), query.as_of).await?;
         if self.height == 0 {
             self.height = at.height;
@@ -309,7 +309,7 @@ impl ListCursor {
 }
 
 impl ListParams {
-    fn filter(&self) -> Result<ListFilter, Wrong> {
+    fn filter(&self) -> Result<ListFilter, FieldError> {
         let ends_by = self.ends_by.as_deref();
         Ok(ListFilter {
             member: self.member.clone(),

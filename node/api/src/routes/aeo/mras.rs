@@ -37,8 +37,8 @@ use crate::{
     },
     routes::{
         common::{
-            calls::{Answer, Submitted, ask, run},
-            fields::{Wrong, date, hash, read_limit},
+            calls::{CommandResult, Submitted, query_aeo, run},
+            fields::{FieldError, date, hash, read_limit},
             times::{self, TimeForm},
         },
         filters,
@@ -95,7 +95,7 @@ pub(crate) struct ActivationForm {
 }
 
 impl MraForm {
-    fn read(self) -> Result<ProposeMra, Wrong> {
+    fn read(self) -> Result<ProposeMra, FieldError> {
         let parties: BTreeSet<String> = self.parties.into_iter().collect();
         let mut activations = self
             .activations
@@ -120,20 +120,20 @@ impl MraForm {
 }
 
 impl ActivationForm {
-    fn read(self) -> Result<PairActivation, Wrong> {
+    fn read(self) -> Result<PairActivation, FieldError> {
         let from = date("activations", &self.from)?;
         let (a, b) = if self.a <= self.b { (self.a, self.b) } else { (self.b, self.a) };
         Ok(PairActivation { a, b, from })
     }
 }
 
-fn id(text: &str) -> Result<String, Wrong> {
+fn id(text: &str) -> Result<String, FieldError> {
     let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     if (1..=MAX_MRA_ID_BYTES).contains(&text.len()) && text.bytes().all(allowed) {
         return Ok(text.to_owned());
     }
     let rule = format!("expected 1 to {MAX_MRA_ID_BYTES} lower-case letters, digits and hyphens");
-    Err(Wrong::new("id", rule))
+    Err(FieldError::new("id", rule))
 }
 
 /// Proposes a mutual recognition arrangement (MRA).
@@ -148,7 +148,7 @@ pub(crate) async fn propose(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<MraForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let proposal = form.read()?;
     filters::check_parties(&*node, &proposal.terms.parties).await?;
@@ -166,9 +166,9 @@ pub(crate) async fn accept(
     caller: Caller,
     ApiPath(mra): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
-    let id = id(&mra).map_err(Wrong::parameter)?;
+    let id = id(&mra).map_err(FieldError::parameter)?;
     let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
     if let Some(found) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
         // With fewer than two remaining parties, an acceptance could only change the results for
@@ -205,10 +205,10 @@ pub(crate) async fn leave(
     ApiPath(mra): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<LeaveForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(ROLE, &node.channel())?;
     let args = LeaveMra {
-        id: id(&mra).map_err(Wrong::parameter)?,
+        id: id(&mra).map_err(FieldError::parameter)?,
         effective_ms: times::takes_effect(form.effective.as_ref())?.unwrap_or(0),
     };
     run(&*node, supervisor, &wait, call("leave-mra", &args)).await
@@ -255,7 +255,7 @@ pub(crate) async fn list(
         ApiError::parameter("cursor", "must be the `next` value of the previous page")
     })?;
     let query = MrasQuery { after: after.unwrap_or_default(), limit: read_limit(params.limit)? };
-    let (page, as_of): (MraPage, _) = ask(&*node, "mras", &query, params.consistency).await?;
+    let (page, as_of): (MraPage, _) = query_aeo(&*node, "mras", &query, params.consistency).await?;
     let next = page.items.last().filter(|_| page.more).map(|mra| mra.id.clone());
     let former = node.former_members().await?;
     let mras = page.items.into_iter().map(|mra| with_removals(mra, &former)).collect();
@@ -325,8 +325,9 @@ pub(crate) async fn show(
     ApiPath(mra): ApiPath<String>,
     ApiQuery(params): ApiQuery<MraParams>,
 ) -> Result<Response, ApiError> {
-    let query = MraQuery { id: id(&mra).map_err(Wrong::parameter)? };
-    let (found, as_of): (Option<Mra>, _) = ask(&*node, "mra", &query, params.consistency).await?;
+    let query = MraQuery { id: id(&mra).map_err(FieldError::parameter)? };
+    let (found, as_of): (Option<Mra>, _) =
+        query_aeo(&*node, "mra", &query, params.consistency).await?;
     let found = found.ok_or_else(|| {
         let detail = format!("arrangement {mra:?} does not exist as of height {}", as_of.height);
         ApiError::new(codes::UNKNOWN_MRA, detail)
@@ -337,8 +338,8 @@ pub(crate) async fn show(
             Ok(Json(OneMraAnswer { mra, as_of }).into_response())
         }
         Some(format) => {
-            let what = vec![proof::of_mra(&query.id)];
-            proof::bundle(&*node, format, &mra, what).await
+            let claims = vec![proof::of_mra(&query.id)];
+            proof::bundle(&*node, format, &mra, claims).await
         }
     }
 }

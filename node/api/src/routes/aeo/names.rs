@@ -46,8 +46,12 @@ pub(in crate::routes) fn key(authorization: &Authorization) -> (MemberId, String
 }
 
 /// Whether the caller may read records of a type, and the node can serve them.
-pub(in crate::routes) async fn may_read(state: &AppState, caller: &Caller, of: RecordType) -> bool {
-    check_reader(caller, of).is_ok() && state.search.is_ready().await
+pub(in crate::routes) async fn may_read(
+    state: &AppState,
+    caller: &Caller,
+    record_type: RecordType,
+) -> bool {
+    check_reader(caller, record_type).is_ok() && state.search.is_ready().await
 }
 
 impl Names {
@@ -56,21 +60,24 @@ impl Names {
         state: &AppState,
         caller: &Caller,
         wanted: bool,
-        of: Vec<(MemberId, String)>,
+        keys: Vec<(MemberId, String)>,
     ) -> Names {
-        if !wanted || of.is_empty() || !may_read(state, caller, RecordType::Aeo).await {
+        if !wanted || keys.is_empty() || !may_read(state, caller, RecordType::Aeo).await {
             return Names::default();
         }
         // The node logs the error. Public data stays available when the vault is not.
-        state.search.details(of).await.unwrap_or_default().into_iter().collect()
+        state.search.details(keys).await.unwrap_or_default().into_iter().collect()
     }
 
     /// Adds the number of names to the description of a request in the audit trail.
-    pub(in crate::routes) fn audited(&self, mut asked: serde_json::Value) -> serde_json::Value {
+    pub(in crate::routes) fn audited(
+        &self,
+        mut audit_params: serde_json::Value,
+    ) -> serde_json::Value {
         if !self.0.is_empty() {
-            asked["names"] = self.0.len().into();
+            audit_params["names"] = self.0.len().into();
         }
-        asked
+        audit_params
     }
 
     /// Records the reads for the owners' access reports. If that fails, drops all names, because an
@@ -95,7 +102,7 @@ impl Names {
             id: it.id,
         };
         let records = self.0.values().map(record).collect();
-        state.records.note_reads(ReadContext::of(caller), Content::Document, records).await?;
+        state.records.report_reads(ReadContext::keys(caller), Content::Document, records).await?;
         Ok(self)
     }
 

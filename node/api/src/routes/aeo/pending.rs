@@ -17,14 +17,14 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::PendingAnswer, fields, forms::call, names::Names};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        calls::{Answer, Submitted, ask, run},
-        fields::{Wrong, read_limit},
+        calls::{CommandResult, Submitted, query_aeo, run},
+        fields::{FieldError, read_limit},
     },
     state::AppState,
 };
@@ -44,7 +44,7 @@ pub(crate) struct DecideForm {
 impl DecideForm {
     fn read(self, method: &str) -> Result<OfficerCall, ApiError> {
         let proposal: TransactionId = self.proposal.parse().map_err(|_| {
-            Wrong::new("proposal", "expected a transaction id, 64 hexadecimal characters")
+            FieldError::new("proposal", "expected a transaction id, 64 hexadecimal characters")
         })?;
         let args = Decide { number: fields::number(&self.number)?, proposal };
         Ok(call(method, &args))
@@ -63,7 +63,7 @@ pub(crate) async fn approve(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<DecideForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     run(&*node, supervisor, &wait, form.read("approve")?).await
 }
@@ -78,7 +78,7 @@ pub(crate) async fn decline(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<DecideForm>,
-) -> Answer {
+) -> CommandResult {
     // An officer may withdraw a proposal, and a supervisor may reject one.
     let person = caller
         .acting_as(Role::Supervisor, &node.channel())
@@ -125,7 +125,7 @@ pub(crate) struct PendingListAnswer {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<PendingParams>,
 ) -> Result<Json<PendingListAnswer>, ApiError> {
     let node = state.node.clone();
@@ -134,11 +134,11 @@ pub(crate) async fn list(
     })?;
     let query = PendingQuery { member: node.member(), after, limit: read_limit(params.limit)? };
     let (page, as_of): (PendingPage, _) =
-        ask(&*node, "pending", &query, params.consistency).await?;
+        query_aeo(&*node, "pending", &query, params.consistency).await?;
     let keys = page.items.iter().map(|it| (it.member.clone(), it.number.clone())).collect();
     let names = Names::read(&state, &caller, params.names, keys).await;
-    let asked = names.audited(json!({ "member": query.member }));
-    reading.record(asked, as_of.height, page.items.len())?;
+    let audit_params = names.audited(json!({ "member": query.member }));
+    audit.record(audit_params, as_of.height, page.items.len())?;
     let names = names.reported(&state, &caller).await;
     let pending = page.items.into_iter().map(|it: PendingAction| {
         let details = names.answer(&it.member, &it.number);

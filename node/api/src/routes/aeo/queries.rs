@@ -26,17 +26,17 @@ use super::{
     proving::named,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     ports::{
         port::{NodePort, ProofOf},
-        proof::{self, Asked, ProofParam, Recipient},
+        proof::{self, ProofParam, ProofRequest, Recipient},
     },
     routes::{
-        common::{calls::ask, fields::Wrong, times},
+        common::{calls::query_aeo, fields::FieldError, times},
         register::identified::{Found, Identified, not_on_ledger},
     },
     state::AppState,
@@ -164,7 +164,7 @@ impl OperatorAnswer {
 pub(crate) async fn find(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     recipient: Recipient,
     ApiPath((scheme, identifier)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AsOfParams>,
@@ -188,15 +188,15 @@ pub(crate) async fn find(
     let names = Names::read(&state, &caller, is_read, keys.clone()).await;
     let is_valid = |it: &&Found| it.authorizations.iter().any(|it| it.standing == Standing::Valid);
     let deciding = identified.found.iter().find(is_valid).or(identified.found.first());
-    let asked = json!({ "operator": deciding.map_or(operator.tag, |it| it.tag).to_hex() });
-    reading.record(names.audited(asked), at.height, keys.len())?;
+    let audit_params = json!({ "operator": deciding.map_or(operator.tag, |it| it.tag).to_hex() });
+    audit.record(names.audited(audit_params), at.height, keys.len())?;
     let names = identified.report(&state, &caller, names, params.has_names()).await?;
     if let Some(format) = params.proof {
         let company = deciding.map_or(Some(&operator), |it| it.operator.as_ref());
         let company = company.ok_or_else(not_on_ledger)?;
         let name = format!("{}-{}", company.scheme, company.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
-        let what = proof::of_identifier(company.tag, operators);
+        let claims = proof::of_identifier(company.tag, operators);
         let subject = Subject::Operator { operator: named(company), party: node.member() };
         let details =
             names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
@@ -204,7 +204,7 @@ pub(crate) async fn find(
             &*node,
             (format, recipient),
             &name,
-            Asked { subject, as_of, what, details },
+            ProofRequest { subject, as_of, claims, details },
         )
         .await;
     }
@@ -263,7 +263,7 @@ async fn by_tag(
     query: &FindQuery,
     consistency: ConsistencyParam,
 ) -> Result<(FindAnswer, AsOf), ApiError> {
-    let (mut found, at): (FindAnswer, _) = ask(node, "find", query, consistency).await?;
+    let (mut found, at): (FindAnswer, _) = query_aeo(node, "find", query, consistency).await?;
     let all = found.operators.iter_mut().flat_map(|it| &mut it.authorizations);
     date_statuses(node, all.collect(), query.as_of).await?;
     Ok((found, at))
@@ -295,7 +295,7 @@ pub(crate) struct NumberAnswer {
 pub(crate) async fn number(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     recipient: Recipient,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AsOfParams>,
@@ -303,14 +303,14 @@ pub(crate) async fn number(
     let as_of = params.as_of()?;
     let node = state.node.clone();
     let query = NumberQuery { member, number, as_of };
-    let asked = json!({ "member": query.member, "number": query.number });
+    let audit_params = json!({ "member": query.member, "number": query.number });
     // A proof needs only the operator's tag, which the index of numbers has.
     if let (Some(format), ConsistencyParam::Local) = (params.proof, params.consistency)
         && !params.has_names()
         && let Ok(number) = fields::number(&query.number)
         && let Some((operator, height)) = proof::operator_of(&*node, &query.member, &number)
     {
-        reading.record(asked, height, 1)?;
+        audit.record(audit_params, height, 1)?;
         return prove_number(
             &*node,
             (format, recipient),
@@ -324,7 +324,7 @@ pub(crate) async fn number(
     let (authorization, at) = by_number(&*node, query, params.consistency).await?;
     let keys = vec![key(&authorization.authorization)];
     let names = Names::read(&state, &caller, params.has_names(), keys).await;
-    reading.record(names.audited(asked), at.height, 1)?;
+    audit.record(names.audited(audit_params), at.height, 1)?;
     let names = names.reported(&state, &caller).await;
     if let Some(format) = params.proof {
         let key = key(&authorization.authorization);
@@ -346,10 +346,10 @@ async fn prove_number(
     as_of: Option<precinto_protocol::aeo::AsOf>,
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<Response, ApiError> {
-    let what = vec![proof::of_authorization(operator, &issuer, &number)];
+    let claims = vec![proof::of_authorization(operator, &issuer, &number)];
     let name = format!("{issuer}-{number}");
     let subject = Subject::Authorization { issuer, number };
-    proof::answer(node, format, &name, Asked { subject, as_of, what, details }).await
+    proof::answer(node, format, &name, ProofRequest { subject, as_of, claims, details }).await
 }
 
 /// Looks up an authorization by its number. Fails with `unknown-authorization` if there is none.
@@ -358,9 +358,9 @@ pub(super) async fn by_number(
     mut query: NumberQuery,
     consistency: ConsistencyParam,
 ) -> Result<(StandingAuthorization, AsOf), ApiError> {
-    query.number = fields::number(&query.number).map_err(Wrong::parameter)?;
+    query.number = fields::number(&query.number).map_err(FieldError::parameter)?;
     let (found, at): (Option<StandingAuthorization>, _) =
-        ask(node, "number", &query, consistency).await?;
+        query_aeo(node, "number", &query, consistency).await?;
     let mut found = found.ok_or_else(|| unknown_authorization(&query.member, &query.number, at))?;
     date_statuses(node, vec![&mut found], query.as_of).await?;
     Ok((found, at))
@@ -381,5 +381,5 @@ pub(super) fn read_operator(
     scheme: &str,
     identifier: &str,
 ) -> Result<Operator, ApiError> {
-    Operator::read(node, scheme, identifier).map_err(Wrong::parameter)
+    Operator::read(node, scheme, identifier).map_err(FieldError::parameter)
 }

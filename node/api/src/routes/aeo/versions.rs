@@ -21,7 +21,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::TermsAnswer, expiry::KeptStatusAnswer, queries::by_number};
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     error::ApiError,
     http::{
         extract::{ApiPath, ApiQuery},
@@ -29,7 +29,7 @@ use crate::{
     },
     model::{AsOf, ConsistencyParam},
     ports::port::NodePort,
-    routes::common::{calls::ask, times},
+    routes::common::{calls::query_aeo, times},
 };
 
 /// The whole history of an authorization; empty if the authorization does not exist.
@@ -52,7 +52,7 @@ impl History {
         let mut all = Vec::new();
         loop {
             let (page, at): (Vec<RecordLogEntry>, _) =
-                ask(node, "history", &query, ConsistencyParam::Local).await?;
+                query_aeo(node, "history", &query, ConsistencyParam::Local).await?;
             for entry in &page {
                 let transition = cbor::decode(&entry.payload)
                     .map_err(|error| ApiError::undecodable("a transition", error))?;
@@ -192,7 +192,7 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<VersionsParams>,
 ) -> Result<Json<AuthorizationVersions>, ApiError> {
@@ -206,7 +206,7 @@ pub(crate) async fn list(
     let phases = phases(&history.all[..count], now_ms).into_iter().enumerate();
     let versions = phases.map(|(index, phase)| version(&history, index, phase)).collect();
     let kept = kept_statuses(&history.all[..count]).into_iter().map(Into::into).collect();
-    let asked = json!({ "operator": found.operator.to_hex(), "history": true });
-    reading.record(asked, history.at.height, count)?;
+    let audit_params = json!({ "operator": found.operator.to_hex(), "history": true });
+    audit.record(audit_params, history.at.height, count)?;
     Ok(Json(AuthorizationVersions { version: count as u32, versions, kept, as_of: history.at }))
 }

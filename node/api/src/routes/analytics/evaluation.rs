@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use utoipa::IntoParams;
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
     ports::analytics::EvaluationQuery,
@@ -54,11 +54,11 @@ pub(crate) struct EvaluationParams {
 pub(crate) async fn show(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(EvaluationParams { model, against, from, until }): ApiQuery<EvaluationParams>,
 ) -> Result<Json<Value>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
-    let asked = json!({ "model": model, "against": against, "from": from, "until": until });
+    let audit_params = json!({ "model": model, "against": against, "from": from, "until": until });
     let day = |name: &str, text: Option<String>| {
         let invalid = || ApiError::parameter(name, "expected a date as YYYY-MM-DD");
         text.map(|it| Date::parse(&it).ok_or_else(invalid)).transpose()
@@ -70,6 +70,6 @@ pub(crate) async fn show(
     }
     let evaluation =
         state.analytics.evaluate(EvaluationQuery { model, against, from, until }).await?;
-    reading.record(asked, None, None)?;
+    audit.record(audit_params, None, None)?;
     Ok(Json(evaluation))
 }

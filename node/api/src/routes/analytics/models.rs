@@ -18,7 +18,7 @@ use crate::{
     model::WaitParams,
     ports::port::OfficerCall,
     routes::{
-        common::calls::{Answer, Submitted, run},
+        common::calls::{CommandResult, Submitted, run},
         records::read_id,
     },
     state::AppState,
@@ -51,7 +51,7 @@ pub(crate) async fn activate(
     ApiPath(id): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     OptionalJson(form): OptionalJson<ModelActivationForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
     let id = read_id(&id)?;
     let reason = reasons::validate(form.reason.as_deref())?;
@@ -80,7 +80,7 @@ pub(crate) async fn approve(
     ApiPath(id): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     OptionalJson(form): OptionalJson<ModelActivationForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
     let id = read_id(&id)?;
     let reason = reasons::validate(form.reason.as_deref())?;
@@ -115,7 +115,7 @@ pub(crate) async fn retire(
     caller: Caller,
     ApiPath(id): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
     run(&*state.node, supervisor, &wait, call("retire", read_id(&id)?)).await
 }

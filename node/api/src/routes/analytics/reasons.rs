@@ -19,7 +19,7 @@ use crate::{
     http::limits::MAX_REASON_CHARACTERS,
     model::ConsistencyParam,
     ports::{port::NodePort, records::RecordsPort},
-    routes::common::calls::ask_contract,
+    routes::common::calls::query_contract,
 };
 
 /// The reason for an activation, in a model's history.
@@ -47,7 +47,7 @@ pub(super) fn validate(reason: Option<&str>) -> Result<Option<&str>, ApiError> {
 /// Returns the arguments of an activation with a reason.
 pub(super) async fn arguments(
     node: &dyn NodePort,
-    keeper: &dyn RecordsPort,
+    records_port: &dyn RecordsPort,
     id: RecordId,
     reason: &str,
 ) -> Result<Vec<u8>, ApiError> {
@@ -59,7 +59,7 @@ pub(super) async fn arguments(
         let hint = "Activate the model without a reason, or upgrade the contract by a proposal (docs/operating/UPGRADING.md).";
         ApiError::new(codes::CONTRACT_OUTDATED, detail).with_hint(hint)
     })?;
-    let encrypted = keeper.encrypt_note(id, reason.to_owned()).await?;
+    let encrypted = records_port.encrypt_note(id, reason.to_owned()).await?;
     Ok(cbor::encode(&(id, ByteVec::from(encrypted))))
 }
 
@@ -68,7 +68,7 @@ impl ActivationReason {
     /// member can have one.
     pub(in crate::routes) async fn of(
         node: &dyn NodePort,
-        keeper: &dyn RecordsPort,
+        records_port: &dyn RecordsPort,
         version: &Version<Facts>,
     ) -> Result<ActivationReason, ApiError> {
         let is_decision = matches!(&version.facts, Facts::Model(it) if it.status != ModelStatus::Retired && version.number > 1);
@@ -80,7 +80,7 @@ impl ActivationReason {
             result => result?,
         };
         let Some(encrypted) = encrypted else { return Ok(ActivationReason::default()) };
-        let reason = keeper.decrypt_note(version.id, encrypted.into()).await?;
+        let reason = records_port.decrypt_note(version.id, encrypted.into()).await?;
         Ok(ActivationReason { reason_unreadable: reason.is_none(), reason })
     }
 }
@@ -92,7 +92,7 @@ async fn stored(
     version: u32,
 ) -> Result<Option<ByteVec>, ApiError> {
     let query = (RecordQuery { member: node.member(), id }, version);
-    Ok(ask_contract(node, (model::CONTRACT, "reason"), &query, ConsistencyParam::Local).await?.0)
+    Ok(query_contract(node, (model::CONTRACT, "reason"), &query, ConsistencyParam::Local).await?.0)
 }
 
 pub(super) fn is_outdated(error: &ApiError) -> bool {

@@ -8,7 +8,7 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::ApiQuery,
@@ -114,7 +114,7 @@ impl TryFrom<TrainingResult> for ResultAnswer {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ResultsParams>,
 ) -> Result<Json<ResultsAnswer>, ApiError> {
     let record_type = RecordType::ControlResult;
@@ -125,15 +125,15 @@ pub(crate) async fn list(
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_RESULTS}")));
     }
     check_member(&*state.node, "member", member.as_deref()).await?;
-    let asked = json!({ "member": member, "outline": outline, "export": export });
+    let audit_params = json!({ "member": member, "outline": outline, "export": export });
     let query = ResultsQuery { member, after: cursor, limit, outline };
     let ResultsPage { results, next } = state.analytics.results(query).await?;
-    reading.record(asked, None, results.len())?;
+    audit.record(audit_params, None, results.len())?;
     let read = results.iter().filter(|it| it.document.is_some());
     let read = read.map(|it| (it.version.member.clone(), it.version.id));
     let read = read.map(|(owner, id)| RecordRef { owner, record_type, id }).collect();
     let reader = ReadContext { trains: !export, ..ReadContext::training(&caller) };
-    state.records.note_reads(reader, Content::Document, read).await?;
+    state.records.report_reads(reader, Content::Document, read).await?;
     let results = results.into_iter().map(ResultAnswer::try_from).collect::<Result<_, _>>()?;
     Ok(Json(ResultsAnswer { results, next }))
 }

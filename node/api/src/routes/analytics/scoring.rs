@@ -7,13 +7,13 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     ports::analytics::{
-        ModelStanding, ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scored, Scores,
-        ThreatAnswer,
+        DeclarationScore, ModelStanding, ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest,
+        Scores, ThreatAnswer,
     },
     routes::{
         records::{answers::FaultAnswer, check_reader},
@@ -110,22 +110,24 @@ struct ScoreAnswer {
     faults: Vec<FaultAnswer>,
 }
 
-impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
-    fn from(scored: Result<Scored, Vec<Fault>>) -> ScoreAnswer {
+impl From<Result<DeclarationScore, Vec<Fault>>> for ScoreAnswer {
+    fn from(scored: Result<DeclarationScore, Vec<Fault>>) -> ScoreAnswer {
         match scored {
-            Ok(Scored { reference, score, line, random, reasons, details }) => ScoreAnswer {
-                reference: Some(reference),
-                score: Some(score),
-                line: Some(line),
-                random,
-                reasons,
-                threats: details.threats,
-                at_stake: details.at_stake,
-                absent: details.absent,
-                unchecked: details.unchecked,
-                later_results: details.later_results,
-                faults: Vec::new(),
-            },
+            Ok(DeclarationScore { reference, score, line, random, reasons, details }) => {
+                ScoreAnswer {
+                    reference: Some(reference),
+                    score: Some(score),
+                    line: Some(line),
+                    random,
+                    reasons,
+                    threats: details.threats,
+                    at_stake: details.at_stake,
+                    absent: details.absent,
+                    unchecked: details.unchecked,
+                    later_results: details.later_results,
+                    faults: Vec::new(),
+                }
+            }
             Err(faults) => ScoreAnswer {
                 faults: faults.into_iter().map(FaultAnswer::from).collect(),
                 ..ScoreAnswer::default()
@@ -148,7 +150,7 @@ impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
 pub(crate) async fn score(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ScoreParams>,
     ApiJson(body): ApiJson<Box<RawValue>>,
 ) -> Result<Json<ScoresAnswer>, ApiError> {
@@ -174,7 +176,7 @@ pub(crate) async fn score(
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
     }
     let refused = scores.iter().filter(|it| it.is_err()).count();
-    reading.record(json!({ "model": model, "reasons": reasons }), None, scores.len() - refused)?;
+    audit.record(json!({ "model": model, "reasons": reasons }), None, scores.len() - refused)?;
     let scores = scores.into_iter().map(ScoreAnswer::from).collect();
     Ok(Json(ScoresAnswer { model, results, refused, warnings, since_training, scores }))
 }

@@ -14,10 +14,10 @@ use crate::{
     idempotency::{Reply, submit_one},
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
     ports::port::{NodePort, OfficerCall, QueryCall, Wait},
-    routes::transactions::{miscounted, settle_each},
+    routes::transactions::{missing_result, settle_each},
 };
 
-pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
+pub(in crate::routes) type CommandResult = Result<TransactionAnswer, ApiError>;
 
 /// The OpenAPI responses of a route that submits one transaction.
 ///
@@ -39,7 +39,7 @@ impl IntoResponses for Submitted {
 }
 
 /// Runs a query of the contract `aeo`. Returns the result, and the state from which it was read.
-pub(in crate::routes) async fn ask<Q, T>(
+pub(in crate::routes) async fn query_aeo<Q, T>(
     node: &dyn NodePort,
     method: &str,
     query: &Q,
@@ -49,11 +49,11 @@ where
     Q: Encode<()>,
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {
-    ask_contract(node, (CONTRACT, method), query, consistency).await
+    query_contract(node, (CONTRACT, method), query, consistency).await
 }
 
-/// Like [`ask`], for any contract.
-pub(in crate::routes) async fn ask_contract<Q, T>(
+/// Like [`query_aeo`], for any contract.
+pub(in crate::routes) async fn query_contract<Q, T>(
     node: &dyn NodePort,
     (contract, method): (&str, &str),
     query: &Q,
@@ -80,7 +80,7 @@ pub(in crate::routes) async fn run(
     officer: OnBehalf,
     wait: &WaitParams,
     call: OfficerCall,
-) -> Answer {
+) -> CommandResult {
     let limit = wait.limit()?;
     let id = submit_one(node, officer, call, Reply::Transaction).await?;
     command_outcome(node, id, limit).await
@@ -91,9 +91,9 @@ pub(crate) async fn command_outcome(
     node: &dyn NodePort,
     id: TransactionId,
     limit: Option<Wait>,
-) -> Answer {
+) -> CommandResult {
     let settled = settle_each(node, vec![Ok(id)], limit).await.pop();
-    let view = settled.ok_or_else(miscounted)??;
+    let view = settled.ok_or_else(missing_result)??;
     match ApiError::of_transaction(&view) {
         Some(refused) => Err(refused.explain_older_contract()),
         None => Ok(view.into()),

@@ -21,29 +21,29 @@ const MAX_TEXT_BYTES: usize = 128;
 
 /// A validation error of one field or parameter.
 #[derive(Debug)]
-pub(in crate::routes) struct Wrong {
+pub(in crate::routes) struct FieldError {
     name: &'static str,
     rule: String,
     cause: Option<Cause>,
 }
 
-impl Wrong {
-    pub(in crate::routes) fn new(name: &'static str, rule: impl Into<String>) -> Wrong {
-        Wrong { name, rule: rule.into(), cause: None }
+impl FieldError {
+    pub(in crate::routes) fn new(name: &'static str, rule: impl Into<String>) -> FieldError {
+        FieldError { name, rule: rule.into(), cause: None }
     }
 
     /// Sets the cause.
-    pub(in crate::routes) fn because(self, cause: Cause) -> Wrong {
-        Wrong { cause: Some(cause), ..self }
+    pub(in crate::routes) fn because(self, cause: Cause) -> FieldError {
+        FieldError { cause: Some(cause), ..self }
     }
 
     /// Describes an invalid value of the field `identifier`.
-    pub(in crate::routes) fn identifier(error: IdentifierError) -> Wrong {
+    pub(in crate::routes) fn identifier(error: IdentifierError) -> FieldError {
         let cause = match error {
             IdentifierError::Shape { .. } => Cause::BadIdentifier,
             IdentifierError::CheckDigit { .. } => Cause::WrongCheckDigit,
         };
-        Wrong::new("identifier", error.to_string()).because(cause)
+        FieldError::new("identifier", error.to_string()).because(cause)
     }
 
     /// Returns the human-readable rule that the value breaks.
@@ -58,9 +58,9 @@ impl Wrong {
 }
 
 /// Converts to the API error for a field of the request body.
-impl From<Wrong> for ApiError {
-    fn from(wrong: Wrong) -> ApiError {
-        ApiError::field(wrong.name, wrong.rule).because(wrong.cause)
+impl From<FieldError> for ApiError {
+    fn from(error: FieldError) -> ApiError {
+        ApiError::field(error.name, error.rule).because(error.cause)
     }
 }
 
@@ -68,14 +68,14 @@ impl From<Wrong> for ApiError {
 pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
     name: &'static str,
     text: &str,
-) -> Result<T, Wrong> {
+) -> Result<T, FieldError> {
     bounded(name, text)?.parse().map_err(|unknown: UnknownName| {
         let near = nearest(text, &unknown.known);
         let guess = match near[..] {
             [] => String::new(),
             _ => format!("; did you mean {}?", near.join(" or ")),
         };
-        Wrong::new(name, format!("{unknown}{guess}")).because(Cause::UnknownValue)
+        FieldError::new(name, format!("{unknown}{guess}")).because(Cause::UnknownValue)
     })
 }
 
@@ -83,7 +83,7 @@ pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
 pub(in crate::routes) fn optional<T: FromStr<Err = UnknownName>>(
     name: &'static str,
     text: Option<&str>,
-) -> Result<Option<T>, Wrong> {
+) -> Result<Option<T>, FieldError> {
     text.map(|text| named(name, text)).transpose()
 }
 
@@ -92,19 +92,21 @@ pub(in crate::routes) fn optional<T: FromStr<Err = UnknownName>>(
 pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
     name: &'static str,
     names: &[String],
-) -> Result<Vec<T>, Wrong> {
+) -> Result<Vec<T>, FieldError> {
     if names.is_empty() {
-        return Err(Wrong::new(name, "at least one value is required").because(Cause::Required));
+        return Err(
+            FieldError::new(name, "at least one value is required").because(Cause::Required)
+        );
     }
     let set = names.iter().map(|text| named(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
     Ok(set.into_iter().collect())
 }
 
 /// Parses a date in the format `YYYY-MM-DD`.
-pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wrong> {
+pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, FieldError> {
     let text = bounded(name, text)?;
     Date::parse(text).ok_or_else(|| {
-        Wrong::new(
+        FieldError::new(
             name,
             format!("{text:?} is not a valid date: expected YYYY-MM-DD, in 1970 or later"),
         )
@@ -113,16 +115,19 @@ pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wr
 }
 
 /// Parses a hash in hexadecimal.
-pub(in crate::routes) fn hash(name: &'static str, text: &str) -> Result<Hash, Wrong> {
-    text.parse().map_err(|error| Wrong::new(name, format!("{error}")))
+pub(in crate::routes) fn hash(name: &'static str, text: &str) -> Result<Hash, FieldError> {
+    text.parse().map_err(|error| FieldError::new(name, format!("{error}")))
 }
 
 /// Checks that a text has at most [`MAX_TEXT_BYTES`] bytes.
-pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Result<&'a str, Wrong> {
+pub(in crate::routes) fn bounded<'a>(
+    name: &'static str,
+    text: &'a str,
+) -> Result<&'a str, FieldError> {
     if text.len() <= MAX_TEXT_BYTES {
         Ok(text)
     } else {
-        Err(Wrong::new(
+        Err(FieldError::new(
             name,
             format!("is too long: {} bytes, but the limit is {MAX_TEXT_BYTES}", text.len()),
         )

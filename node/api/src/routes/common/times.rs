@@ -11,7 +11,7 @@ use precinto_protocol::aeo::{self, Date};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::fields::{Wrong, bounded};
+use super::fields::{FieldError, bounded};
 use crate::error::{ApiError, Cause};
 
 const EXPECTED: &str =
@@ -29,7 +29,7 @@ pub(crate) enum TimeForm {
 
 /// Parses the effective time of a change. Returns `None` if the client omitted it, so that the
 /// ledger's time applies and not this node's clock.
-pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, Wrong> {
+pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, FieldError> {
     let name = "effective";
     let effective_ms = match form {
         None => return Ok(None),
@@ -50,21 +50,21 @@ pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    parse_both(("effective", effective), known).map_err(Wrong::parameter)
+    parse_both(("effective", effective), known).map_err(FieldError::parameter)
 }
 
 /// Like [`as_of`], for the fields `date` and `known` of a request body.
 pub(in crate::routes) fn in_body(
     date: Option<&str>,
     known: Option<&str>,
-) -> Result<Option<aeo::AsOf>, Wrong> {
+) -> Result<Option<aeo::AsOf>, FieldError> {
     parse_both(("date", date), known)
 }
 
 fn parse_both(
     effective: (&'static str, Option<&str>),
     known: Option<&str>,
-) -> Result<Option<aeo::AsOf>, Wrong> {
+) -> Result<Option<aeo::AsOf>, FieldError> {
     let parse = |(name, text): (&'static str, Option<&str>)| {
         text.map(|text| read(name, text).map(Time::last_ms)).transpose()
     };
@@ -87,7 +87,7 @@ pub(in crate::routes) fn known(text: Option<&str>) -> Result<u64, ApiError> {
 /// # Errors
 /// A human-readable description of the mistake.
 pub fn read_time(text: &str) -> Result<u64, String> {
-    read("time", text).map(Time::last_ms).map_err(Wrong::into_rule)
+    read("time", text).map(Time::last_ms).map_err(FieldError::into_rule)
 }
 
 enum Time {
@@ -104,7 +104,7 @@ impl Time {
     }
 }
 
-fn read(name: &'static str, text: &str) -> Result<Time, Wrong> {
+fn read(name: &'static str, text: &str) -> Result<Time, FieldError> {
     let text = bounded(name, text)?;
     if let Some(day) = Date::parse(text) {
         return Ok(Time::Day(day));
@@ -113,16 +113,16 @@ fn read(name: &'static str, text: &str) -> Result<Time, Wrong> {
     let time_ms = if is_number { text.parse().ok() } else { rfc_3339(text) };
     match time_ms {
         Some(time_ms) => in_range(name, time_ms).map(Time::Moment),
-        None => Err(Wrong::new(name, format!("{text:?}: {EXPECTED}")).because(Cause::BadTime)),
+        None => Err(FieldError::new(name, format!("{text:?}: {EXPECTED}")).because(Cause::BadTime)),
     }
 }
 
 /// Refuses a time after the year 9999, which could not be formatted as text.
-fn in_range(name: &'static str, time_ms: u64) -> Result<u64, Wrong> {
+fn in_range(name: &'static str, time_ms: u64) -> Result<u64, FieldError> {
     if time_ms < Date::LAST.end_ms() {
         Ok(time_ms)
     } else {
-        Err(Wrong::new(name, format!("{time_ms} is after the year 9999; {EXPECTED}"))
+        Err(FieldError::new(name, format!("{time_ms} is after the year 9999; {EXPECTED}"))
             .because(Cause::BadTime))
     }
 }

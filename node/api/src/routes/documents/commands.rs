@@ -23,8 +23,8 @@ use crate::{
     model::WaitParams,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        calls::{Answer, Submitted, run},
-        fields::{Wrong, date, hash, named},
+        calls::{CommandResult, Submitted, run},
+        fields::{FieldError, date, hash, named},
     },
 };
 
@@ -78,7 +78,7 @@ pub(crate) async fn issue(
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<IssueForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let issue = Issue {
         digest: hash("document", &form.document)?,
@@ -95,7 +95,7 @@ pub(crate) async fn issue(
     run(&*node, officer, &wait, call).await
 }
 
-fn first_holder(form: &HolderForm) -> Result<FirstHolder, Wrong> {
+fn first_holder(form: &HolderForm) -> Result<FirstHolder, FieldError> {
     Ok(FirstHolder {
         key: bytes("holder.key", &form.key)?,
         acceptance: bytes("holder.acceptance", &form.acceptance)?,
@@ -125,7 +125,7 @@ pub(crate) async fn revoke(
     ApiPath(document): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<RevokeForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let reason = named::<RevokeReason>("reason", &form.reason)?;
     let revoke = Revoke { document: read_document(&document)?, reason };
@@ -162,7 +162,7 @@ pub(crate) async fn transfer(
     ApiPath(document): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<TransferForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let document = read_document(&document)?;
     let number = form.number;
@@ -225,7 +225,7 @@ pub(crate) async fn record_movement(
     ApiPath(document): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<MovementForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let goods = form.goods.iter().map(|it| ItemQuantity { item: it.item, pieces: it.pieces });
     let movement = Move {
@@ -263,7 +263,7 @@ pub(crate) async fn cancel_movement(
     ApiPath(document): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<CancelMovementForm>,
-) -> Answer {
+) -> CommandResult {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let cancel = CancelMovement::new(read_document(&document)?, form.number);
     require_notes(&*node, cancel.carnet, "cancel a movement").await?;
@@ -278,12 +278,12 @@ fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
 
 /// Parses a document's SHA-256 from a path.
 pub(super) fn read_document(text: &str) -> Result<Hash, ApiError> {
-    hash("document", text).map_err(Wrong::parameter)
+    hash("document", text).map_err(FieldError::parameter)
 }
 
-pub(super) fn bytes<const N: usize>(name: &'static str, text: &str) -> Result<[u8; N], Wrong> {
+pub(super) fn bytes<const N: usize>(name: &'static str, text: &str) -> Result<[u8; N], FieldError> {
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes)
-        .map_err(|_| Wrong::new(name, format!("must be {} hexadecimal characters", 2 * N)))?;
+        .map_err(|_| FieldError::new(name, format!("must be {} hexadecimal characters", 2 * N)))?;
     Ok(bytes)
 }

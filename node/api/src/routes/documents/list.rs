@@ -22,25 +22,25 @@ use super::{
     queries::{DocumentView, view},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},
     ports::{
         port::NodePort,
         read_context::ReadContext,
-        records::{RecordQuestion, RecordsPort},
+        records::{RecordSearch, RecordsPort},
     },
     routes::{
         common::{
-            calls::ask_contract,
-            fields::{Wrong, named, read_limit},
+            calls::query_contract,
+            fields::{FieldError, named, read_limit},
         },
         filters::{check_member, check_range, check_words},
         records::{
             check_reader,
             finding::{first_ms, last_ms},
-            note_reads,
+            report_reads,
         },
     },
 };
@@ -94,15 +94,15 @@ pub(crate) struct DocumentsAnswer {
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ListParams>,
 ) -> Result<Json<DocumentsAnswer>, ApiError> {
     let limit = read_limit(params.limit)? as usize;
     let filter = Filter::read(&params)?;
     check_range(("from", filter.from_ms), ("until", filter.until_ms))?;
-    let mut asked = json!({
+    let mut audit_params = json!({
         "issuer": params.issuer, "holder": params.holder, "kind": params.kind,
         "standing": params.standing, "from_ms": filter.from_ms, "until_ms": filter.until_ms,
     });
@@ -111,7 +111,7 @@ pub(crate) async fn list(
         Some(text) => {
             check_reader(&caller, RecordType::Document)?;
             check_words(text)?;
-            Source::ByText { keeper: &*keeper, caller: &caller, text }
+            Source::ByText { records_port: &*records_port, caller: &caller, text }
         }
         None => match filter.holder {
             Some(holder) => Source::ByHolder(holder),
@@ -143,9 +143,9 @@ pub(crate) async fn list(
         }
     }
     if params.text.is_some() {
-        asked["documents"] = documents.iter().map(|it| it.document.as_str()).collect();
+        audit_params["documents"] = documents.iter().map(|it| it.document.as_str()).collect();
     }
-    reading.record(asked, as_of.height, documents.len())?;
+    audit.record(audit_params, as_of.height, documents.len())?;
     let next = Some(after).filter(|it| !it.is_empty());
     Ok(Json(DocumentsAnswer { documents, next, as_of }))
 }
@@ -170,9 +170,9 @@ impl Filter {
         });
         Ok(Filter {
             issuer: params.issuer.clone(),
-            holder: holder.map_err(Wrong::parameter)?,
-            kind: kind.map_err(Wrong::parameter)?,
-            standing: standing.transpose().map_err(Wrong::parameter)?,
+            holder: holder.map_err(FieldError::parameter)?,
+            kind: kind.map_err(FieldError::parameter)?,
+            standing: standing.transpose().map_err(FieldError::parameter)?,
             from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
             until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |it| last_ms("until", it))?,
         })
@@ -192,7 +192,7 @@ impl Filter {
 enum Source<'a> {
     ByIssuer(String),
     ByHolder([u8; 32]),
-    ByText { keeper: &'a dyn RecordsPort, caller: &'a Caller, text: &'a str },
+    ByText { records_port: &'a dyn RecordsPort, caller: &'a Caller, text: &'a str },
 }
 
 impl Source<'_> {
@@ -229,25 +229,26 @@ impl Source<'_> {
         let (page, _): (DocumentPage, AsOf) = match self {
             Source::ByIssuer(issuer) => {
                 let query = IssuedQuery { issuer: issuer.clone(), after: key()?, limit };
-                ask_contract(node, (CONTRACT, "issued"), &query, local).await?
+                query_contract(node, (CONTRACT, "issued"), &query, local).await?
             }
             Source::ByHolder(holder) => {
                 let query = HeldQuery { holder: *holder, after: key()?, limit };
-                ask_contract(node, (CONTRACT, "held"), &query, local).await?
+                query_contract(node, (CONTRACT, "held"), &query, local).await?
             }
-            Source::ByText { keeper, caller, text } => {
+            Source::ByText { records_port, caller, text } => {
                 let after = Some(after).filter(|it| !it.is_empty());
-                return search_records(node, *keeper, caller, text_query(text, after, max)).await;
+                return search_records(node, *records_port, caller, text_query(text, after, max))
+                    .await;
             }
         };
         Ok((page.items, hex::encode(page.next)))
     }
 }
 
-fn text_query(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
+fn text_query(text: &str, after: Option<String>, limit: usize) -> RecordSearch {
     let mut terms = Terms::default();
     terms.words(text);
-    RecordQuestion {
+    RecordSearch {
         terms,
         from_ms: 0,
         until_ms: u64::MAX,
@@ -263,12 +264,13 @@ fn text_query(text: &str, after: Option<String>, limit: usize) -> RecordQuestion
 /// Returns the issued documents whose private records match a query, and the next cursor.
 async fn search_records(
     node: &dyn NodePort,
-    keeper: &dyn RecordsPort,
+    records_port: &dyn RecordsPort,
     caller: &Caller,
-    text_query: RecordQuestion,
+    text_query: RecordSearch,
 ) -> Result<(Vec<Document>, String), ApiError> {
-    let found = keeper.find(RecordType::Document, text_query).await?;
-    note_reads(keeper, ReadContext::of(caller), RecordType::Document, &found.records).await?;
+    let found = records_port.find(RecordType::Document, text_query).await?;
+    report_reads(records_port, ReadContext::of(caller), RecordType::Document, &found.records)
+        .await?;
     let digest = |text: &String| -> Option<Hash> {
         serde_json::from_str::<Value>(text).ok()?.pointer("/file/sha256")?.as_str()?.parse().ok()
     };
@@ -276,7 +278,8 @@ async fn search_records(
     for digest in found.records.iter().filter_map(|it| digest(it.document.as_ref()?)) {
         let query = DocumentQuery { digest, as_of_ms: None };
         let (answer, _): (Option<DocumentAnswer>, AsOf) =
-            ask_contract(node, (CONTRACT, "document"), &query, ConsistencyParam::default()).await?;
+            query_contract(node, (CONTRACT, "document"), &query, ConsistencyParam::default())
+                .await?;
         documents.extend(answer.map(|it| it.document));
     }
     Ok((documents, found.next.unwrap_or_default()))

@@ -15,7 +15,7 @@ use crate::{
     error::ApiError,
     model::{AsOf, ConsistencyParam},
     ports::port::NodePort,
-    routes::common::calls::ask_contract,
+    routes::common::calls::query_contract,
 };
 
 /// Entries in a full page of the contract.
@@ -58,7 +58,7 @@ pub(super) async fn read(
     while entries.len() < MAX_ENTRIES {
         let query = HistoryQuery { document, from: entries.len() as u64 };
         let (page, _): (Vec<RecordLogEntry>, AsOf) =
-            ask_contract(node, (CONTRACT, method), &query, ConsistencyParam::Local).await?;
+            query_contract(node, (CONTRACT, method), &query, ConsistencyParam::Local).await?;
         let is_last = page.len() < PAGE;
         entries.extend(page);
         if is_last {

@@ -25,16 +25,16 @@ use super::{
     logs::{self, MovementView},
 };
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     ports::{
         port::{NodePort, ProofOf},
-        proof::{self, Asked, ProofParam, Recipient},
+        proof::{self, ProofParam, ProofRequest, Recipient},
     },
-    routes::{common::calls::ask_contract, read_time},
+    routes::{common::calls::query_contract, read_time},
 };
 
 /// The time, the response format and the read consistency of a document lookup.
@@ -139,7 +139,7 @@ pub(crate) struct GoodsView {
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
-    reading: Reading,
+    audit: ReadAudit,
     recipient: Recipient,
     ApiPath(document): ApiPath<String>,
     ApiQuery(params): ApiQuery<DocumentParams>,
@@ -147,25 +147,26 @@ pub(crate) async fn show(
     let digest = read_document(&document)?;
     let at = params.at.as_deref().map(read_time).transpose();
     let as_of_ms = at.map_err(|rule| ApiError::parameter("at", rule))?;
-    let asked = json!({ "document": document, "at_ms": as_of_ms });
+    let audit_params = json!({ "document": document, "at_ms": as_of_ms });
     if let Some(format) = params.proof {
-        reading.record(asked, None, None)?;
-        let what = proof_of(&*node, digest);
+        audit.record(audit_params, None, None)?;
+        let claims = proof_of(&*node, digest);
         let as_of = as_of_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
             effective_ms,
             recorded_ms: u64::MAX,
         });
-        let asked = Asked { subject: Subject::Document(digest), as_of, what, details: Vec::new() };
+        let request =
+            ProofRequest { subject: Subject::Document(digest), as_of, claims, details: Vec::new() };
         return proof::answer(
             &*node,
             (format, recipient),
             &format!("document-{}", digest.short()),
-            asked,
+            request,
         )
         .await;
     }
     let (view, height) = read_view(&*node, digest, as_of_ms, params.consistency).await?;
-    reading.record(asked, height, usize::from(view.is_some()))?;
+    audit.record(audit_params, height, usize::from(view.is_some()))?;
     let view = view.ok_or_else(|| {
         ApiError::new(
             codes::UNKNOWN_DOCUMENT,
@@ -199,7 +200,7 @@ async fn read_view(
 ) -> Result<(Option<DocumentView>, u64), ApiError> {
     let query = DocumentQuery { digest, as_of_ms: None };
     let (current, mut as_of): (Option<DocumentAnswer>, AsOf) =
-        ask_contract(node, (CONTRACT, "document"), &query, consistency).await?;
+        query_contract(node, (CONTRACT, "document"), &query, consistency).await?;
     let Some(current) = current else { return Ok((None, as_of.height)) };
     let mut places = Vec::new();
     let mut movements = Vec::new();
@@ -239,7 +240,7 @@ async fn read_view(
 async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, AsOf), ApiError> {
     let query = CarnetQuery { carnet };
     let (answer, as_of): (CarnetAnswer, AsOf) =
-        ask_contract(node, (CONTRACT, "carnet"), &query, ConsistencyParam::Local).await?;
+        query_contract(node, (CONTRACT, "carnet"), &query, ConsistencyParam::Local).await?;
     let goods = answer.places.into_iter().map(|it| GoodsView {
         place: Some(it.place).filter(|place| place != ON_ITS_WAY),
         pieces: it.stock.pieces,

@@ -35,7 +35,7 @@ pub(super) fn read(
                 let document = RawValue::from_string(text).expect("a declaration is JSON");
                 Message::Declaration(place, lines, document)
             }
-            Err(it) => Message::InvalidDeclaration(it.reference, it.place, it.lines, it.errors),
+            Err(it) => Message::Unfit(it.reference, it.place, it.lines, it.errors),
         });
     }
     Ok(survey.summarized(summary, declarations::fields()))

@@ -48,9 +48,9 @@ pub(super) enum Message {
     /// A valid declaration: the position of its first row, its line numbers and its JSON.
     Declaration(Place, Vec<u64>, Box<RawValue>),
     /// An invalid declaration: its reference, followed by the same fields as in `Refused`.
-    InvalidDeclaration(Option<String>, Place, Vec<u64>, Vec<RowError>),
+    Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
     /// The positions of the records whose reference appears again later in the file.
-    RepeatedReferences(BTreeSet<Place>),
+    Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
     End(Box<Result<ImportPreviewAnswer, ApiError>>),
 }
@@ -117,12 +117,10 @@ pub(super) fn receive(
             Message::Refused(place, lines, errors) => {
                 rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
-            Message::InvalidDeclaration(reference, place, lines, errors) => {
-                rows.push(ImportRowAnswer {
-                    reference,
-                    ..ImportRowAnswer::refused(place, lines, errors)
-                })?
-            }
+            Message::Unfit(reference, place, lines, errors) => rows.push(ImportRowAnswer {
+                reference,
+                ..ImportRowAnswer::refused(place, lines, errors)
+            })?,
             Message::Codes(Place { line, position }, codes) => {
                 let lines = vec![line];
                 let understood = Some(codes);
@@ -161,7 +159,7 @@ pub(super) fn receive(
             Message::Record(record) => {
                 checker.as_mut().ok_or(Failure::Crashed)?.add(record, &mut rows)?
             }
-            Message::RepeatedReferences(lines) => {
+            Message::Spoiled(lines) => {
                 checker.take().ok_or(Failure::Crashed)?.finish(&lines, &mut rows)?
             }
             Message::End(answer) => return Ok(((*answer)?, rows, listed)),

@@ -37,7 +37,7 @@ pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
 use super::records::{authors, check_reader};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::{
@@ -269,7 +269,7 @@ impl From<Error> for ApiError {
 pub(crate) async fn preview(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(name): ApiPath<String>,
     request: Request,
 ) -> Result<Response, ApiError> {
@@ -326,7 +326,7 @@ pub(crate) async fn preview(
     }
     let options = planning::options([statuses, suspend_missing, first_day], restore, no_amend)?;
     let file = slot.run(move || decode(&file)).await?;
-    let asked = json!({ "kind": name, "bytes": file.len() });
+    let audit_params = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
         Kind::Records(record_type) => Some(Checker::new(&state, record_type)),
         _ => None,
@@ -358,7 +358,7 @@ pub(crate) async fn preview(
     if answer.problem.is_none() {
         answer.rows = rows.into_sorted();
     }
-    reading.record(asked, None, answer.rows.len())?;
+    audit.record(audit_params, None, answer.rows.len())?;
     let encode = move || Ok(serde_json::to_vec(&answer).expect("a preview has only text as keys"));
     let body = slot.run(encode).await?;
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())

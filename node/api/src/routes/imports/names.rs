@@ -16,7 +16,7 @@ use crate::{
     error::ApiError,
     http::limits::MAX_PAGE,
     ports::{
-        records::{RecordQuestion, RecordsPort, Unfiled},
+        records::{FilingError, RecordSearch, RecordsPort},
         submission::{RecordVerdict, Submission},
     },
     state::AppState,
@@ -26,7 +26,7 @@ const AEO: RecordType = RecordType::Aeo;
 
 /// The state of the member's `aeo` records.
 pub(super) struct Names<'a> {
-    keeper: &'a dyn RecordsPort,
+    records_port: &'a dyn RecordsPort,
     member: String,
     /// Records with a proposal that awaits approval, by number; `None` for a withdrawal.
     pending: BTreeMap<String, Option<Value>>,
@@ -44,10 +44,10 @@ impl<'a> Names<'a> {
         caller: &Caller,
         no_amend: bool,
     ) -> Result<Names<'a>, ApiError> {
-        let keeper = &*state.records;
+        let records_port = &*state.records;
         let member = state.node.member();
         let mut names = Names {
-            keeper,
+            records_port,
             member,
             pending: BTreeMap::new(),
             is_behind: false,
@@ -65,7 +65,7 @@ impl<'a> Names<'a> {
         caller.require(Role::Officer)?;
         let mut after = None;
         loop {
-            let page = self.keeper.pending(AEO, after, MAX_PAGE as usize).await?;
+            let page = self.records_port.pending(AEO, after, MAX_PAGE as usize).await?;
             for proposal in page.pending.into_iter().filter(|it| !it.erases_replaced) {
                 if let Some((number, record)) = parse(proposal.document) {
                     self.pending.insert(number, proposal.withdrawal.is_none().then_some(record));
@@ -76,7 +76,7 @@ impl<'a> Names<'a> {
                 break;
             }
         }
-        let sources = self.keeper.coverage(AEO, None).await?.sources;
+        let sources = self.records_port.coverage(AEO, None).await?.sources;
         self.is_behind = sources.iter().any(|it| it.member == self.member && it.missing > 0);
         Ok(())
     }
@@ -127,7 +127,7 @@ impl<'a> Names<'a> {
             return Ok(());
         }
         for ((answer, document, change), checked) in
-            open.into_iter().zip(self.keeper.check(AEO, submitted).await?)
+            open.into_iter().zip(self.records_port.check(AEO, submitted).await?)
         {
             match checked {
                 Ok(comparison) if comparison.verdict == RecordVerdict::Withdrawn => answer
@@ -141,7 +141,7 @@ impl<'a> Names<'a> {
                     answer.document = Some(document);
                     change.into_iter().for_each(|it| answer.add_difference(it));
                 }
-                Err(Unfiled::Invalid(faults)) => {
+                Err(FilingError::Invalid(faults)) => {
                     answer.refuse_name(NameRefusal::of_invalid(&faults[0].pointer, &faults[0].hint))
                 }
                 Err(other) => answer.refuse_name(refusal(other.into())),
@@ -180,7 +180,7 @@ impl<'a> Names<'a> {
         let mut terms = Terms::default();
         terms.member(&self.member);
         terms.reference(number);
-        let mut question = RecordQuestion {
+        let mut question = RecordSearch {
             terms,
             from_ms: 0,
             until_ms: u64::MAX,
@@ -192,10 +192,10 @@ impl<'a> Names<'a> {
             withdrawn: true,
         };
         loop {
-            let page = self.keeper.find(AEO, question.clone()).await?;
-            let found = page.records.into_iter().find_map(|kept| {
-                let (_, record) = parse(kept.document).filter(|it| it.0 == number)?;
-                Some((kept.version.number, record))
+            let page = self.records_port.find(AEO, question.clone()).await?;
+            let found = page.records.into_iter().find_map(|stored| {
+                let (_, record) = parse(stored.document).filter(|it| it.0 == number)?;
+                Some((stored.version.number, record))
             });
             if found.is_some() || page.next.is_none() {
                 return Ok(found);

@@ -27,8 +27,8 @@ use crate::{
     ports::port::NodePort,
     routes::{
         aeo::{self, guarding::revision, read_row, versions::History},
-        common::calls::ask,
-        transactions::miscounted,
+        common::calls::query_aeo,
+        transactions::missing_result,
     },
     state::AppState,
 };
@@ -193,7 +193,7 @@ impl Planner<'_> {
         let mut simulated = self.node.simulate_as(self.officer, calls).await.into_iter();
         let rejection = |result: Option<Result<(), ApiError>>| {
             let result = result
-                .map(|it| it.and_then(|()| Ok(simulated.next().ok_or_else(miscounted)??)));
+                .map(|it| it.and_then(|()| Ok(simulated.next().ok_or_else(missing_result)??)));
             match result.and_then(Result::err) {
                 // An error of the node says nothing about the row, so it fails the whole request.
                 Some(error) if error.is_of_node() => Err(error),
@@ -209,7 +209,7 @@ impl Planner<'_> {
             PendingQuery { member: self.node.member(), after: Vec::new(), limit: MAX_PAGE };
         while self.options.statuses.is_some() {
             let (page, at): (PendingPage, _) =
-                ask(self.node, "pending", &query, ConsistencyParam::Local).await?;
+                query_aeo(self.node, "pending", &query, ConsistencyParam::Local).await?;
             let open = page.items.into_iter().filter(|it| at.time_ms <= it.expires_ms);
             self.proposed.extend(open.map(|it| it.number));
             if page.next.is_empty() {
@@ -244,14 +244,14 @@ impl Planner<'_> {
         let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
         let query = NumberQuery { member: node.member(), number, as_of: None };
         let (present, at): (Option<StandingAuthorization>, _) =
-            ask(node, "number", &query, consistency).await?;
+            query_aeo(node, "number", &query, consistency).await?;
         let mut present = present.map(|it| it.authorization);
         let mut facts = Facts::new(query.number, tag, at.time_ms, self.renews);
         facts.operator = present.as_ref().map(|it| it.operator);
         if let Some(tag) = facts.listed(row).filter(|it| Some(*it) != facts.operator) {
             let find = FindQuery { tag, viewer: None, as_of: None };
             let (found, _): (FindAnswer, _) =
-                ask(node, "find", &find, ConsistencyParam::Local).await?;
+                query_aeo(node, "find", &find, ConsistencyParam::Local).await?;
             facts.add_operators(&query.member, row, &found.operators);
             // A spreadsheet may have altered the number, for example by dropping zeros. The altered
             // number may belong to another operator.

@@ -12,7 +12,7 @@ use super::{
     planner::plan_all,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::ApiJson,
@@ -191,7 +191,7 @@ pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Resu
 pub(crate) async fn plan(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiJson(form): ApiJson<PlanForm>,
 ) -> Result<Json<PlanAnswer>, ApiError> {
     check_count(form.rows.len())?;
@@ -214,10 +214,6 @@ pub(crate) async fn plan(
     let mut rows = Rows::default();
     plan_all(&state, &caller, &listed, options, &mut rows).await?;
     rows.iter_mut().for_each(|it| it.understood = None);
-    reading.record(
-        json!({ "kind": "authorizations", "rows": listed.len() }),
-        None,
-        listed.len(),
-    )?;
+    audit.record(json!({ "kind": "authorizations", "rows": listed.len() }), None, listed.len())?;
     Ok(Json(PlanAnswer { rows: rows.into_vec() }))
 }

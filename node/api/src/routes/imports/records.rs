@@ -27,7 +27,7 @@ use crate::{
     clock::now_rfc3339,
     error::ApiError,
     ports::{
-        records::{RecordsPort, Unfiled},
+        records::{FilingError, RecordsPort},
         submission::Submission,
     },
     state::AppState,
@@ -85,13 +85,13 @@ pub(super) fn read(
         Ok(summary) => summary,
         Err(error) => return survey.refused(error, mapping, known, field),
     };
-    output.message(&Message::RepeatedReferences(take(&mut summary.spoiled)));
+    output.message(&Message::Spoiled(take(&mut summary.spoiled)));
     Ok(survey.summarized(summary, known))
 }
 
 /// Validates records as filing would, from the blocking thread that receives them.
 pub(super) struct Checker {
-    keeper: Arc<dyn RecordsPort>,
+    records_port: Arc<dyn RecordsPort>,
     runtime: Handle,
     record_type: RecordType,
     batch: Vec<UncheckedRecord>,
@@ -100,9 +100,9 @@ pub(super) struct Checker {
 
 impl Checker {
     pub(super) fn new(state: &AppState, record_type: RecordType) -> Checker {
-        let keeper = state.records.clone();
+        let records_port = state.records.clone();
         let runtime = Handle::current();
-        Checker { keeper, runtime, record_type, batch: Vec::new(), batch_bytes: 0 }
+        Checker { records_port, runtime, record_type, batch: Vec::new(), batch_bytes: 0 }
     }
 
     pub(super) fn add(&mut self, record: UncheckedRecord, rows: &mut Rows) -> Result<(), ApiError> {
@@ -142,7 +142,8 @@ impl Checker {
         let submitted = batch
             .iter()
             .map(|it| Submission::new(record_type, it.document.get(), completion, None));
-        let checked = self.runtime.block_on(self.keeper.check(record_type, submitted.collect()))?;
+        let checked =
+            self.runtime.block_on(self.records_port.check(record_type, submitted.collect()))?;
         for (record, checked) in batch.into_iter().zip(checked) {
             let lines = record.lines;
             let position = record.place.position;
@@ -151,7 +152,7 @@ impl Checker {
                 ImportRowAnswer { lines, position, document, ..ImportRowAnswer::default() };
             match checked {
                 Ok(comparison) => row.comparison = Some(comparison.into()),
-                Err(Unfiled::Invalid(faults)) => {
+                Err(FilingError::Invalid(faults)) => {
                     let origins: Origins =
                         serde_json::from_str(record.origins.get()).map_err(|_| Failure::Crashed)?;
                     let text = row.document.as_ref().map_or("", |it| it.get());

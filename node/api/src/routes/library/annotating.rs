@@ -138,15 +138,15 @@ async fn change(
     let id = read_id(id)?;
     let limit = wait.limit()?;
     let record = RecordRef { owner: state.node.member(), record_type: ReferenceData, id };
-    let kept = state.records.show(record, Some(version)).await?;
-    let kept = kept.filter(|it| it.document.is_some()).ok_or_else(|| unknown_record(id))?;
+    let stored = state.records.show(record, Some(version)).await?;
+    let stored = stored.filter(|it| it.document.is_some()).ok_or_else(|| unknown_record(id))?;
     let tables = state.records.label_tables().await;
     let edited = compute(move || {
         let invalid = |detail| ApiError::new(codes::INVALID_FIELD, detail);
-        let source = document(&kept)?;
+        let source = document(&stored)?;
         let edited = edit(&source, person).map_err(|error| invalid(error.to_string()))?;
-        let before = Labelling::of(&kept.version.member, &source, kept.filed_ms);
-        let after = Labelling::of(&kept.version.member, &edited, u64::MAX);
+        let before = Labelling::of(&stored.version.member, &source, stored.filed_ms);
+        let after = Labelling::of(&stored.version.member, &edited, u64::MAX);
         // Check only the other annotators' labels. The caller's labels already refer to the new
         // table.
         let author = hex::encode(person.pseudonym);
@@ -158,8 +158,9 @@ async fn change(
         Ok(edited)
     });
     let edited = Submission::new(ReferenceData, &edited.await?.to_string(), None, Some(version));
-    let keeper = state.records.clone();
-    let file = move |edited| async move { keeper.file(person, ReferenceData, edited, true).await };
+    let records_port = state.records.clone();
+    let file =
+        move |edited| async move { records_port.file(person, ReferenceData, edited, true).await };
     let filed = change_records(vec![edited], file).await.pop();
     let filed = filed.expect("the node returns one result for each document")?;
     settle_one(&*state.node, &filed, limit).await.map(Json)

@@ -11,7 +11,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
     ports::loading::{LoadProgress, progress},
@@ -80,7 +80,7 @@ pub(crate) struct ScansAnswer {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ScanParams>,
 ) -> Result<Json<ScansAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
@@ -113,7 +113,7 @@ pub(crate) async fn list(
         check_label(&state, &tables, label).await?;
     }
     let has_text = label.is_some() || scanner.is_some() || reference.is_some();
-    let mut asked =
+    let mut audit_params =
         json!({ "member": member, "nature": nature, "threat": threat, "review": review });
     let nature = nature.map(|it| read("nature", &it)).transpose()?;
     let after = cursor.map(|it| read("cursor", &it)).transpose()?;
@@ -132,9 +132,9 @@ pub(crate) async fn list(
     };
     let page = state.library.scans(tables, filter, after, read_limit(limit)? as usize).await?;
     if has_text {
-        asked["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
+        audit_params["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
     }
-    reading.record(asked, None, page.scans.len())?;
+    audit.record(audit_params, None, page.scans.len())?;
     Ok(Json(ScansAnswer { loading: progress(&state, page.indexing), content: page }))
 }
 
@@ -184,7 +184,7 @@ pub(crate) struct ReportAnswer {
 pub(crate) async fn report(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ReportParams>,
 ) -> Result<Json<ReportAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
@@ -193,7 +193,7 @@ pub(crate) async fn report(
         return Err(ApiError::parameter("few", "must be between 1 and 1000000"));
     }
     let report = state.library.report(state.records.label_tables().await, few).await?;
-    reading.record(json!({}), None, None)?;
+    audit.record(json!({}), None, None)?;
     Ok(Json(ReportAnswer { loading: progress(&state, report.indexing), content: report }))
 }
 

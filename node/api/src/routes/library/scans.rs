@@ -9,18 +9,18 @@ use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     ports::{
         read_context::ReadContext,
-        records::{KeptRecord, RecordQuestion},
+        records::{RecordSearch, StoredRecord},
     },
     routes::{
         common::fields::read_limit,
         files::OwnerParams,
-        records::{answers::RecordAnswer, check_reader, note_reads, read_id, unknown_record},
+        records::{answers::RecordAnswer, check_reader, read_id, report_reads, unknown_record},
     },
     state::AppState,
 };
@@ -34,11 +34,11 @@ pub(crate) struct ScanAnswer {
 }
 
 /// Parses the document of a record; `Null` if the node does not hold the document.
-pub(super) fn document(kept: &KeptRecord) -> Result<Value, ApiError> {
-    serde_json::from_str(kept.document.as_deref().unwrap_or("null")).map_err(|error| {
+pub(super) fn document(stored: &StoredRecord) -> Result<Value, ApiError> {
+    serde_json::from_str(stored.document.as_deref().unwrap_or("null")).map_err(|error| {
         ApiError::new(
             codes::INTERNAL,
-            format!("failed to parse record {}: {error}", kept.version.id),
+            format!("failed to parse record {}: {error}", stored.version.id),
         )
     })
 }
@@ -52,15 +52,15 @@ pub(super) async fn compute<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.map_err(failed)?
 }
 
-fn reviewed(kept: KeptRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
-    let document = document(&kept)?;
-    let review = match &kept.version.facts {
-        Facts::Reference(facts) => ScanReview::of_copy(&document, facts, &kept.withheld),
+fn reviewed(stored: StoredRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
+    let document = document(&stored)?;
+    let review = match &stored.version.facts {
+        Facts::Reference(facts) => ScanReview::of_copy(&document, facts, &stored.withheld),
         _ => ScanReview::of(&document),
     };
-    let labelling = Labelling::of(&kept.version.member, &document, kept.filed_ms);
+    let labelling = Labelling::of(&stored.version.member, &document, stored.filed_ms);
     let labels = tables.of_scan(&labelling, &document);
-    Ok(ScanAnswer { review, labels, record: kept.try_into()? })
+    Ok(ScanAnswer { review, labels, record: stored.try_into()? })
 }
 
 /// Returns the newest version of a scan, with its annotations grouped into objects.
@@ -72,20 +72,20 @@ fn reviewed(kept: KeptRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiErr
 pub(crate) async fn show(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
     ApiQuery(params): ApiQuery<OwnerParams>,
 ) -> Result<Json<ScanAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
     let id = read_id(&id)?;
     let owner = params.member.unwrap_or_else(|| state.node.member());
-    let mut asked = json!({ "type": ReferenceData.name(), "id": id.to_string() });
+    let mut audit_params = json!({ "type": ReferenceData.name(), "id": id.to_string() });
     let found =
         state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;
-    asked["member"] = found.as_ref().map(|it| it.version.member.as_str()).into();
-    reading.record(asked, None, usize::from(found.is_some()))?;
+    audit_params["member"] = found.as_ref().map(|it| it.version.member.as_str()).into();
+    audit.record(audit_params, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| unknown_record(id))?;
-    note_reads(
+    report_reads(
         &*state.records,
         ReadContext::of(&caller),
         ReferenceData,
@@ -132,11 +132,11 @@ pub(crate) struct TrainingScans {
 pub(crate) async fn training(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<TrainingParams>,
 ) -> Result<Json<TrainingScans>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    let question = RecordQuestion {
+    let question = RecordSearch {
         terms: Terms::default(),
         from_ms: 0,
         until_ms: u64::MAX,
@@ -148,8 +148,8 @@ pub(crate) async fn training(
         withdrawn: false,
     };
     let found = state.records.find(ReferenceData, question).await?;
-    reading.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
-    note_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &found.records)
+    audit.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
+    report_reads(&*state.records, ReadContext::training(&caller), ReferenceData, &found.records)
         .await?;
     let tables = state.records.label_tables().await;
     let records = found.records.into_iter();

@@ -24,7 +24,7 @@ use crate::{
         port::{NodePort, OfficerCall},
         records::RecordsPort,
     },
-    routes::common::calls::{Answer, Submitted, run},
+    routes::common::calls::{CommandResult, Submitted, run},
 };
 
 /// The owner of the record whose annotations the caller agrees with.
@@ -48,17 +48,17 @@ pub(crate) struct AgreeForm {
 )]
 pub(crate) async fn agree(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath(id): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<AgreeForm>,
-) -> Answer {
+) -> CommandResult {
     let annotator = caller.acting_as(Role::Annotator, &node.channel())?;
     let id = read_id(&id)?;
     let member = form.member;
     let record = RecordRef { owner: member.clone(), record_type: RecordType::ReferenceData, id };
-    let found = keeper.show(record, None).await?;
+    let found = records_port.show(record, None).await?;
     let found = found.ok_or_else(|| unknown_record(id))?;
     if found.document.is_none() {
         let detail = format!(

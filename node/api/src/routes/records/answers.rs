@@ -11,7 +11,7 @@ use crate::{
     error::ApiError,
     ports::{
         port::NodeError,
-        records::{KeptRecord, Sharing},
+        records::{Sharing, StoredRecord},
     },
 };
 
@@ -198,36 +198,37 @@ impl FactsAnswer {
 impl RecordAnswer {
     /// Returns the outline of a control result with its operators and goods. For a partner's
     /// result, the caller must report this as a read.
-    pub(super) fn with_subject(kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
-        let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
+    pub(super) fn with_subject(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
+        let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         let subject = document.as_ref().map(ControlSubject::of);
-        Ok(RecordAnswer { subject, ..RecordAnswer::outline(kept)? })
+        Ok(RecordAnswer { subject, ..RecordAnswer::outline(stored)? })
     }
 
     /// Returns a record without its document, but with the two fields by which a person picks it
     /// from a list.
-    pub(crate) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
+    pub(crate) fn outline(mut stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
         #[derive(Default, Deserialize)]
         struct Outline {
             reference: Option<String>,
             #[serde(alias = "controlled", alias = "captured")]
             happened: Option<String>,
         }
-        let outline = kept.document.take().and_then(|it| serde_json::from_str(&it).ok());
+        let outline = stored.document.take().and_then(|it| serde_json::from_str(&it).ok());
         let Outline { reference, happened } = outline.unwrap_or_default();
-        let answer = RecordAnswer::try_from(kept)?;
+        let answer = RecordAnswer::try_from(stored)?;
         Ok(RecordAnswer { reference: reference.or(answer.reference.clone()), happened, ..answer })
     }
 }
 
-impl TryFrom<KeptRecord> for RecordAnswer {
+impl TryFrom<StoredRecord> for RecordAnswer {
     type Error = ApiError;
 
-    fn try_from(kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
-        let facts = FactsAnswer::of(&kept.version);
-        let Version { member, id, number, commitment, schema, tags, .. } = kept.version;
-        let delay = kept.document.as_ref().and_then(|it| Delay::of(it, kept.version.recorded_ms));
-        let record = kept.document.map(RawValue::from_string).transpose();
+    fn try_from(stored: StoredRecord) -> Result<RecordAnswer, ApiError> {
+        let facts = FactsAnswer::of(&stored.version);
+        let Version { member, id, number, commitment, schema, tags, .. } = stored.version;
+        let delay =
+            stored.document.as_ref().and_then(|it| Delay::of(it, stored.version.recorded_ms));
+        let record = stored.document.map(RawValue::from_string).transpose();
         let record = record.map_err(|error| {
             ApiError::from(NodeError::new(
                 crate::codes::INTERNAL,
@@ -238,28 +239,28 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             member,
             id: id.to_string(),
             version: number,
-            transaction: kept.transaction.to_string(),
-            recorded_ms: kept.version.recorded_ms,
-            state: kept.state.name(),
-            withdrawn: kept.version.withdrawn.map(|reason| reason.name()),
+            transaction: stored.transaction.to_string(),
+            recorded_ms: stored.version.recorded_ms,
+            state: stored.state.name(),
+            withdrawn: stored.version.withdrawn.map(|reason| reason.name()),
             public: PublicAnswer {
                 commitment: commitment.to_hex(),
                 schema: schema.to_hex(),
                 tags: tags.iter().map(Hash::to_hex).collect(),
-                endorsed_by: kept.version.endorsed_by,
-                approved_by: kept.version.approved_by.map(hex::encode),
+                endorsed_by: stored.version.endorsed_by,
+                approved_by: stored.version.approved_by.map(hex::encode),
                 facts,
             },
             delay: delay.map(DelayAnswer::from),
             record,
-            replaces_held: kept.earlier.as_ref().map(|it| it.version),
-            reference: kept.earlier.and_then(|it| it.reference),
-            withheld: kept.withheld,
+            replaces_held: stored.earlier.as_ref().map(|it| it.version),
+            reference: stored.earlier.and_then(|it| it.reference),
+            withheld: stored.withheld,
             happened: None,
             subject: None,
-            partial: kept.partial,
-            lost: kept.lost,
-            sharing: kept.sharing,
+            partial: stored.partial,
+            lost: stored.lost,
+            sharing: stored.sharing,
         })
     }
 }

@@ -15,14 +15,14 @@ use super::{
     read_id, read_type,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
     idempotency::change_records,
     model::WaitParams,
     ports::{
         port::NodePort,
-        records::{Pending, PendingPage, Proposed, RecordsPort},
+        records::{PendingChange, PendingPage, ProposalRef, RecordsPort},
     },
     routes::{common::fields::read_limit, transactions::check_count},
 };
@@ -75,10 +75,17 @@ struct WaitingProposal {
     record: Option<Box<RawValue>>,
 }
 
-impl From<Pending> for WaitingProposal {
-    fn from(pending: Pending) -> WaitingProposal {
-        let Pending { proposed, withdrawal, erases_replaced, newest, by, proposed_ms, document } =
-            pending;
+impl From<PendingChange> for WaitingProposal {
+    fn from(pending: PendingChange) -> WaitingProposal {
+        let PendingChange {
+            proposed,
+            withdrawal,
+            erases_replaced,
+            newest,
+            by,
+            proposed_ms,
+            document,
+        } = pending;
         WaitingProposal {
             id: proposed.id.to_string(),
             proposal: proposed.commitment.to_hex(),
@@ -102,9 +109,9 @@ impl From<Pending> for WaitingProposal {
     responses((status = 200, description = "One page of results", body = WaitingAnswer)),
 )]
 pub(crate) async fn pending(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(params): ApiQuery<PendingParams>,
 ) -> Result<Json<WaitingAnswer>, ApiError> {
@@ -113,8 +120,8 @@ pub(crate) async fn pending(
     let after = params.cursor.map(|it| it.parse()).transpose();
     let after = after.map_err(|error| ApiError::parameter("cursor", error))?;
     let limit = read_limit(params.limit)? as usize;
-    let PendingPage { pending, next } = keeper.pending(record_type, after, limit).await?;
-    reading.record(json!({ "type": record_type.name(), "pending": true }), None, pending.len())?;
+    let PendingPage { pending, next } = records_port.pending(record_type, after, limit).await?;
+    audit.record(json!({ "type": record_type.name(), "pending": true }), None, pending.len())?;
     let pending = pending.into_iter().map(WaitingProposal::from).collect();
     Ok(Json(WaitingAnswer { pending, next: next.map(|it| it.to_string()) }))
 }
@@ -131,10 +138,10 @@ pub(crate) struct ProposalForm {
 }
 
 impl ProposalForm {
-    fn read(self) -> Result<Proposed, ApiError> {
+    fn read(self) -> Result<ProposalRef, ApiError> {
         let commitment = self.proposal.parse();
         let commitment = commitment.map_err(|error| ApiError::field("proposal", error))?;
-        Ok(Proposed { id: read_id(&self.id)?, commitment })
+        Ok(ProposalRef { id: read_id(&self.id)?, commitment })
     }
 }
 
@@ -158,7 +165,7 @@ pub(crate) struct ApprovalForm {
 )]
 pub(crate) async fn approve(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(wait): ApiQuery<WaitParams>,
@@ -169,8 +176,9 @@ pub(crate) async fn approve(
     let limit = wait.limit()?;
     check_count(form.proposals.len())?;
     let proposed = form.proposals.into_iter().map(ProposalForm::read).collect::<Result<_, _>>()?;
-    let approve =
-        move |proposed| async move { keeper.approve(supervisor, record_type, proposed).await };
+    let approve = move |proposed| async move {
+        records_port.approve(supervisor, record_type, proposed).await
+    };
     let filed = change_records(proposed, approve).await;
     Ok(Json(FiledAnswer::new(settle(&*node, filed, limit).await?)))
 }
@@ -186,9 +194,9 @@ pub(crate) async fn approve(
 )]
 pub(crate) async fn decline(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(record_type): ApiPath<String>,
     ApiJson(form): ApiJson<ProposalForm>,
 ) -> Result<StatusCode, ApiError> {
@@ -196,7 +204,7 @@ pub(crate) async fn decline(
     let proposed = form.read()?;
     if !caller.roles().contains(&Role::Supervisor) {
         let author = caller.acting_as_one_of(authors(record_type), &node.channel())?;
-        let by = proposer(&*keeper, record_type, proposed).await?;
+        let by = proposer(&*records_port, record_type, proposed).await?;
         if by.is_some_and(|by| by.pseudonym != author.pseudonym) {
             caller.require(Role::Supervisor)?;
         }
@@ -204,21 +212,21 @@ pub(crate) async fn decline(
     let id = proposed.id.to_string();
     let proposal = proposed.commitment.to_hex();
     // Write the audit entry first, because declining may erase the only copy of the document.
-    let asked = json!({ "type": record_type.name(), "id": id, "proposal": proposal });
-    reading.record(asked, None, 1)?;
-    keeper.decline(record_type, proposed).await?;
+    let audit_params = json!({ "type": record_type.name(), "id": id, "proposal": proposal });
+    audit.record(audit_params, None, 1)?;
+    records_port.decline(record_type, proposed).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Returns the author of a proposal, if the proposal is still pending.
 async fn proposer(
-    keeper: &dyn RecordsPort,
+    records_port: &dyn RecordsPort,
     record_type: RecordType,
-    proposed: Proposed,
+    proposed: ProposalRef,
 ) -> Result<Option<OnBehalf>, ApiError> {
     // Request the page that begins with this record.
     let before = u128::from_be_bytes(proposed.id.0).checked_sub(1);
     let before = before.map(|id| RecordId(id.to_be_bytes()));
-    let waiting = keeper.pending(record_type, before, 1).await?.pending;
+    let waiting = records_port.pending(record_type, before, 1).await?.pending;
     Ok(waiting.into_iter().find(|it| it.proposed == proposed).map(|it| it.by))
 }

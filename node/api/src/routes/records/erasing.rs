@@ -20,7 +20,7 @@ use crate::{
     model::{TransactionAnswer, WaitParams},
     ports::{port::NodePort, records::RecordsPort},
     routes::{
-        common::calls::{Answer, run},
+        common::calls::{CommandResult, run},
         filters::check_member,
     },
 };
@@ -50,7 +50,7 @@ pub(crate) struct EraseReplacedForm {
 )]
 pub(crate) async fn replaced(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(wait): ApiQuery<WaitParams>,
@@ -61,7 +61,7 @@ pub(crate) async fn replaced(
     let id = read_id(&id)?;
     let limit = wait.limit()?;
     let erasure =
-        async move { keeper.erase_replaced(supervisor, record_type, id, form.follows).await };
+        async move { records_port.erase_replaced(supervisor, record_type, id, form.follows).await };
     let filed = change_record(erasure).await?;
     settle_one(&*node, &filed, limit).await.map(Json)
 }
@@ -97,11 +97,11 @@ pub(crate) struct EraseCopiesForm {
 )]
 pub(crate) async fn copies(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<EraseCopiesForm>,
-) -> Answer {
+) -> CommandResult {
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     check_member(&*node, "member", Some(&form.member)).await?;
     if form.member == node.member() {
@@ -114,6 +114,6 @@ pub(crate) async fn copies(
         (None, None, true) => None,
         _ => return Err(ApiError::field("all", "pass either `all`, or both `type` and `id`")),
     };
-    let call = keeper.copies_erasure(EraseCopies::new(form.member, record)).await?;
+    let call = records_port.copies_erasure(EraseCopies::new(form.member, record)).await?;
     run(&*node, supervisor, &wait, call).await
 }

@@ -18,7 +18,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::FaultAnswer, authors, comparison::ComparisonAnswer, read_id, read_type};
 use crate::{
-    access::{auth::Caller, reading::OccasionalReading},
+    access::{auth::Caller, read_audit::OccasionalReadAudit},
     clock::now_rfc3339,
     codes,
     error::{ApiError, Problem},
@@ -30,12 +30,12 @@ use crate::{
     model::{TransactionAnswer, WaitFor, WaitParams},
     ports::{
         port::{NodePort, TransactionView, Wait},
-        records::{Checked, Filed, RecordsPort, Unfiled},
+        records::{AcceptedChange, CheckResult, FilingError, RecordsPort},
         submission::Submission,
     },
     routes::{
         aeo::batch::BatchMode,
-        transactions::{check_count, miscounted, settle_each},
+        transactions::{check_count, missing_result, settle_each},
     },
 };
 
@@ -123,12 +123,12 @@ impl FilingAnswer {
         FilingAnswer { outcome: "refused", faults, ..Default::default() }
     }
 
-    fn checked(checked: Checked) -> FilingAnswer {
+    fn checked(checked: CheckResult) -> FilingAnswer {
         match checked {
             Ok(it) => {
                 FilingAnswer { outcome: "good", comparison: Some(it.into()), ..Default::default() }
             }
-            Err(Unfiled::Invalid(faults)) => FilingAnswer::invalid(faults),
+            Err(FilingError::Invalid(faults)) => FilingAnswer::invalid(faults),
             Err(unfiled) => FilingAnswer::refused(&unfiled.into()),
         }
     }
@@ -150,7 +150,7 @@ impl FilingAnswer {
     }
 
     /// Describes a change that is on the ledger, or awaits approval.
-    fn accepted(filed: &Filed, sent: Option<TransactionView>) -> FilingAnswer {
+    fn accepted(filed: &AcceptedChange, sent: Option<TransactionView>) -> FilingAnswer {
         FilingAnswer {
             outcome: match (&sent, &filed.proposal) {
                 (Some(_), _) => "filed",
@@ -192,13 +192,13 @@ impl FiledAnswer {
 pub(crate) async fn file(
     State(state): State<crate::state::AppState>,
     caller: Caller,
-    OccasionalReading(reading): OccasionalReading,
+    OccasionalReadAudit(audit): OccasionalReadAudit,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(params): ApiQuery<FileParams>,
     ApiJson(form): ApiJson<RecordsForm>,
 ) -> Result<Json<FiledAnswer>, ApiError> {
     let node = state.node.clone();
-    let keeper = state.records.clone();
+    let records_port = state.records.clone();
     let record_type = read_type(&record_type)?;
     let officer = caller.acting_as_one_of(authors(record_type), &node.channel())?;
     let limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
@@ -219,10 +219,10 @@ pub(crate) async fn file(
     let documents: Vec<_> =
         follows.iter().enumerate().map(|(at, it)| submission(at, *it)).collect();
     let results = if form.mode == BatchMode::Check {
-        let checked = keeper.check(record_type, documents).await?;
+        let checked = records_port.check(record_type, documents).await?;
         let shown = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
         if shown > 0 {
-            reading.record(json!({ "type": record_type.name(), "mode": "check" }), None, shown)?;
+            audit.record(json!({ "type": record_type.name(), "mode": "check" }), None, shown)?;
         }
         checked.into_iter().map(FilingAnswer::checked).collect()
     } else {
@@ -230,7 +230,7 @@ pub(crate) async fn file(
             state.analytics.check_card(card.get().into()).await?;
         }
         let strict = form.mode == BatchMode::Strict;
-        let filer = keeper.clone();
+        let filer = records_port.clone();
         let filed = change_records(documents, move |documents| async move {
             filer.file(officer, record_type, documents, strict).await
         })
@@ -242,12 +242,13 @@ pub(crate) async fn file(
             (0..results.len()).filter(|at| results[*at].is_conflict()).collect();
         if !overtaken.is_empty() {
             let again = overtaken.iter().map(|at| submission(*at, Some(NO_VERSION))).collect();
-            for (at, filed) in
-                overtaken.into_iter().zip(keeper.file(officer, record_type, again, false).await)
+            for (at, filed) in overtaken
+                .into_iter()
+                .zip(records_port.file(officer, record_type, again, false).await)
             {
                 match filed {
                     Ok(unchanged) => results[at] = FilingAnswer::accepted(&unchanged, None),
-                    Err(Unfiled::Refused(error)) if error.retryable => {
+                    Err(FilingError::Refused(error)) if error.retryable => {
                         results[at] = FilingAnswer::refused(&error.into());
                     }
                     Err(_) => {}
@@ -291,7 +292,7 @@ async fn await_final(
 /// Returns the final results of changes.
 pub(super) async fn settle(
     node: &dyn NodePort,
-    filed: Vec<Result<Filed, Unfiled>>,
+    filed: Vec<Result<AcceptedChange, FilingError>>,
     limit: Option<Wait>,
 ) -> Result<Vec<FilingAnswer>, ApiError> {
     let sent = filed.iter().filter_map(|it| it.as_ref().ok()?.transaction);
@@ -299,10 +300,10 @@ pub(super) async fn settle(
     let mut results = Vec::with_capacity(filed.len());
     for filed in filed {
         results.push(match filed {
-            Err(Unfiled::Invalid(faults)) => FilingAnswer::invalid(faults),
+            Err(FilingError::Invalid(faults)) => FilingAnswer::invalid(faults),
             Err(unfiled) => FilingAnswer::refused(&unfiled.into()),
             Ok(filed) => {
-                let sent = filed.transaction.map(|_| settled.next().ok_or_else(miscounted));
+                let sent = filed.transaction.map(|_| settled.next().ok_or_else(missing_result));
                 let sent = sent.transpose()?;
                 match sent.as_ref().and_then(ApiError::of_transaction) {
                     Some(error) => FilingAnswer::refused(&error),
@@ -314,15 +315,15 @@ pub(super) async fn settle(
     Ok(results)
 }
 
-impl From<Unfiled> for ApiError {
-    fn from(unfiled: Unfiled) -> ApiError {
+impl From<FilingError> for ApiError {
+    fn from(unfiled: FilingError) -> ApiError {
         match unfiled {
-            Unfiled::Refused(error) => error.into(),
-            Unfiled::Invalid(faults) => {
+            FilingError::Refused(error) => error.into(),
+            FilingError::Invalid(faults) => {
                 let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
                 ApiError::new(codes::INVALID_FIELD, faults.join("; "))
             }
-            Unfiled::OthersInvalid => {
+            FilingError::OthersInvalid => {
                 let detail = "this document is valid, but other documents are invalid";
                 ApiError::new(codes::NOT_SUBMITTED, detail)
             }
@@ -358,7 +359,7 @@ pub(crate) struct WithdrawalForm {
 )]
 pub(crate) async fn withdraw(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(wait): ApiQuery<WaitParams>,
@@ -371,7 +372,7 @@ pub(crate) async fn withdraw(
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;
     let withdrawal =
-        async move { keeper.withdraw(officer, record_type, id, reason, form.follows).await };
+        async move { records_port.withdraw(officer, record_type, id, reason, form.follows).await };
     let filed = change_record(withdrawal).await?;
     settle_one(&*node, &filed, limit).await.map(Json)
 }
@@ -379,7 +380,7 @@ pub(crate) async fn withdraw(
 /// Waits for one change. A refusal by the ledger is an error.
 pub(in crate::routes) async fn settle_one(
     node: &dyn NodePort,
-    filed: &Filed,
+    filed: &AcceptedChange,
     limit: Option<Wait>,
 ) -> Result<FilingAnswer, ApiError> {
     let sent = await_final(node, Vec::from_iter(filed.transaction), limit).await?.pop();

@@ -1,6 +1,6 @@
 //! Searching records (`GET /v1/records/{type}`) and reading one record.
 //!
-//! `FindParams` (`filter`) becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`.
+//! `FindParams` (`filter`) becomes a `RecordSearch` (`ports::records`) for `RecordsPort::find`.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -25,20 +25,20 @@ use super::{
     answers::RecordAnswer,
     check_reader,
     filter::{FindParams, MAX_OUTLINES},
-    note_reads, read_id, read_type, unknown_record,
+    read_id, read_type, report_reads, unknown_record,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::{ApiError, Cause},
     http::extract::{ApiPath, ApiQuery},
     ports::{
         port::{NodeError, NodePort},
         proof::{self, ProofParam},
         read_context::ReadContext,
-        records::{ChangedSince, KeptRecord, RecordQuestion, RecordsPort},
+        records::{ChangedSince, RecordSearch, RecordsPort, StoredRecord},
     },
     routes::{
-        common::fields::Wrong,
+        common::fields::FieldError,
         filters::{check_member, check_range},
         read_time,
         register::firms,
@@ -114,12 +114,12 @@ async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
 pub(crate) async fn find(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(mut params): ApiQuery<FindParams>,
 ) -> Result<Json<FoundAnswer>, ApiError> {
     let node = state.node.clone();
-    let keeper = &state.records;
+    let records_port = &state.records;
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
     if record_type == RecordType::Aeo {
@@ -128,15 +128,16 @@ pub(crate) async fn find(
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
     let mut terms = params.coded_terms()?;
-    let mut asked = json!({ "type": record_type.name(), "terms": terms.clone().into_sorted() });
+    let mut audit_params =
+        json!({ "type": record_type.name(), "terms": terms.clone().into_sorted() });
     if let Some(country) = params.country()? {
-        asked["country"] = country.into();
+        audit_params["country"] = country.into();
     }
     params.add_texts(record_type, &mut terms)?;
     let operators = read_identifiers(params.identifier.as_deref(), &mut terms)?;
     params.check_fields(record_type, !operators.is_empty())?;
     let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
-    asked["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
+    audit_params["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
     // A match discloses the private field that was searched.
     let discloses = !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
     let is_read =
@@ -158,7 +159,7 @@ pub(crate) async fn find(
     for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
     }
-    let question = RecordQuestion {
+    let question = RecordSearch {
         terms,
         from_ms: params.from.as_deref().map_or(Ok(0), first_ms)?,
         until_ms: params.until.as_deref().map_or(Ok(u64::MAX), |text| last_ms("until", text))?,
@@ -179,7 +180,7 @@ pub(crate) async fn find(
     // `classifier` as a built-in risk model.
     let hides = record_type == RecordType::Model && !params.external && params.reference.is_none();
     let find = |question| {
-        keeper.find(record_type, question).map_ok(move |mut found| {
+        records_port.find(record_type, question).map_ok(move |mut found| {
             found.records.retain(|it| !(hides && is_external(it)));
             found
         })
@@ -187,8 +188,8 @@ pub(crate) async fn find(
     let found = find(question.clone()).await?;
     let mut total = None;
     let read = Mutex::new(BTreeSet::new());
-    let note = |records: &[KeptRecord]| {
-        let of = |it: &KeptRecord| RecordRef {
+    let note = |records: &[StoredRecord]| {
+        let of = |it: &StoredRecord| RecordRef {
             owner: it.version.member.clone(),
             record_type,
             id: it.version.id,
@@ -200,32 +201,32 @@ pub(crate) async fn find(
         // Counting must read the records. The index also has replaced versions, and matches in
         // withheld fields.
         let page = |after: Option<String>| {
-            let question =
-                RecordQuestion { after, limit: MAX_OUTLINES as usize, ..question.clone() };
+            let question = RecordSearch { after, limit: MAX_OUTLINES as usize, ..question.clone() };
             find(question).map_ok(|it| {
                 note(if discloses { &it.records } else { &[] });
                 (it.records.len(), it.next)
             })
         };
         let counted = count(page).await?;
-        asked["total"] = counted.count.into();
+        audit_params["total"] = counted.count.into();
         total = Some(counted);
     }
     if params.text.is_some() || params.reference.is_some() || params.identifier.is_some() {
-        asked["records"] = found.records.iter().map(|it| it.version.id.to_string()).collect();
+        audit_params["records"] =
+            found.records.iter().map(|it| it.version.id.to_string()).collect();
     }
-    reading.record(asked, None, found.records.len())?;
+    audit.record(audit_params, None, found.records.len())?;
     note(if is_read { &found.records } else { &[] });
     let read = read.into_inner();
-    keeper.note_reads(reader, Content::Document, read.into_iter().collect()).await?;
+    records_port.report_reads(reader, Content::Document, read.into_iter().collect()).await?;
     let member = node.member();
-    let has_subject = |it: &KeptRecord| {
+    let has_subject = |it: &StoredRecord| {
         record_type == RecordType::ControlResult && (is_read || it.version.member == member)
     };
-    let answer = |kept| match params.outline {
-        true if has_subject(&kept) => RecordAnswer::with_subject(kept),
-        true => RecordAnswer::outline(kept),
-        false => RecordAnswer::try_from(kept),
+    let answer = |stored| match params.outline {
+        true if has_subject(&stored) => RecordAnswer::with_subject(stored),
+        true => RecordAnswer::outline(stored),
+        false => RecordAnswer::try_from(stored),
     };
     let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| found.excluded);
@@ -240,7 +241,7 @@ pub(crate) async fn find(
     }))
 }
 
-fn is_external(model: &KeptRecord) -> bool {
+fn is_external(model: &StoredRecord) -> bool {
     let card =
         model.document.as_ref().and_then(|it| serde_json::from_str::<serde_json::Value>(it).ok());
     card.is_some_and(|it| it.get("external").is_some())
@@ -272,7 +273,7 @@ pub(super) fn read_identifiers(
     terms: &mut Terms,
 ) -> Result<Vec<(Scheme, String)>, ApiError> {
     let all: Vec<&str> = identifier.iter().flat_map(|it| it.split(',')).collect();
-    let wrong = |error| Wrong::identifier(error).parameter();
+    let wrong = |error| FieldError::identifier(error).parameter();
     let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
     let mut operators = Vec::new();
     for text in &all {
@@ -345,9 +346,9 @@ pub(crate) struct ShowParams {
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<ShowParams>,
 ) -> Result<Response, ApiError> {
@@ -371,14 +372,14 @@ pub(crate) async fn show(
     }
     let record = RecordRef { owner, record_type, id };
     let found = match purpose {
-        Some(purpose) => keeper.show_for(record.clone(), purpose).await?,
-        None => keeper.show(record.clone(), version).await?,
+        Some(purpose) => records_port.show_for(record.clone(), purpose).await?,
+        None => records_port.show(record.clone(), version).await?,
     };
-    let asked = json!({
+    let audit_params = json!({
         "type": record_type.name(), "id": id.to_string(), "version": version,
         "fields": fields.as_ref().filter(|it| it.starts_with('/')),
     });
-    reading.record(asked, None, usize::from(found.is_some()))?;
+    audit.record(audit_params, None, usize::from(found.is_some()))?;
     let found = found.ok_or_else(|| match purpose {
         Some(purpose) => ApiError::new(
             crate::codes::UNKNOWN_RECORD,
@@ -387,7 +388,7 @@ pub(crate) async fn show(
         None => unknown_record(id),
     })?;
     let reader = ReadContext { purpose, ..ReadContext::of(&caller) };
-    note_reads(&*keeper, reader, record_type, std::slice::from_ref(&found)).await?;
+    report_reads(&*records_port, reader, record_type, std::slice::from_ref(&found)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
             return Err(ApiError::parameter("fields", "requires the path that ends with /proof"));
@@ -395,14 +396,14 @@ pub(crate) async fn show(
         return RecordAnswer::try_from(found).map(|answer| Json(answer).into_response());
     };
     let contract = contract(record_type).expect("the path names a type that has one");
-    let what = vec![proof::of_record(contract, &found.version.member, &id)];
+    let claims = vec![proof::of_record(contract, &found.version.member, &id)];
     let name = format!("{record_type}-{id}");
     match fields {
-        None => proof::bundle(&*node, format, &name, what).await,
+        None => proof::bundle(&*node, format, &name, claims).await,
         Some(fields) => {
             let fields = fields.split(',').map(str::to_owned).collect();
-            let disclosure = keeper.disclose(record, version, fields).await?;
-            proof::bundle_with(&*node, format, &name, what, disclosure).await
+            let disclosure = records_port.disclose(record, version, fields).await?;
+            proof::bundle_with(&*node, format, &name, claims, disclosure).await
         }
     }
 }

@@ -12,15 +12,17 @@ use utoipa::{
     openapi::schema::{ArrayBuilder, ObjectBuilder, SchemaType, Type},
 };
 
-use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
+use super::{
+    answers::RecordAnswer, check_reader, read_id, read_type, report_reads, unknown_record,
+};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     ports::{
         port::NodePort,
         read_context::ReadContext,
-        records::{KeptRecord, RecordsPort},
+        records::{RecordsPort, StoredRecord},
     },
     routes::analytics::reasons::ActivationReason,
 };
@@ -109,7 +111,7 @@ impl VersionAnswer {
     /// Describes a version, and compares its `document` with the previous version's document,
     /// `before`.
     fn new(
-        kept: KeptRecord,
+        stored: StoredRecord,
         document: Option<&Value>,
         before: Option<&Value>,
         activation: ActivationReason,
@@ -117,7 +119,7 @@ impl VersionAnswer {
         let changed = before.zip(document).map(|(before, after)| changes(before, after));
         let more = changed.as_ref().map_or(0, |it| it.len().saturating_sub(MAX_CHANGES));
         let shown = |it: Vec<Change>| it.into_iter().take(MAX_CHANGES).map(Into::into).collect();
-        let mut version = RecordAnswer::try_from(kept)?;
+        let mut version = RecordAnswer::try_from(stored)?;
         version.record = None;
         Ok(VersionAnswer {
             version,
@@ -144,9 +146,9 @@ impl VersionAnswer {
 )]
 pub(crate) async fn versions(
     State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(records_port): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<VersionsParams>,
 ) -> Result<Json<VersionsAnswer>, ApiError> {
@@ -155,29 +157,30 @@ pub(crate) async fn versions(
     check_reader(&caller, record_type)?;
     let owner = params.member.unwrap_or_else(|| node.member());
     let record = RecordRef { owner, record_type, id };
-    let newest = keeper.show(record.clone(), None).await?.ok_or_else(|| unknown_record(id))?;
+    let newest =
+        records_port.show(record.clone(), None).await?.ok_or_else(|| unknown_record(id))?;
     let first = params.from.unwrap_or(1).max(1);
     let last = newest.version.number.min(first.saturating_add(PAGE - 1));
     let mut found = Vec::new();
     // Also read the version before the page, to compute the changes of the page's first version.
     for number in (first - 1).max(1)..=last {
-        let shown = keeper.show(record.clone(), Some(number)).await?;
+        let shown = records_port.show(record.clone(), Some(number)).await?;
         found.push(shown.ok_or_else(|| unknown_record(id))?);
     }
-    let asked = json!({ "type": record_type.name(), "id": id.to_string(), "from": first });
-    reading.record(asked, None, found.len())?;
+    let audit_params = json!({ "type": record_type.name(), "id": id.to_string(), "from": first });
+    audit.record(audit_params, None, found.len())?;
     // Report a single read, however many of the documents this node holds.
     let read = found.iter().find(|it| it.document.is_some());
     let read = read.map(std::slice::from_ref).unwrap_or_default();
-    note_reads(&*keeper, ReadContext::of(&caller), record_type, read).await?;
+    report_reads(&*records_port, ReadContext::of(&caller), record_type, read).await?;
     let mut versions = Vec::new();
     let mut before = None;
-    for kept in found {
+    for stored in found {
         // The vault holds only validated documents, so parsing does not fail.
-        let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
-        if kept.version.number >= first {
-            let reason = ActivationReason::of(&*node, &*keeper, &kept.version).await?;
-            versions.push(VersionAnswer::new(kept, document.as_ref(), before.as_ref(), reason)?);
+        let document = stored.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
+        if stored.version.number >= first {
+            let reason = ActivationReason::of(&*node, &*records_port, &stored.version).await?;
+            versions.push(VersionAnswer::new(stored, document.as_ref(), before.as_ref(), reason)?);
         }
         before = document;
     }

@@ -33,7 +33,7 @@ use crate::{
     error::ApiError,
     ports::{
         read_context::ReadContext,
-        records::{KeptRecord, RecordsPort},
+        records::{RecordsPort, StoredRecord},
     },
 };
 
@@ -47,18 +47,18 @@ pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
 }
 
 /// Records a read of each record whose document this node holds, for the owners' access reports.
-pub(super) async fn note_reads(
-    keeper: &dyn RecordsPort,
+pub(super) async fn report_reads(
+    records_port: &dyn RecordsPort,
     reader: ReadContext,
     record_type: RecordType,
-    records: &[KeptRecord],
+    records: &[StoredRecord],
 ) -> Result<(), ApiError> {
     let read = records.iter().filter(|it| it.document.is_some()).map(|it| RecordRef {
         owner: it.version.member.clone(),
         record_type,
         id: it.version.id,
     });
-    Ok(keeper.note_reads(reader, Content::Document, read.collect()).await?)
+    Ok(records_port.report_reads(reader, Content::Document, read.collect()).await?)
 }
 
 pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {

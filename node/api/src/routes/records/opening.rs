@@ -9,13 +9,13 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{check_reader, read_id, read_type};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
     ports::{
         port::NodePort,
-        records::{Opened, RecordsPort},
+        records::{RecordOpening, RecordsPort},
     },
 };
 
@@ -61,17 +61,18 @@ pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
     State(records): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(OpeningParams { version }): ApiQuery<OpeningParams>,
 ) -> Result<Json<OpeningAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
     let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
-    let Opened { version, schema, document, secret } =
+    let RecordOpening { version, schema, document, secret } =
         records.opening(record_type, id, version).await?;
-    let asked = json!({ "type": record_type.name(), "id": id.to_string(), "version": version });
-    reading.record(asked, None, 1)?;
+    let audit_params =
+        json!({ "type": record_type.name(), "id": id.to_string(), "version": version });
+    audit.record(audit_params, None, 1)?;
     let record = RawValue::from_string(document);
     Ok(Json(OpeningAnswer {
         member: node.member(),

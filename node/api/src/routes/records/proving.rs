@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 use super::{check_reader, read_id, read_type};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::{ApiJson, ApiPath},
     ports::{port::NodePort, proof},
@@ -50,7 +50,7 @@ pub(crate) struct RecordName {
 pub(crate) async fn prove(
     State(node): State<Arc<dyn NodePort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(record_type): ApiPath<String>,
     ApiJson(form): ApiJson<ProofForm>,
 ) -> Result<Response, ApiError> {
@@ -60,8 +60,9 @@ pub(crate) async fn prove(
     let read = |it: RecordName| Ok((it.member, read_id(&it.id)?));
     // A record with several rows of a table is proven once.
     let records = form.records.into_iter().map(read).collect::<Result<BTreeSet<_>, ApiError>>()?;
-    reading.record(json!({ "type": record_type.name(), "proof": true }), None, records.len())?;
+    audit.record(json!({ "type": record_type.name(), "proof": true }), None, records.len())?;
     let contract = contract(record_type).expect("the path names a type that has one");
-    let what = records.iter().map(|(member, id)| proof::of_record(contract, member, id)).collect();
-    proof::bundle(&*node, proof::ProofParam::Bundle, record_type.name(), what).await
+    let claims =
+        records.iter().map(|(member, id)| proof::of_record(contract, member, id)).collect();
+    proof::bundle(&*node, proof::ProofParam::Bundle, record_type.name(), claims).await
 }

@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{check_reader, finding::read};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
     ports::{
@@ -58,7 +58,7 @@ pub(crate) struct SummaryAnswer {
 pub(crate) async fn summary(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<SummaryParams>,
 ) -> Result<Json<SummaryAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
@@ -67,7 +67,7 @@ pub(crate) async fn summary(
     let last = params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| read("until", it))?;
     check_range(("from", first.0.into()), ("until", last.0.into()))?;
     let scope = SummaryScope { member: params.member.clone(), months: first..=last };
-    let asked = json!({ "member": params.member });
+    let audit_params = json!({ "member": params.member });
     let (mut hit_rates, is_counted) = match params.hit_rates {
         Some(false) => (Vec::new(), true),
         _ => state.analytics.hit_rates(params.member.clone()).await?,
@@ -76,6 +76,6 @@ pub(crate) async fn summary(
     let summary = state.search.control_summary(scope).await?;
     let summary =
         ControlSummary { hit_rates, indexing: summary.indexing || !is_counted, ..summary };
-    reading.record(asked, None, None)?;
+    audit.record(audit_params, None, None)?;
     Ok(Json(SummaryAnswer { loading: progress(&state, summary.indexing), content: summary }))
 }

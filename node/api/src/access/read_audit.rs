@@ -40,7 +40,12 @@ const FILE_READ_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 const MAX_FILES_READ: usize = 10_000;
 
 /// An account, and the file of a record that it reads.
-pub(crate) type FileRead = (String, RecordRef, Hash);
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FileRead {
+    pub(crate) account: String,
+    pub(crate) record: RecordRef,
+    pub(crate) file: Hash,
+}
 
 /// The file reads in progress. Files are served in chunks, and only a read's first chunk is
 /// reported to the owner.
@@ -68,13 +73,13 @@ impl FilesRead {
 struct AuditedFlag(Arc<AtomicBool>);
 
 /// The audit entry that a request must write before it responds.
-pub(crate) struct Reading {
+pub(crate) struct ReadAudit {
     trail: Trail,
     audited: AuditedFlag,
     act: Act,
 }
 
-impl Reading {
+impl ReadAudit {
     /// Records the query, the height and the number of results.
     ///
     /// Entries of the trail cannot be erased. The caller must therefore name operators by lookup
@@ -97,21 +102,21 @@ impl Reading {
     }
 }
 
-impl FromRequestParts<AppState> for Reading {
+impl FromRequestParts<AppState> for ReadAudit {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
         let caller = Caller::from_request_parts(parts, state).await?;
-        // The flag is absent only if a route was registered without `require_reading`, in which
+        // The flag is absent only if a route was registered without `require_read_audit`, in which
         // case nothing would enforce the audit entry.
         let audited = parts.extensions.get::<AuditedFlag>().cloned().ok_or_else(unaudited)?;
-        Ok(Reading { trail: state.trail.clone(), audited, act: act(parts, &caller, Kind::Read) })
+        Ok(ReadAudit { trail: state.trail.clone(), audited, act: act(parts, &caller, Kind::Read) })
     }
 }
 
 /// Yields `None` for an unauthenticated client on a route that admits one: public reads are not
 /// recorded.
-impl OptionalFromRequestParts<AppState> for Reading {
+impl OptionalFromRequestParts<AppState> for ReadAudit {
     type Rejection = ApiError;
 
     async fn from_request_parts(
@@ -126,14 +131,14 @@ impl OptionalFromRequestParts<AppState> for Reading {
 }
 
 /// A [`ReadAudit`] for a route that writes, and shows stored content only in some responses.
-pub(crate) struct OccasionalReading(pub(crate) Reading);
+pub(crate) struct OccasionalReadAudit(pub(crate) ReadAudit);
 
-impl FromRequestParts<AppState> for OccasionalReading {
+impl FromRequestParts<AppState> for OccasionalReadAudit {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
         parts.extensions.insert(AuditedFlag::default());
-        <Reading as FromRequestParts<AppState>>::from_request_parts(parts, state).await.map(Self)
+        <ReadAudit as FromRequestParts<AppState>>::from_request_parts(parts, state).await.map(Self)
     }
 }
 
@@ -164,7 +169,7 @@ pub(crate) fn anonymous_act(parts: &Parts, kind: Kind) -> Act {
 }
 
 /// Replaces a successful response with an internal error unless its handler wrote an audit entry.
-pub(crate) async fn require_reading(mut request: Request, next: Next) -> Response {
+pub(crate) async fn require_read_audit(mut request: Request, next: Next) -> Response {
     let audited = AuditedFlag::default();
     request.extensions_mut().insert(audited.clone());
     let response = next.run(request).await;
