@@ -29,6 +29,31 @@ const sectionImports = {
   },
 };
 
+/** Refuses `const [a, b] = [x, y]`. A statement may swap values, or take one value apart. */
+const oneVariable = {
+  meta: { messages: { packed: "Write one statement for each variable." } },
+  create(context) {
+    function spaced(node) {
+      const tokens = node ? context.sourceCode.getTokens(node) : [];
+      return ` ${tokens.map((token) => token.value).join(" ")} `;
+    }
+    function check(pattern, value) {
+      const literal = value?.type === "TSAsExpression" ? value.expression : value;
+      if (pattern.type !== "ArrayPattern" || literal?.type !== "ArrayExpression") return;
+      if (literal.elements.some((element) => element?.type === "SpreadElement")) return;
+      const targets = pattern.elements.map(spaced);
+      const isSwap = literal.elements.every((element, index) =>
+        targets.some((target) => target !== targets[index] && spaced(element).includes(target)),
+      );
+      if (!isSwap) context.report({ node: pattern, messageId: "packed" });
+    }
+    return {
+      VariableDeclarator: ({ id, init }) => check(id, init),
+      AssignmentExpression: ({ left, right }) => check(left, right),
+    };
+  },
+};
+
 export default typescript.config(
   { ignores: ["dist", "src/api/schema.d.ts"] },
   js.configs.recommended,
@@ -36,11 +61,13 @@ export default typescript.config(
   hooks.configs["recommended-latest"],
   {
     files: ["src/**/*.{ts,tsx}"],
-    plugins: { precinto: { rules: { "section-imports": sectionImports } } },
     rules: { "precinto/section-imports": "error" },
   },
   {
+    plugins: { precinto: { rules: { "one-variable": oneVariable, "section-imports": sectionImports } } },
     rules: {
+      "one-var": ["error", "never"],
+      "precinto/one-variable": "error",
       "@typescript-eslint/no-unused-vars": ["error", { ignoreRestSiblings: true }],
       "react-hooks/exhaustive-deps": "error",
       "no-restricted-imports": [

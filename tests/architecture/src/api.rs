@@ -25,9 +25,10 @@ const OPEN: &str = "{ .. }";
 /// Whether an API includes the items that are marked `#[doc(hidden)]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Hidden {
-    /// All that compiles. A recorded item is still checked after it has become hidden.
+    /// Includes the hidden items, so that a recorded item is still checked after it has become
+    /// hidden.
     Included,
-    /// All that a release promises.
+    /// Omits the hidden items, which a release does not promise to keep.
     Omitted,
 }
 

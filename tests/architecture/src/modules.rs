@@ -160,8 +160,9 @@ fn is_for_tests(attribute: &Attribute) -> bool {
 /// Parses the argument of the protocol's macro `named!`, in which a variant is `Name = 0, "text";`.
 fn named_enum(input: ParseStream) -> syn::Result<Item> {
     let attributes = input.call(Attribute::parse_outer)?;
-    let (_, _, name): (Token![pub], Token![enum], Ident) =
-        (input.parse()?, input.parse()?, input.parse()?);
+    input.parse::<Token![pub]>()?;
+    input.parse::<Token![enum]>()?;
+    let name: Ident = input.parse()?;
     let body;
     braced!(body in input);
     let mut variants = Vec::<Ident>::new();

@@ -1,4 +1,4 @@
-//! What keeps the build short: no dependency is compiled twice, and no test is left out for it.
+//! Checks that no dependency is compiled twice, and that `make test` leaves no test out.
 
 use std::fs;
 

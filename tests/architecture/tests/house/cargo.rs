@@ -1,4 +1,4 @@
-//! What cargo knows of a workspace.
+//! The packages and dependencies of a workspace, as Cargo reports them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,7 +21,7 @@ pub(crate) fn root() -> PathBuf {
 pub(crate) struct Metadata(Value);
 
 impl Metadata {
-    /// Of the workspace whose manifest is at `manifest`, relative to the root.
+    /// Reads the workspace whose manifest is at `manifest`, relative to the repository's root.
     pub(crate) fn of(manifest: &str) -> Metadata {
         let output = Command::new(env!("CARGO"))
             .args(["metadata", "--format-version=1", "--locked", "--offline"])
@@ -35,8 +35,8 @@ impl Metadata {
         Metadata(serde_json::from_slice(&output.stdout).expect("cargo writes JSON"))
     }
 
-    /// The workspace's own packages and what each depends on directly, development dependencies
-    /// aside.
+    /// Returns the workspace's packages, each with its direct dependencies other than those for
+    /// development.
     pub(crate) fn members(&self) -> BTreeMap<String, BTreeSet<String>> {
         let members: BTreeSet<&str> = list(&self.0["workspace_members"]).map(text).collect();
         list(&self.0["packages"])
@@ -50,14 +50,14 @@ impl Metadata {
             .collect()
     }
 
-    /// The workspace's own packages that can depend on `dependency`, perhaps only if asked to.
+    /// Returns the workspace's packages that depend on `dependency`, even optionally.
     pub(crate) fn takers_of(&self, dependency: &str) -> Vec<String> {
         let members = self.members().into_iter();
         let takers = members.filter(|(_, direct)| direct.contains(dependency));
         takers.map(|(name, _)| name).collect()
     }
 
-    /// The names of all packages that the library of `package` needs, at any distance.
+    /// Returns the names of all direct and indirect dependencies of the library of `package`.
     pub(crate) fn closure(&self, package: &str) -> BTreeSet<String> {
         let names: BTreeMap<&str, &str> = list(&self.0["packages"])
             .map(|package| (text(&package["id"]), text(&package["name"])))
@@ -109,7 +109,7 @@ pub(crate) fn features(edges: &str) -> BTreeSet<String> {
     lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
 }
 
-/// The package of an edge of the graph, unless only tests use it.
+/// Returns the package to which an edge of the dependency graph leads, unless only tests use it.
 fn needed(edge: &Value) -> Option<&str> {
     let normal = list(&edge["dep_kinds"]).any(|kind| kind["kind"] != "dev");
     normal.then(|| text(&edge["pkg"]))

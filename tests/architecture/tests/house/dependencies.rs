@@ -1,4 +1,4 @@
-//! Dependency directions: who may know whom.
+//! The permitted dependencies of each crate.
 
 use std::collections::BTreeSet;
 
@@ -7,13 +7,14 @@ use crate::cargo::Metadata;
 const PROTOCOL: &str = "precinto-protocol";
 const DURABILITY: &str = "precinto-durability";
 const CONTRACT: &str = "precinto-contract";
-/// What contracts of notarized records share.
+/// The library that the contracts of notarized records share.
 const NOTARY: &str = "precinto-notary";
-/// The deliberate bugs: whoever has a place for them depends on it optionally.
+/// The switches of the deliberate bugs. A crate that contains such a bug has this optional
+/// dependency.
 const MUTATION: &str = "precinto-mutation";
 
-/// What each crate of the main workspace may depend on, of ours. Tests and benches (`None`) may
-/// use anything, and nothing depends on them.
+/// The crates of this repository on which each crate of the main workspace may depend. Tests and
+/// benchmarks (`None`) may use any crate, and nothing depends on them.
 const MAIN: &[(&str, Option<&[&str]>)] = &[
     (PROTOCOL, Some(&[])),
     (CONTRACT, Some(&[PROTOCOL])),
@@ -119,7 +120,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-steps", None),
 ];
 
-/// The same for the contracts' workspace.
+/// The permitted dependencies in the contracts' workspace.
 const CONTRACTS: &[(&str, Option<&[&str]>)] = &[
     ("precinto-aeo", Some(&[CONTRACT, PROTOCOL])),
     ("precinto-aeo-details", Some(&[CONTRACT, PROTOCOL, NOTARY])),
@@ -137,8 +138,8 @@ const CONTRACTS: &[(&str, Option<&[&str]>)] = &[
     ("precinto-reference-tables", Some(&[CONTRACT, PROTOCOL])),
 ];
 
-/// Never behind these crates, at any distance: they are the same on every node because nothing
-/// in them waits, listens, stores or throws dice.
+/// The crates that must behave identically on every node. They may not depend on [`IMPURE`] crates,
+/// even indirectly, because those wait, do I/O or use randomness.
 const PURE: [&str; 4] = [PROTOCOL, CONTRACT, "precinto-vm", "precinto-execution"];
 const IMPURE: [&str; 9] =
     ["axum", "getrandom", "libp2p", "mio", "rand", "rand_core", "reqwest", "rocksdb", "tokio"];
@@ -181,7 +182,7 @@ fn nothing_depends_on_tests_or_benches() {
     }
 }
 
-/// What is built without asking for them has no deliberate bugs.
+/// A build with the default features contains no deliberate bugs.
 #[test]
 fn deliberate_bugs_are_in_no_default_build() {
     let metadata = Metadata::of("Cargo.toml");
@@ -204,7 +205,8 @@ fn deterministic_crates_are_far_from_clocks_sockets_and_dice() {
         let found = IMPURE.iter().find(|impure| closure.contains(**impure));
         assert_eq!(found, None, "behind {name}");
     }
-    // raft draws its election time-outs itself, so `rand` is behind this one; no more than that.
+    // The crate raft randomizes its election timeouts, so it needs `rand`. No other impure crate is
+    // allowed.
     let consensus = metadata.closure("precinto-consensus");
     assert!(consensus.contains("rand"), "then consensus belongs among the pure crates");
     for impure in ["axum", "libp2p", "mio", "reqwest", "rocksdb", "tokio"] {

@@ -1,7 +1,7 @@
-//! What the deterministic crates may not mention: whatever could differ between two nodes that
-//! execute the same block. Clippy forbids the same types and methods with a view to meaning
-//! (`clippy.toml` in each of these crates); this test needs no types, so it also covers what a
-//! path hides from a list, and floats.
+//! The deterministic crates must not name anything that could differ between two nodes that execute
+//! the same block. Each crate's `clippy.toml` forbids such types and methods by their paths. This
+//! test searches the text instead, so it also finds floats, and items that are imported through
+//! another path.
 
 use std::fs;
 
@@ -19,17 +19,18 @@ const HASHED: &[&str] = &[
     "FxHashMap",
     "FxHashSet",
 ];
-/// As words and as the end of others: `as_secs_f64`, `1_f32`. Literals without a type are clippy's
-/// to find ([`NO_FLOATS`]).
+/// The float types, which also count as suffixes: `as_secs_f64`, `1_f32`. Clippy finds the literals
+/// without a type ([`NO_FLOATS`]).
 const FLOATS: &[&str] = &["f32", "f64"];
 const THREADS: &[&str] = &["thread", "thread_local!", "tokio", "rayon"];
 const OUTSIDE: &[&str] = &["fs", "net", "process", "env", "File", "stdin", "stdout"];
 const DICE: &[&str] = &["rand", "getrandom", "fastrand", "OsRng", "thread_rng", "StdRng"];
 
-/// Stands in every deterministic crate; `scripts/lint.sh` makes clippy's word count.
+/// The lint attribute that every deterministic crate must have. `scripts/lint.sh` runs Clippy,
+/// which enforces it.
 const NO_FLOATS: &str = "#![deny(clippy::float_arithmetic)]";
 
-/// What clippy.toml of every deterministic crate forbids at least.
+/// The items that the `clippy.toml` of every deterministic crate must forbid.
 const CLIPPY: &[&str] = &[
     "std::collections::HashMap",
     "std::collections::HashSet",
@@ -39,7 +40,7 @@ const CLIPPY: &[&str] = &[
     "std::thread::sleep",
 ];
 
-/// The module cache of the machine keeps compiled code in files, beside every outcome.
+/// The VM's module cache may store compiled code in files, because the cache affects no outcome.
 const RULES: &[(&str, &[&[&str]])] = &[
     ("sdk/protocol", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
     ("sdk/contract", &[CLOCKS, HASHED, FLOATS, THREADS, OUTSIDE, DICE]),
@@ -82,7 +83,7 @@ fn deterministic_crates_mention_nothing_that_differs_between_nodes() {
     assert!(found.is_empty(), "not in a deterministic crate:\n{}", found.join("\n"));
 }
 
-/// A line that breaks each rule is found: a rule that nothing can break says nothing.
+/// Checks each rule with a line that breaks it, so that no rule is vacuous.
 #[test]
 fn every_ban_finds_its_line() {
     let lines: &[(&[&str], &str)] = &[
@@ -125,7 +126,7 @@ fn clippy_refuses_the_same() {
     }
 }
 
-/// The forbidden words of a line.
+/// Returns the forbidden words of a line.
 fn found_in<'l>(line: &'l str, forbidden: &[&[&str]]) -> Vec<&'l str> {
     // `core::net` has the types of addresses, and no sockets.
     let words = words(line.strip_prefix("use core::net::").unwrap_or(line));
@@ -136,8 +137,8 @@ fn found_in<'l>(line: &'l str, forbidden: &[&[&str]]) -> Vec<&'l str> {
         .collect()
 }
 
-/// Identifiers of a line; `env!`, which the compiler evaluates, is none. A word in quotes counts as
-/// one: the lists are short enough.
+/// Returns the identifiers of a line, including the words in string literals. `env!` is left out,
+/// because the compiler evaluates it.
 fn words(line: &str) -> impl Iterator<Item = &str> {
     line.split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '!')
         .filter(|word| !word.is_empty())

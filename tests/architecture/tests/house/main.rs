@@ -1,7 +1,9 @@
-//! The rules of the house that a compiler does not check.
+//! The rules of the repository that a compiler does not check.
 
 mod build;
 mod cargo;
+mod comments;
+mod declarations;
 mod dependencies;
 mod determinism;
 mod links;

@@ -1,5 +1,5 @@
-//! What operators are given: the table of metrics, the dashboard, the alerts, the unit, the Compose
-//! file.
+//! Checks the files for node operators: the table of metrics, the dashboard, the alerts, the
+//! systemd unit and the Compose file.
 
 use std::{
     collections::BTreeSet,
@@ -12,21 +12,22 @@ use serde_json::Value;
 
 use crate::{cargo::root, sources};
 
-/// How exposed the service may be by systemd's own measure, from 0 (not at all) to 100.
+/// Highest permitted exposure score of the service in `systemd-analyze security`, from 0 (best)
+/// to 100.
 const MAX_EXPOSURE: &str = "25";
 
 fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Names in docs/operating/METRICS.md.
+/// Returns the names of the metrics in docs/operating/METRICS.md.
 fn documented() -> BTreeSet<String> {
     let text = read("docs/operating/METRICS.md");
     let rows = text.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     rows.map(str::to_owned).collect()
 }
 
-/// Whatever looks like one of our metrics.
+/// Returns the words of a text that look like names of Precinto's metrics.
 fn metrics_in(text: &str) -> BTreeSet<String> {
     text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
         .filter(|word| word.starts_with("precinto_") || word.starts_with("process_"))
@@ -161,7 +162,7 @@ fn the_unit_is_one_that_systemd_takes_and_calls_hardened() {
     assert!(families.is_some_and(|it| it.contains("AF_NETLINK")), "0.0.0.0 needs netlink");
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("systemd");
     fs::create_dir_all(&folder).expect("cargo's folder is ours");
-    // The program need not be installed here.
+    // The unit's binary need not be installed on this machine.
     let file: PathBuf = folder.join("precinto@1.service");
     fs::write(&file, unit.replace("/usr/bin/precinto", "/bin/true")).expect("a file");
     let verify = |arguments: &[&str]| {
@@ -169,14 +170,14 @@ fn the_unit_is_one_that_systemd_takes_and_calls_hardened() {
         command.args(arguments).arg(&file);
         run_where_there("systemd-analyze", &mut command)
     };
-    // It ignores what it does not know, and says so.
+    // `systemd-analyze` only warns about an unknown setting, so its output must be checked.
     let said = verify(&["verify", "--man=no"]);
     assert!(!said.contains("precinto@1.service"), "{said}");
     verify(&["security", "--offline=true", "--no-pager", &format!("--threshold={MAX_EXPOSURE}")]);
 }
 
-/// Runs a tool's check, which must succeed, and gives what it said; where the tool is not
-/// installed, tells that.
+/// Runs a tool's check, which must succeed, and returns its output. Reports a skipped check if the
+/// tool is not installed.
 fn run_where_there(tool: &str, command: &mut Command) -> String {
     match command.output() {
         Ok(output) => {

@@ -1,15 +1,15 @@
-//! The shape of files: short, and each crate introduced by its overview.
+//! Checks that files are short, and that each crate starts with an overview.
 
 use crate::sources::{self, Source};
 
-/// A file that is longer is two files.
+/// Maximum length of a source file. A longer file must be split.
 const MAX_LINES: usize = 600;
 
 #[test]
 fn no_file_is_too_long() {
     let all = sources::of_every_language();
     for language in sources::LANGUAGES {
-        let is_read = all.iter().any(|it| it.path.extension().is_some_and(|it| it == language));
+        let is_read = all.iter().any(|it| it.extension() == language);
         assert!(is_read, "the test found no .{language} file");
     }
     let too_long = all.iter().filter(|it| it.text.lines().count() > MAX_LINES);
@@ -26,7 +26,7 @@ fn every_crate_opens_with_its_overview() {
     assert!(without.is_empty(), "no overview (`//!`) at the top: {without:?}");
 }
 
-/// Of the libraries of the product.
+/// This rule applies to the product's libraries.
 #[test]
 fn an_overview_says_what_its_crate_must_never_depend_on() {
     let silent = paths(|source| {

@@ -7,7 +7,7 @@ use std::{
 
 use crate::cargo::root;
 
-/// Folders that hold Rust sources of ours.
+/// The directories with the Rust sources of the workspaces.
 const HOMES: [&str; 5] = ["sdk", "node", "contracts", "tests", "benches"];
 
 /// The other directories that hold sources.
@@ -18,7 +18,7 @@ pub(crate) const LANGUAGES: [&str; 8] = ["rs", "ts", "tsx", "js", "css", "py", "
 
 /// A source file.
 pub(crate) struct Source {
-    /// Relative to the root.
+    /// The path from the repository's root.
     pub(crate) path: PathBuf,
     pub(crate) text: String,
 }
@@ -63,15 +63,18 @@ fn collect(folder: &Path, extensions: &[&str], sources: &mut Vec<Source>) {
 }
 
 impl Source {
-    /// Whether the file is part of the library or program of the crate in `folder`, other than of
-    /// its tests.
+    pub(crate) fn extension(&self) -> &str {
+        self.path.extension().and_then(|it| it.to_str()).unwrap_or_default()
+    }
+
+    /// Whether the file is product code of the crate in `folder`, and not one of its tests.
     pub(crate) fn is_product_of(&self, folder: &str) -> bool {
         let test = self.path.ends_with("tests.rs") || self.path.iter().any(|part| part == "tests");
         self.path.starts_with(Path::new(folder).join("src")) && !test
     }
 
-    /// The lines that are compiled into the product, with their numbers: without comments, and up
-    /// to the file's tests, which stand at its end.
+    /// Returns the numbered lines of product code, without comments and without the tests at the
+    /// end of the file.
     pub(crate) fn product_lines(&self) -> impl Iterator<Item = (usize, &str)> {
         self.text
             .lines()
