@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use precinto_core::{provable::SignedVersion, prove::Question};
+use precinto_core::{provable::SignedVersion, prove::ProofQuery};
 use precinto_protocol::{
     aeo::HISTORY,
     checkpoint::{Checkpoint, SignedCheckpoint},
@@ -47,12 +47,12 @@ fn proofs(criterion: &mut Criterion) {
         .flat_map(|height| view.outcomes(height, 0, 1_000).expect("a block"));
     // In the order of their hashes, so that consecutive proofs share no part of the ledger.
     let mut transactions: Vec<_> =
-        outcomes.map(|it| Question::Transaction(TransactionId(it.id))).collect();
+        outcomes.map(|it| ProofQuery::Transaction(TransactionId(it.id))).collect();
     transactions.sort_unstable();
     let trust = Trust::in_genesis(&network.genesis);
     let mut group = bench_group(criterion, "proofs");
     for (what, budget, questions) in [
-        ("an operator", "100 us", vec![Question::Records(key)]),
+        ("an operator", "100 us", vec![ProofQuery::Records(key)]),
         ("a transaction", "250 us", transactions),
     ] {
         let mut questions = questions.chunks(1).cycle();

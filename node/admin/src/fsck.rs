@@ -168,7 +168,7 @@ impl StoppedNode {
         let mut replay = Replay::begin(rebuild.ledger().clone(), &self.genesis, &tools)?;
         while replay.height() < last {
             let height = replay.height() + 1;
-            let block = examination.next_block(height, replay.entry().0, &replay.content())?;
+            let block = examination.next_block(height, replay.entry().index, &replay.content())?;
             let Some(block) = block else { break };
             // An unreadable or stale summary leads to the same result as a missing summary.
             let summary = examination.ledger().and_then(|view| view.summary(height).ok().flatten());

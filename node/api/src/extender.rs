@@ -34,7 +34,7 @@ use crate::{
     http::limits::{INDEX_WAIT, NAMES_WAIT},
     ports::{
         port::{NodePort, OfficerCall, Wait},
-        search::{Held, SearchPort},
+        search::{IndexGuard, SearchPort},
     },
     routes::aeo::guarding::revision,
 };
@@ -67,8 +67,8 @@ pub(crate) enum Naming {
 pub(crate) struct Snapshot {
     /// The name index. It may be present only because the extensions needed it, so a route must
     /// still check whether its caller may read names.
-    pub(crate) names: Option<Held<NameIndex>>,
-    pub(crate) register: Held<Register>,
+    pub(crate) names: Option<IndexGuard<NameIndex>>,
+    pub(crate) register: IndexGuard<Register>,
     pub(crate) removals: Removals,
     pub(crate) extended: Arc<Extended>,
 }
@@ -188,7 +188,7 @@ impl Extender {
         }
     }
 
-    async fn names(&self, naming: Naming) -> Result<Option<Held<NameIndex>>, ApiError> {
+    async fn names(&self, naming: Naming) -> Result<Option<IndexGuard<NameIndex>>, ApiError> {
         match naming {
             Naming::Required => match self.search.names(INDEX_WAIT).await {
                 // After a restart without a quorum, identifiers and numbers must still find their

@@ -123,7 +123,7 @@ pub use ports::{
 };
 pub use routes::{
     imports::ImportJob, no_fault_tolerance, openapi, read_time,
-    register::withheld::answer as withholding_answer, router, uploads::Upload,
+    register::withholdings::answer as withholding_answer, router, uploads::Upload,
 };
 pub use state::ApiConfig;
 pub use training::JOB_VARIABLE;

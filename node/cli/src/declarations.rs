@@ -13,7 +13,7 @@ use crate::{
     commands::record::documents::{self, Document},
     exit::Failure,
     input, output,
-    reading::{self, Reading},
+    reading::{self, ReadOptions},
 };
 
 /// Options for a table of declarations.
@@ -37,7 +37,7 @@ pub(crate) struct TableOptions {
     #[arg(long, value_name = "[ROLE=]SCHEME")]
     operator_scheme: Vec<String>,
     #[command(flatten)]
-    reading: Reading,
+    reading: ReadOptions,
 }
 
 /// The declarations of a file, in its order.

@@ -46,7 +46,7 @@ A row whose value in one of these columns changes becomes a new record. Keep the
 
 /// The option with which a user asks for a draft.
 #[derive(Debug, Default, clap::Args)]
-pub struct Drafting {
+pub struct DraftOptions {
     /// Only write a draft mapping to this new file; it completes --mapping [default:
     /// FILE.mapping.toml, if an import without a mapping needs one]
     #[arg(long, value_name = "FILE", help_heading = "Reading the file")]
@@ -54,7 +54,7 @@ pub struct Drafting {
 }
 
 /// A table that is being imported.
-pub struct Drafted<'a> {
+pub struct ImportTable<'a> {
     /// The file name that the user specified.
     pub path: &'a Path,
     /// The content.
@@ -65,12 +65,12 @@ pub struct Drafted<'a> {
     pub mapping: &'a Mapping,
 }
 
-impl Drafting {
+impl DraftOptions {
     /// Writes the draft if `--draft` is specified. Returns whether a draft was written.
     ///
     /// # Errors
     /// If the file is not a table, or the draft cannot be written.
-    pub fn write_asked(&self, table: &Drafted<'_>, json: bool) -> anyhow::Result<bool> {
+    pub fn write_if_requested(&self, table: &ImportTable<'_>, json: bool) -> anyhow::Result<bool> {
         let Some(path) = &self.draft else { return Ok(false) };
         let draft = table.draft()?;
         create(path, &text(&draft)).with_context(|| format!("cannot create {}", path.display()))?;
@@ -80,7 +80,7 @@ impl Drafting {
     }
 }
 
-impl Drafted<'_> {
+impl ImportTable<'_> {
     fn draft(&self) -> anyhow::Result<Draft> {
         let mut input = self.input;
         input.rewind()?;

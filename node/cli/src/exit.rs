@@ -102,7 +102,7 @@ pub struct ConditionNotMet;
 /// A check found problems. They are already printed, so this error only sets the exit code.
 #[derive(Debug, thiserror::Error)]
 #[error("the check found problems")]
-pub struct Found;
+pub struct ProblemsFound;
 
 /// An error as it is printed.
 #[derive(PartialEq, Eq, Debug, Serialize)]
@@ -123,7 +123,7 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
     if error.is::<ConditionNotMet>() {
         return ExitCode::from(Exit::ConditionNotMet as u8);
     }
-    if error.is::<Found>() {
+    if error.is::<ProblemsFound>() {
         return ExitCode::from(Exit::Failed as u8);
     }
     let described = describe(error);

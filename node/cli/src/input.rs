@@ -39,7 +39,7 @@ fn open(file: &Path) -> anyhow::Result<Box<dyn Read>> {
 ///
 /// # Errors
 /// If the input cannot be read, or has more than `limit` bytes.
-pub fn whole(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
+pub fn read_all(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
     lines(file, limit, limit)
 }
 

@@ -14,9 +14,9 @@ use precinto_records::nearest;
 /// A clap parser for a fixed set of values. It holds the values, and the function that returns a
 /// value's name.
 #[derive(Clone, Copy)]
-pub struct Named<T: 'static>(pub &'static [T], pub fn(T) -> &'static str);
+pub struct EnumParser<T: 'static>(pub &'static [T], pub fn(T) -> &'static str);
 
-impl<T: 'static> Named<T> {
+impl<T: 'static> EnumParser<T> {
     fn names(&self) -> impl Iterator<Item = &'static str>
     where
         T: Copy,
@@ -26,7 +26,7 @@ impl<T: 'static> Named<T> {
     }
 }
 
-impl<T: Copy + Send + Sync + 'static> TypedValueParser for Named<T> {
+impl<T: Copy + Send + Sync + 'static> TypedValueParser for EnumParser<T> {
     type Value = T;
 
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<T, Error> {
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     fn parse(word: &str) -> Result<Scheme, String> {
-        let arg = Arg::new("SCHEME").value_parser(Named(Scheme::ALL, Scheme::name));
+        let arg = Arg::new("SCHEME").value_parser(EnumParser(Scheme::ALL, Scheme::name));
         let matches = Command::new("test").arg(arg).try_get_matches_from(["test", word]);
         let matches = matches.map_err(|error| error.to_string())?;
         Ok(*matches.get_one("SCHEME").expect("it was given"))

@@ -19,7 +19,7 @@ const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
 /// Options that resolve ambiguities in a table file. They override the mapping file.
 #[derive(Debug, Default, PartialEq, clap::Args)]
 #[command(next_help_heading = "Reading the file")]
-pub struct Reading {
+pub struct ReadOptions {
     /// Mapping file (TOML) with the field of each column, constants, code translations and the
     /// options below
     #[arg(long, value_name = "FILE")]
@@ -85,7 +85,7 @@ where
     PossibleValuesParser::new(names).try_map(|name| serde_json::from_value(name.into()))
 }
 
-impl Reading {
+impl ReadOptions {
     /// Whether the user passed a mapping file.
     pub fn has_mapping(&self) -> bool {
         self.mapping.is_some()

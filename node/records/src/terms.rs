@@ -15,7 +15,7 @@
 //! 5. Add the option to `Filter` in `node/cli/src/commands/record/find.rs`. The Rust client's
 //!    `RecordFilter` is frozen and cannot gain a field, so the CLI sends the search with
 //!    `Client::call`.
-//! 6. In Python, extend `RecordQuestion` (`records/types.py`), and `FILTERS` and the parser
+//! 6. In Python, extend `RecordSearch` (`records/types.py`), and `FILTERS` and the parser
 //!    (`records/options.py`).
 
 use std::collections::BTreeSet;

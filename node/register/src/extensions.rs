@@ -27,7 +27,7 @@ use self::{
     periods::{Period, is_decided, withholding_at},
     search::{Reached, Search},
 };
-use crate::{Checked, Checker, NameIndex, Register};
+use crate::{CheckedEntry, Checker, NameIndex, Register};
 
 /// The recorded decisions, with the extensions that they imply for one party.
 #[derive(Default)]
@@ -91,7 +91,7 @@ impl Extensions {
     pub fn learn<'a>(
         &mut self,
         checker: &Checker<'_>,
-        results: impl Iterator<Item = &'a Checked>,
+        results: impl Iterator<Item = &'a CheckedEntry>,
     ) -> bool {
         let mut is_new = false;
         for identifier in results.flat_map(|it| &it.revealing) {

@@ -110,7 +110,7 @@ pub(crate) async fn describe(publish: &Publish, file: Vec<u8>) -> Result<String,
 #[derive(Serialize, Deserialize)]
 struct LoadCodes(List, String, Option<Layout>);
 
-/// The content of [`tables::Loaded`], in a form that is cheap to retain.
+/// The content of [`tables::LoadedCodes`], in a form that is cheap to retain.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Codes {
     /// The codes, separated by spaces, which no code contains.

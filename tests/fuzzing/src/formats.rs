@@ -1,7 +1,7 @@
 //! Decoders of the signed, ordered and stored formats.
 
 use minicbor::{Decode, Encode};
-use precinto_exchange::{Ask, Given, GivenChunk, WantedChunk};
+use precinto_exchange::{ChunkReply, ChunkRequest, FetchRequest, RecordReply};
 use precinto_execution::{KeyCache, precheck};
 use precinto_protocol::{
     aeo, agreements,
@@ -136,19 +136,23 @@ pub(crate) fn checkpoint(bytes: &[u8]) {
 /// Decodes peer messages about private records. No input may verify against a commitment to other
 /// data.
 pub(crate) fn exchange_messages(bytes: &[u8]) {
-    decoded::<Ask>(bytes);
-    decoded::<WantedChunk>(bytes);
-    decoded::<GivenChunk>(bytes);
+    decoded::<FetchRequest>(bytes);
+    decoded::<ChunkRequest>(bytes);
+    decoded::<ChunkReply>(bytes);
     decoded::<agreements::ToldList>(bytes);
-    for given in decoded::<Vec<Given>>(bytes).into_iter().flatten().chain(decoded::<Given>(bytes)) {
+    for given in decoded::<Vec<RecordReply>>(bytes)
+        .into_iter()
+        .flatten()
+        .chain(decoded::<RecordReply>(bytes))
+    {
         match given {
-            Given::Part { shown, .. } => assert!(shown.verify(&Hash::ZERO).is_err()),
-            Given::Whole { text, secret } => {
+            RecordReply::Part { shown, .. } => assert!(shown.verify(&Hash::ZERO).is_err()),
+            RecordReply::Whole { text, secret } => {
                 if let Ok(record) = Record::read(RecordType::ControlResult, Hash::ZERO, &text) {
                     assert_ne!(record.commit(&Secret::new(secret)), Hash::ZERO);
                 }
             }
-            Given::Nothing(_) | Given::InChunks => {}
+            RecordReply::Nothing(_) | RecordReply::InChunks => {}
         }
     }
 }

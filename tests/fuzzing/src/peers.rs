@@ -3,8 +3,8 @@
 
 mod replica;
 
-use precinto_core::{intake::ForwardAnswer, introduction};
-use precinto_exchange::{IdKeys, Returned};
+use precinto_core::{intake::ForwardReply, introduction};
+use precinto_exchange::{IdKeys, ReclaimReply};
 use precinto_network::Lane;
 use precinto_protocol::{
     agreements::ToldList,
@@ -42,9 +42,9 @@ pub(crate) fn peer_messages(bytes: &[u8]) {
     }
     decoded::<SnapshotRequest>(bytes);
     decoded::<Gossip>(bytes);
-    decoded::<ForwardAnswer>(bytes);
+    decoded::<ForwardReply>(bytes);
     decoded::<Vec<EndorseAnswer>>(bytes);
-    decoded::<Vec<Returned>>(bytes);
+    decoded::<Vec<ReclaimReply>>(bytes);
     decoded::<Option<ToldList>>(bytes);
     for executed in decoded::<Vec<ExecutedBlock>>(bytes).unwrap_or_default() {
         let _ = Block::decode(&executed.block);

@@ -71,7 +71,7 @@ fn load(manifest: Manifest, chunks: &[Vec<u8>]) -> Result<MemoryDisk, StorageErr
     for chunk in chunks {
         loader.put_chunk(chunk)?;
     }
-    loader.verify(check)?.take_over(&old)?;
+    loader.verify(check)?.copy_local_data_from(&old)?;
     Ok(new)
 }
 

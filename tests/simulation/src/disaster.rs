@@ -77,7 +77,7 @@ impl Simulation {
             let power = self.env.random.chance(500);
             self.kill(node, power, 0);
             let machine = self.machine(node);
-            machine.volume.work_again();
+            machine.volume.stop_failing();
             machine.state = State::Retired;
             if !voters.contains(&node) {
                 stopped.extend(self.open(node).map(|it| it.1.head().map(|_| (node, it)))?);
@@ -186,7 +186,7 @@ impl Simulation {
             drop(storage);
             let Simulation { machines, env, .. } = self;
             let machine = machines.get_mut(&node).expect("machines are not taken away");
-            machine.volume.work_again();
+            machine.volume.stop_failing();
             machine.lose_power(env);
             match applied {
                 Ok(()) => return self.open(node),

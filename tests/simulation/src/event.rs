@@ -1,7 +1,7 @@
 //! The events and messages of the simulation.
 
-use precinto_core::intake::ForwardAnswer;
-use precinto_exchange::Given;
+use precinto_core::intake::ForwardReply;
+use precinto_exchange::RecordReply;
 use precinto_protocol::{
     block::ExecutedBlock, checkpoint::SignedCheckpoint, identity::NodeId,
     transaction::TransactionId,
@@ -94,7 +94,7 @@ pub(crate) enum Body {
     /// A request number, and transactions for the leader.
     Forward(u64, Vec<Vec<u8>>),
     /// The leader's reply to the `Forward` with this request number.
-    Forwarded(u64, ForwardAnswer),
+    Forwarded(u64, ForwardReply),
     /// Asks for a chunk of the snapshot at a Raft index.
     RequestChunk {
         /// The request number, which the reply repeats.
@@ -118,9 +118,9 @@ pub(crate) enum Body {
     /// The requested blocks; none if the sender lacks the first.
     Blocks(u64, Vec<ExecutedBlock>),
     /// A request number, and a request for private records.
-    RequestRecords(u64, precinto_exchange::Ask),
+    RequestRecords(u64, precinto_exchange::FetchRequest),
     /// The reply to the `RequestRecords` with this request number.
-    Records(u64, Vec<Given>),
+    Records(u64, Vec<RecordReply>),
     /// The sender's newest checkpoint.
     Checkpoint(SignedCheckpoint),
     /// Nodes that the sender's registry lists.

@@ -246,7 +246,7 @@ impl Simulation {
             let machine = self.machine(node);
             machine.set_clock(0);
             machine.paused_until = machine.paused_until.min(now);
-            machine.volume.work_again();
+            machine.volume.stop_failing();
             let up = machine.state == State::Up;
             let down = machine.state == State::Down;
             self.set_fitness(node, Fitness::Lead);

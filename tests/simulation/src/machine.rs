@@ -107,7 +107,7 @@ impl Machine {
         self.served = process.served();
         env.checkers.raft.stopped(self.node);
         env.trace.event(env.now, self.node, "ends", self.incarnation, &[]);
-        self.volume.work_again();
+        self.volume.stop_failing();
         self.state = State::Down;
     }
 

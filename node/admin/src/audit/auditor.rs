@@ -12,7 +12,7 @@ use std::{
 use anyhow::{Context, ensure};
 use precinto_core::{
     StatePort,
-    audit::{Audit, AuditError, Compared, Refusal},
+    audit::{Audit, AuditError, CheckpointComparison, Refusal},
     open::Tools,
 };
 use precinto_execution::{BlockEffects, Registry, Runtime};
@@ -228,7 +228,7 @@ impl Auditor {
                 "the blocks from {} to {height} write more than 512 MiB of state: replay fewer blocks",
                 report.from
             );
-            self.steps.go_on(real)?;
+            self.steps.advance(real)?;
             on_progress(height, report.to);
         }
         Ok(report)
@@ -348,7 +348,7 @@ impl Auditor {
                     &Evidence::Block(&bytes),
                 )?;
                 let before = self.steps.replay().origin().epoch;
-                let after = self.steps.go_on(executed)?;
+                let after = self.steps.advance(executed)?;
                 let epoch = self.steps.replay().origin().epoch;
                 if epoch != before {
                     self.recoveries.push(Recovered { epoch, height });
@@ -406,20 +406,20 @@ impl Auditor {
             let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };
             let who = format!("node {node} of {}", signer.member);
             let (height, code, detail) = match self.steps.compare(note, *node, &signer.key)? {
-                Compared::Ahead if !complete => continue,
-                Compared::Ahead => {
+                CheckpointComparison::Ahead if !complete => continue,
+                CheckpointComparison::Ahead => {
                     let detail = format!(
                         "{who} signed more than the {} leaves in the source's blocks",
                         head.log_size
                     );
                     (head.height, "checkpoint", detail)
                 }
-                Compared::Same(block) => {
+                CheckpointComparison::Same(block) => {
                     let agreed = self.agreed.entry(*node).or_default();
                     *agreed = block.height.max(*agreed);
                     continue;
                 }
-                Compared::Differs { signed, block } => {
+                CheckpointComparison::Differs { signed, block } => {
                     let root = block.as_ref().map(|block| block.log_root.to_hex());
                     let detail = format!(
                         "{who} signed root {} for {} leaves, but the blocks have {}: that node computed a wrong root, or \
@@ -430,7 +430,7 @@ impl Auditor {
                     );
                     (block.map_or(head.height, |block| block.height), "checkpoint", detail)
                 }
-                Compared::NotSigned => {
+                CheckpointComparison::NotSigned => {
                     (head.height, "bad-checkpoint", format!("{who} never signed this checkpoint"))
                 }
             };

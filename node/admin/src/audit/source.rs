@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::{Context, anyhow};
 use precinto_client::{Client, ClientError, Retry};
-use precinto_core::{Whole, whole_blocks};
+use precinto_core::{BlockRead, read_block_range};
 use precinto_execution::CodeSource;
 use precinto_protocol::{
     block::BlockRange,
@@ -175,9 +175,11 @@ impl Source for StoppedNode {
     }
 
     fn blocks(&self, from: u64) -> anyhow::Result<BlockRange> {
-        match whole_blocks(&self.view, from, MAX_BYTES)? {
-            Whole::Here(range) => Ok(range),
-            Whole::Elsewhere { first } => Err(UnusableSource::BlocksElsewhere { first }.into()),
+        match read_block_range(&self.view, from, MAX_BYTES)? {
+            BlockRead::Available(range) => Ok(range),
+            BlockRead::BeforeSnapshot { first } => {
+                Err(UnusableSource::BlocksElsewhere { first }.into())
+            }
         }
     }
 

@@ -31,7 +31,7 @@ use precinto_server::{
     node::ChannelFiles,
     node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
     temporary::{Temporary, uninterrupted},
-    vault_copy::Turn,
+    vault_copy::BackupLock,
 };
 use serde::{Deserialize, Serialize};
 
@@ -137,7 +137,7 @@ pub fn create(
         let failed = format!("failed to back up channel {name}");
         let mut add = || {
             let files = ChannelFiles::read(&channel_dir)?;
-            let turn = Turn::take(&channel_dir)?;
+            let turn = BackupLock::take(&channel_dir)?;
             // Freeze this ledger before the vault, so that the vault has every record that the
             // ledger lists.
             let earlier = turn.ledger(&files.config.data);

@@ -11,7 +11,10 @@ use precinto_protocol::{
     identity::Role,
 };
 use precinto_records::RecordType;
-use precinto_register::{Checked, Checker, Finding, FindingLinks, Holder, Linked, Named, View};
+use precinto_register::{
+    CheckedEntry, Checker, Finding, FindingLinks, Holder, LinkedFinding, NamedAuthorization,
+    RegisterState, View,
+};
 use precinto_wire::findings::{FindingAnswer, Measures, Unpermitted};
 
 use crate::{
@@ -20,7 +23,7 @@ use crate::{
     extender::Extender,
     http::limits::INDEX_WAIT,
     model::{AsOf, AsOfExt},
-    ports::{port::NodePort, reader::Reader, records::RecordsPort, search::SearchPort},
+    ports::{port::NodePort, read_context::ReadContext, records::RecordsPort, search::SearchPort},
     routes::records::check_reader,
 };
 
@@ -77,8 +80,13 @@ impl Linking<'_> {
 
     /// Returns the authorizations that a finding names, if this member issued them or their
     /// operator is watched.
-    pub(crate) fn concerned(&self, it: &Linked, watched: &BTreeSet<Hash>) -> Vec<Named> {
-        let concerns = |it: &&Named| it.member == self.party || watched.contains(&it.operator);
+    pub(crate) fn concerned(
+        &self,
+        it: &LinkedFinding,
+        watched: &BTreeSet<Hash>,
+    ) -> Vec<NamedAuthorization> {
+        let concerns =
+            |it: &&NamedAuthorization| it.member == self.party || watched.contains(&it.operator);
         it.named.iter().filter(concerns).cloned().collect()
     }
 }
@@ -108,7 +116,7 @@ impl Linker {
         let findings = self.search.findings(within).await?;
         let names = self.search.names(within).await?;
         let register = self.search.register().await?;
-        let (height, time_ms) = register.state();
+        let RegisterState { height, time_ms } = register.state();
         let now = AsOf::new(&*self.node, height, time_ms).present();
         let checker = Checker {
             register: &register,
@@ -128,12 +136,12 @@ impl Linker {
     pub(crate) async fn count(
         &self,
         caller: &Caller,
-        entries: &[Checked],
+        entries: &[CheckedEntry],
     ) -> Result<Vec<Option<usize>>, ApiError> {
         check_reader(caller, RecordType::ControlResult)?;
         let mut read = Vec::new();
         let counts = self.read(INDEX_WAIT, |it| {
-            let count = |entry: &Checked| {
+            let count = |entry: &CheckedEntry| {
                 let mut tags = BTreeSet::new();
                 for (tag, identifier) in &entry.subjects {
                     tags.extend(match identifier {
@@ -172,7 +180,7 @@ impl Linker {
         let keys: BTreeSet<_> = findings.iter().map(|it| it.key.clone()).collect();
         let record = |(owner, id)| RecordRef { owner, record_type: RecordType::ControlResult, id };
         let records = keys.into_iter().map(record).collect();
-        let reader = Reader { roles, purpose: None, trains: false, alerts: true };
-        Ok(self.records.note_reads(reader, Content::Document, records).await?)
+        let reader = ReadContext { roles, purpose: None, trains: false, alerts: true };
+        Ok(self.records.report_reads(reader, Content::Document, records).await?)
     }
 }

@@ -1,22 +1,23 @@
 //! The pages and items of the feed.
 
 use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
-use precinto_register::{Finding, FindingKey, Holder, Named, Notice, View};
+use precinto_register::{Finding, FindingKey, Holder, NamedAuthorization, Notice, View};
+use precinto_wire::{
+    authorizations::{AuthorizationRow, DecisionAnswer},
+    findings::{FindingAnswer, Measures},
+};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{
     AUTHORIZATION, FINDING,
-    findings::{FindingAnswer, Measures},
+    findings::{finding_answer, measures_against},
 };
 use crate::{
     error::ApiError,
     model::AsOf,
     ports::feed::ShownRecord,
-    routes::{
-        records::answers::RecordAnswer,
-        register::rows::{AuthorizationRow, DecisionAnswer, Rows},
-    },
+    routes::{records::answers::RecordAnswer, register::rows::Rows},
 };
 
 /// A page of the feed.
@@ -128,8 +129,8 @@ struct FeedOperator {
 
 impl From<Holder> for FeedOperator {
     fn from(holder: Holder) -> FeedOperator {
-        let measures = Measures::from(&holder);
-        let Named { role, member, number, .. } = holder.named;
+        let measures = measures_against(&holder);
+        let NamedAuthorization { role, member, number, .. } = holder.named;
         FeedOperator { role, member, number, measures }
     }
 }
@@ -199,10 +200,10 @@ impl FeedItem {
         })
     }
 
-    pub(super) fn finding(finding: &Finding, named: Vec<Named>) -> FeedItem {
+    pub(super) fn finding(finding: &Finding, named: Vec<NamedAuthorization>) -> FeedItem {
         let operators = named.into_iter().map(|it| Holder::from(it).into()).collect();
         FeedItem {
-            finding: Some(FeedFinding { result: finding.into(), operators }),
+            finding: Some(FeedFinding { result: finding_answer(finding), operators }),
             ..FeedItem::keyed(FINDING, FINDING, &finding.key.0, &finding.key.1.to_string())
         }
     }

@@ -9,7 +9,7 @@ use std::{
 use minicbor::{Decode, Encode};
 use parking_lot::Mutex;
 use precinto_protocol::cbor;
-use precinto_register::{Audience, ResultChange, View, fingerprint};
+use precinto_register::{Audience, RegisterState, ResultChange, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
 use super::{FINDING, FeedPage, Selection, findings::Linker, items::FeedItem};
@@ -17,7 +17,7 @@ use crate::{
     codes,
     error::ApiError,
     extender::{Extender, Naming, Snapshot},
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     ports::{feed::ChangesQuery, port::NodePort, records::RecordsPort, search::SearchPort},
     routes::{aeo::names::Names, register::rows::Rows},
 };
@@ -209,7 +209,7 @@ impl StateFeed {
         }
         let party = self.node.member();
         let Snapshot { register, removals, .. } = self.extender.snapshot(Naming::Unneeded).await?;
-        let (height, time_ms) = register.state();
+        let RegisterState { height, time_ms } = register.state();
         let now = AsOf::new(&*self.node, height, time_ms).present();
         let rows = Rows { names: Names::default(), removals, as_of: now };
         let view = View { register: &register, removals: &rows.removals, party: &party, now };
@@ -218,7 +218,7 @@ impl StateFeed {
                 "has not reached the time of a scheduled change that the cursor has".into(),
             ));
         }
-        *scheduled_change_ms = view.last_turn_ms().max(*scheduled_change_ms);
+        *scheduled_change_ms = view.last_status_change_ms().max(*scheduled_change_ms);
         let mut journal = self.authorizations.lock();
         for (number, verdict, transitions) in journal.after(&view, page.cursor.authorizations) {
             let tags = view.tags(&verdict);
@@ -245,7 +245,7 @@ impl StateFeed {
                 // The node no longer knows which firms an erased finding named, so any consumer may
                 // have received that finding.
                 let may_have_received = may_have_key || it.links.is_erased(key);
-                audience.told = may_have_received.then(|| key.clone()).into_iter().collect();
+                audience.notified = may_have_received.then(|| key.clone()).into_iter().collect();
                 let revised =
                     it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
                 // A retraction is sent even after a reset, when the consumer has no key to delete.

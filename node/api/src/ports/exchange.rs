@@ -7,6 +7,7 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
     transaction::TransactionId,
 };
+pub use precinto_wire::holders::ReplacedErasure;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -150,19 +151,6 @@ pub struct Holder {
     pub replaced: Option<ReplacedErasure>,
     /// The reads in the node's notarized and delivered access reports, newest first.
     pub readers: Vec<ReadBy>,
-}
-
-/// The owner's order to erase a record's replaced versions, at one holder. Times are Unix time in
-/// milliseconds.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, ToSchema)]
-pub struct ReplacedErasure {
-    /// Number of the first version that is not erased.
-    pub before: u32,
-    /// Time of the order.
-    pub ordered_ms: u64,
-    /// Time at which the node declared the erasure; absent until then.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub destroyed_ms: Option<u64>,
 }
 
 /// Reads of a record at another member's node.

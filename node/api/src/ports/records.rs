@@ -21,6 +21,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, Problem, RecordType, Terms};
 use precinto_register::Mention;
+pub use precinto_wire::mentions::Sharing;
 use serde::Serialize;
 use tokio::sync::watch;
 use utoipa::ToSchema;
@@ -428,19 +429,6 @@ pub struct CoveredRecords {
     pub held: u64,
     /// Number of records that are on the ledger and have not reached this node yet.
     pub missing: u64,
-}
-
-/// The terms under which a partner's record may be used now.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
-pub struct Sharing {
-    /// Agreements in force that cover the record with all fields shown here. Empty if there is
-    /// none.
-    pub agreements: Vec<String>,
-    /// Purposes of these agreements.
-    pub purposes: Vec<&'static str>,
-    /// End of the retention period, Unix time in milliseconds; absent if there is none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub keep_until_ms: Option<u64>,
 }
 
 /// A page of records.

@@ -12,7 +12,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     ports::port::{BlockDetail, BlockItem, BlockSummary, NodePort},
 };
 

@@ -11,7 +11,12 @@ use axum::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{codes, error::ApiError, model::AsOf, ports::port::NodePort};
+use crate::{
+    codes,
+    error::ApiError,
+    model::{AsOf, AsOfExt},
+    ports::port::NodePort,
+};
 
 /// The newest checkpoint of each node.
 #[derive(Serialize, ToSchema)]

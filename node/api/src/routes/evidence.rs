@@ -12,7 +12,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::ApiPath,
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     ports::{
         port::{EvidenceView, NodePort},
         proof::download,

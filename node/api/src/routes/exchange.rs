@@ -14,14 +14,14 @@ use utoipa::ToSchema;
 
 use super::records::{check_reader, read_id, read_type};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::ApiPath,
     ports::{
         exchange::{
-            ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, ReadBy, Recovery,
-            Told,
+            AccessReport, ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner,
+            ReadBy, Recovery,
         },
         records::RecordsPort,
     },
@@ -130,7 +130,7 @@ impl From<Holder> for HolderAnswer {
 pub(crate) async fn holders(
     State(records): State<Arc<dyn RecordsPort>>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
 ) -> Result<Json<HoldersAnswer>, ApiError> {
     let record_type = read_type(&record_type)?;
@@ -138,13 +138,13 @@ pub(crate) async fn holders(
     check_reader(&caller, record_type)?;
     let audit_details = json!({ "type": record_type.name(), "id": id.to_string() });
     let holders = records.holders(record_type, id).await?;
-    reading.record(audit_details, None, holders.len())?;
+    audit.record(audit_details, None, holders.len())?;
     Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
 }
 
-impl From<Told> for ToldAnswer {
-    fn from(told: Told) -> ToldAnswer {
-        let Told { member, reading, list, reads } = told;
+impl From<AccessReport> for ToldAnswer {
+    fn from(told: AccessReport) -> ToldAnswer {
+        let AccessReport { member, reading, list, reads } = told;
         let answer = |it: Reads| ToldReadsAnswer {
             record_type: it.record_type.to_string(),
             id: it.id.to_string(),
@@ -172,14 +172,14 @@ impl From<Told> for ToldAnswer {
 )]
 pub(crate) async fn told(
     State(records): State<Arc<dyn RecordsPort>>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath(id): ApiPath<String>,
 ) -> Result<Json<ToldAnswer>, ApiError> {
     let id: TransactionId = id.parse().map_err(|error| ApiError::parameter("id", error))?;
-    let told = records.told(id).await?.ok_or_else(|| {
+    let told = records.access_report(id).await?.ok_or_else(|| {
         let detail = format!("this node has no access report for transaction {id}");
         ApiError::new(codes::UNKNOWN_READING, detail)
     })?;
-    reading.record(json!({ "transaction": id.to_string() }), None, told.reads.len())?;
+    audit.record(json!({ "transaction": id.to_string() }), None, told.reads.len())?;
     Ok(Json(told.into()))
 }

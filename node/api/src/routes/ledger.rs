@@ -12,7 +12,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit, scope},
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_PAGE},
-    model::{AsOf, ConsistencyParam},
+    model::{AsOf, AsOfExt, ConsistencyParam},
     ports::port::{NodePort, QueryCall},
 };
 

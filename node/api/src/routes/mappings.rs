@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use precinto_import::Mapping;
 use precinto_register::Mention;
 use precinto_tabular::Format;
+use precinto_wire::mentions::MentioningMapping;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json, value::RawValue};
 use tokio::task::spawn_blocking;
@@ -164,15 +165,6 @@ pub(crate) async fn delete(
     let follows = form.follows;
     let record = recorder(&state, &parts, &caller);
     respond(move || state.mappings.replace(&kind, name, Some(follows), None, record)).await
-}
-
-/// A saved mapping that mentions a person or a firm.
-#[derive(Serialize, ToSchema)]
-pub(super) struct MentioningMapping {
-    /// The kind of import.
-    kind: String,
-    /// Name of the mapping.
-    name: String,
 }
 
 /// Returns the mappings whose name, keys or values mention a person or a firm.

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 use crate::{
     clock::now_ms,
     error::ApiError,
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     ports::{
         governance::PendingSeal,
         loading::LoadProgress,

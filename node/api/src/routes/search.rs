@@ -15,14 +15,16 @@ use precinto_protocol::{
 };
 use precinto_records::{NOTARIZED, RecordType, Terms};
 use precinto_register::Readings;
-use precinto_wire::withholdings::WithholdingAnswer;
+use precinto_wire::{
+    authorizations::IdentifierAnswer, checks::FlawAnswer, withholdings::WithholdingAnswer,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     aeo::{
-        IdentifierAnswer,
+        answers::identifier_answer,
         expiry::date_statuses,
         list::next_change,
         names::{Names, key, may_read},
@@ -30,20 +32,20 @@ use super::{
     common::calls::{query_aeo, query_contract},
     filters,
     records::report_reads,
-    register::rows::FlawAnswer,
+    register::rows::flaw_answer,
 };
 use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::ApiQuery,
-    model::{AsOf, ConsistencyParam::Local},
+    model::{AsOf, AsOfExt, ConsistencyParam::Local},
     ports::{
         loading::{LoadProgress, progress},
         read_context::ReadContext,
         records::{RecordSearch, Sharing, StoredRecord},
     },
-    routes::register::{firms, withheld},
+    routes::register::{firms, withholdings},
     state::AppState,
 };
 
@@ -232,7 +234,7 @@ pub(crate) async fn search(
     };
     let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
     Ok(Json(SearchAnswer {
-        flaw: flaw.filter(|_| operators.is_empty()).map(Into::into),
+        flaw: flaw.filter(|_| operators.is_empty()).map(flaw_answer),
         operators: operators.into_iter().map(hit).collect(),
         similar: similar.into_iter().map(hit).collect(),
         records: records.into_iter().map(RecordHit::from).collect(),
@@ -257,7 +259,7 @@ impl OperatorHit {
         // A search is about the present, so every recorded removal applies.
         let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
         let (standing, _) = removals.authorization(&found, latest);
-        let withheld = withheld::in_force(removals, &found, &[], [], own, latest);
+        let withheld = withholdings::in_force(removals, &found, &[], [], own, latest);
         let authorization = found.authorization;
         let details = names.get(&authorization.member, &authorization.number);
         let private = || details?.identifiers.first().cloned();
@@ -266,7 +268,7 @@ impl OperatorHit {
             withheld,
             issuer_left_ms: removals.removed_ms(&authorization.member, latest.recorded_ms),
             name: details.map(|it| it.name.clone()),
-            identifier: authorization.terms.identifier.or_else(private).map(Into::into),
+            identifier: authorization.terms.identifier.or_else(private).map(identifier_answer),
             member: authorization.member,
             number: authorization.number,
         }
@@ -383,7 +385,7 @@ impl Search<'_> {
         }
         // A search does not wait for the indexes.
         if !self.indexing {
-            match firms::searched(self.state, self.caller, &self.identifiers).await {
+            match firms::expand_identifiers(self.state, self.caller, &self.identifiers).await {
                 Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                     self.indexing = true
                 }

@@ -31,7 +31,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{AsOf, ConsistencyParam, WaitParams},
+    model::{AsOf, AsOfExt, ConsistencyParam, WaitParams},
     ports::{
         port::{NodePort, OfficerCall, ProofOf},
         proof::{self, ProofParam, Recipient},

@@ -19,7 +19,7 @@ use crate::{
     WAIT,
     exit::Failure,
     members::{known_member, present_member},
-    named::Named,
+    named::EnumParser,
     output::{
         self, Table,
         received::{Receive, Received},
@@ -81,7 +81,7 @@ pub struct Propose {
     #[arg(long = "party", required = true, value_name = "MEMBER")]
     parties: Vec<String>,
     /// Record type that each party shares with the others; may be repeated
-    #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = Named(&FILED, RecordType::name))]
+    #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = EnumParser(&FILED, RecordType::name))]
     shared: Vec<RecordType>,
     /// Share no records: the parties approve only the text of --text, such as the plan of a
     /// federated training run
@@ -98,18 +98,18 @@ pub struct Propose {
     #[arg(long = "chapter", value_name = "NUMBER")]
     chapters: Vec<u8>,
     /// Share only results and images with an irregularity of this category; may be repeated
-    #[arg(long = "category", value_parser = Named(Category::ALL, Category::name))]
+    #[arg(long = "category", value_parser = EnumParser(Category::ALL, Category::name))]
     categories: Vec<Category>,
     /// Share only the details of operators with an authorization of one of these types, separated
     /// by +
-    #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
+    #[arg(long, value_delimiter = '+', value_parser = EnumParser(AeoType::ALL, AeoType::name))]
     types: Vec<AeoType>,
     /// Share only the details of operators with an authorization for one of these roles, separated
     /// by +
-    #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_delimiter = '+', value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
     /// Purpose for which the records may be used; may be repeated
-    #[arg(long = "purpose", required = true, value_parser = Named(Purpose::ALL, Purpose::name))]
+    #[arg(long = "purpose", required = true, value_parser = EnumParser(Purpose::ALL, Purpose::name))]
     purposes: Vec<Purpose>,
     /// First day (UTC) in force, YYYY-MM-DD
     #[arg(long, value_name = "DATE")]
@@ -128,7 +128,7 @@ pub struct Propose {
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
     /// Rule for onward transfer of records by a receiver; default: no onward transfer
-    #[arg(long, value_name = "RULE", value_parser = Named(Onward::ALL, Onward::name))]
+    #[arg(long, value_name = "RULE", value_parser = EnumParser(Onward::ALL, Onward::name))]
     onward: Option<Onward>,
     /// Require four-eyes approval from each party: one supervisor initials the agreement, and
     /// another signs it within seven days

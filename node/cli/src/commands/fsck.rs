@@ -15,7 +15,7 @@ use precinto_storage::{
 use serde::Serialize;
 
 use crate::{
-    exit::{Failure, Found},
+    exit::{Failure, ProblemsFound},
     output::{self, Table},
 };
 
@@ -48,7 +48,7 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     }
     let Some(worst) = worst else { return all_checked(&report) };
     if !args.repair {
-        return Err(Found.into());
+        return Err(ProblemsFound.into());
     }
     let repaired = repair(args, &node, worst).inspect_err(|_| {
         if json {
@@ -63,7 +63,7 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     print(&after, aside, json);
     match after.worst() {
         None => all_checked(&after),
-        Some(_) => Err(Found.into()),
+        Some(_) => Err(ProblemsFound.into()),
     }
 }
 

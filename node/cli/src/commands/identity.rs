@@ -23,7 +23,7 @@ use serde::Serialize;
 use super::{channel::reach, network::print_as_of, tx};
 use crate::{
     exit::Failure,
-    named::Named,
+    named::EnumParser,
     output::{self, Table, received::Received},
     statement,
     target::Target,
@@ -58,7 +58,7 @@ pub enum IdentityCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         key: NewKey,
         /// Role of the key; may be repeated
-        #[arg(long = "role", required = true, value_parser = Named(&ASSIGNABLE_ROLES, Role::name))]
+        #[arg(long = "role", required = true, value_parser = EnumParser(&ASSIGNABLE_ROLES, Role::name))]
         roles: Vec<Role>,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]

@@ -184,7 +184,7 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             return Ok(());
         }
         UserCommand::Import { file } => {
-            let copy: Value = serde_json::from_slice(&input::whole(&file, MAX_COPY_BYTES)?)
+            let copy: Value = serde_json::from_slice(&input::read_all(&file, MAX_COPY_BYTES)?)
                 .with_context(|| format!("{} is not a copy of an account", file.display()))?;
             client.call(Request::Post(&copy), &["v1", "user-copies"], &()).received().await?
         }

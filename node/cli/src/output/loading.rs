@@ -36,7 +36,11 @@ pub(crate) const SCANS: Index = Index(&[("scans", "Loading scans")]);
 
 impl Index {
     /// Awaits `work`, and shows the progress meanwhile if the node is loading this index.
-    pub(crate) async fn shown<T>(self, client: &Client, work: impl Future<Output = T>) -> T {
+    pub(crate) async fn with_progress<T>(
+        self,
+        client: &Client,
+        work: impl Future<Output = T>,
+    ) -> T {
         tokio::select! {
             outcome = work => outcome,
             never = self.show(client) => match never {},
@@ -80,7 +84,7 @@ impl Index {
                 sleep(POLL_INTERVAL).await;
             }
         };
-        self.shown(client, repeat).await
+        self.with_progress(client, repeat).await
     }
 
     /// Returns the bar's label, the number of loaded records and their total. Errors are ignored,

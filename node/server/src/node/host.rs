@@ -22,7 +22,7 @@ use anyhow::{Context, ensure};
 use futures::future::LocalBoxFuture;
 use futures::future::join_all;
 use precinto_api::{
-    Accounts, Channels, FurtherChannels, Outbound, Pages, Router, Siblings, Sso, Tls, audit::Trail,
+    Accounts, ChannelStates, Channels, Outbound, Pages, Router, Siblings, Sso, Tls, audit::Trail,
     with_pages,
 };
 use precinto_core::open::Tools;
@@ -135,7 +135,7 @@ pub(super) struct Host {
     /// The contract engine's fingerprint, which is sent to peers.
     pub(super) fingerprint: Hash,
     /// The additional channels, as clients see them.
-    pub(super) channels: watch::Receiver<FurtherChannels>,
+    pub(super) channels: watch::Receiver<ChannelStates>,
     /// The APIs of all channels.
     pub(super) siblings: Siblings,
     /// The API's certificate. Absent in an additional channel.
@@ -167,7 +167,7 @@ impl Host {
         dir: &Path,
         config: &NodeConfig,
         cancelled: Arc<AtomicBool>,
-        channels: watch::Receiver<FurtherChannels>,
+        channels: watch::Receiver<ChannelStates>,
         stopping: watch::Receiver<bool>,
     ) -> anyhow::Result<Host> {
         let outbound = Outbound::trusting(config.outbound_ca.as_deref())?;
@@ -224,7 +224,7 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     tracing::info!("starting");
-    let (publisher, channels) = watch::channel(FurtherChannels::new());
+    let (publisher, channels) = watch::channel(ChannelStates::new());
     let (stop, stopping) = watch::channel(false);
     let cancelled = Arc::new(AtomicBool::new(false));
     let registry = prometheus::Registry::new();

@@ -17,7 +17,7 @@ use precinto_protocol::{
 #[derive(Debug, Encode, Decode)]
 pub enum PeerRequest {
     /// Forwards encoded transactions to the leader for ordering. The reply is a
-    /// [`ForwardAnswer`](precinto_core::intake::ForwardAnswer).
+    /// [`ForwardReply`](precinto_core::intake::ForwardReply).
     #[n(0)]
     Submit(#[n(0)] Vec<ByteVec>),
     /// Requests endorsements of transactions. The reply is an array of [`EndorseAnswer`], in the

@@ -23,7 +23,8 @@ use precinto_api::{
     keyed::{KEY_BYTES, KeyedCalls, Nonce},
 };
 use precinto_core::{
-    EventRecord, LedgerCell, StatePort, Whole, pending::Pending, provable::Provable, whole_blocks,
+    BlockRead, EventRecord, LedgerCell, StatePort, pending::Pending, provable::Provable,
+    read_block_range,
 };
 use precinto_exchange::VaultError;
 use precinto_execution::{CodeSource, Queries, Query, QueryAt, QueryError, Registry};
@@ -303,11 +304,11 @@ impl NodePort for SharedPort {
         from: u64,
         max_bytes: usize,
     ) -> BoxFuture<'_, Result<BlockRange, NodeError>> {
-        let read = self.read(move |_, view| Ok(whole_blocks(&view, from, max_bytes)?));
+        let read = self.read(move |_, view| Ok(read_block_range(&view, from, max_bytes)?));
         async move {
             match read.await? {
-                Whole::Here(range) => Ok(range),
-                Whole::Elsewhere { first } => Err(not_held(first)),
+                BlockRead::Available(range) => Ok(range),
+                BlockRead::BeforeSnapshot { first } => Err(not_held(first)),
             }
         }
         .boxed()

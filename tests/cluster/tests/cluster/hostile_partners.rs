@@ -4,7 +4,8 @@
 use precinto_client::types::{BatchMode, NewAgreement, RecordFilter, Share, Status};
 use precinto_cluster_tests::{Author, LEARNER, Network, PATIENCE, VOTERS, WAIT, eventually, terms};
 use precinto_exchange::{
-    Ask, CHUNK_BYTES, Given, GivenChunk, MAX_WANTED, Receipt, Wanted, WantedChunk,
+    CHUNK_BYTES, ChunkReply, ChunkRequest, DeliveryAck, FetchRequest, MAX_REQUESTED, RecordReply,
+    VersionRef,
 };
 use precinto_network::{Request, RequestLane};
 use precinto_protocol::{
@@ -78,7 +79,7 @@ impl Exchange {
     }
 
     /// Requests records from node 1. Returns `None` if there is no reply.
-    async fn ask(&self, ask: Ask) -> Option<Vec<Given>> {
+    async fn ask(&self, ask: FetchRequest) -> Option<Vec<RecordReply>> {
         self.request(cbor::encode(&(RECORDS, (ask,))))
             .await
             .map(|bytes| cbor::decode(&bytes).unwrap())
@@ -90,11 +91,11 @@ impl Exchange {
     }
 
     /// Waits for node 1's next request for records, which also acknowledges earlier deliveries.
-    async fn asked(&mut self) -> (Ask, Request) {
+    async fn asked(&mut self) -> (FetchRequest, Request) {
         loop {
             let request =
                 timeout(PATIENCE, self.partner.inbox.requests.recv()).await.unwrap().unwrap();
-            let asked = cbor::decode::<(u8, (Ask,))>(&request.body);
+            let asked = cbor::decode::<(u8, (FetchRequest,))>(&request.body);
             if let Ok((RECORDS, (ask,))) = asked
                 && request.from == 1
             {
@@ -104,11 +105,11 @@ impl Exchange {
     }
 
     /// Waits for node 1's next request for a chunk.
-    async fn asked_for_chunk(&mut self) -> (WantedChunk, Request) {
+    async fn asked_for_chunk(&mut self) -> (ChunkRequest, Request) {
         loop {
             let request =
                 timeout(PATIENCE, self.partner.inbox.requests.recv()).await.unwrap().unwrap();
-            if let Ok((CHUNK, (wanted,))) = cbor::decode::<(u8, (WantedChunk,))>(&request.body) {
+            if let Ok((CHUNK, (wanted,))) = cbor::decode::<(u8, (ChunkRequest,))>(&request.body) {
                 return (wanted, request);
             }
         }
@@ -121,13 +122,13 @@ fn document(reference: &str) -> String {
     record.to_string()
 }
 
-fn question(records: Vec<Wanted>) -> Ask {
-    Ask { records, receipts: Vec::new(), height: 0 }
+fn question(records: Vec<VersionRef>) -> FetchRequest {
+    FetchRequest { records, receipts: Vec::new(), height: 0 }
 }
 
-fn refusal(given: Option<Vec<Given>>) -> String {
+fn refusal(given: Option<Vec<RecordReply>>) -> String {
     match given.as_deref() {
-        Some([Given::Nothing(code)]) => code.clone(),
+        Some([RecordReply::Nothing(code)]) => code.clone(),
         other => panic!("{other:?}"),
     }
 }
@@ -140,14 +141,14 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     let filed = owner.file_records(TYPE, &documents, BatchMode::Strict, Some(WAIT)).await;
     let id = filed.unwrap().results.remove(0).id.unwrap();
     let public = owner.record(TYPE, &id, None).await.unwrap().public;
-    let wanted = Wanted {
+    let wanted = VersionRef {
         record_type: RecordType::ControlResult,
         id: id.parse().unwrap(),
         commitment: public.commitment.parse().unwrap(),
     };
     let ask = async || exchange.ask(question(vec![wanted])).await;
     let chunk = async || {
-        let wanted = WantedChunk { record: wanted, file: None, index: 0 };
+        let wanted = ChunkRequest { record: wanted, file: None, index: 0 };
         exchange.request(cbor::encode(&(CHUNK, (wanted,)))).await
     };
 
@@ -161,16 +162,17 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     // A repeated request gets the same reply, and counts as one delivery. The delivery stays
     // pending until the partner acknowledges it. Acknowledgements of other records have no effect.
     for _ in 0..3 {
-        let other = Wanted { id: RecordId([7; 16]), ..wanted };
-        let receipts = vec![Receipt { record: other, fault: None }];
-        let given = exchange.ask(Ask { receipts, ..question(vec![wanted]) }).await.unwrap();
-        let [Given::Part { shown, withheld }] = &given[..] else { panic!("{given:?}") };
+        let other = VersionRef { id: RecordId([7; 16]), ..wanted };
+        let receipts = vec![DeliveryAck { record: other, fault: None }];
+        let given =
+            exchange.ask(FetchRequest { receipts, ..question(vec![wanted]) }).await.unwrap();
+        let [RecordReply::Part { shown, withheld }] = &given[..] else { panic!("{given:?}") };
         shown.verify(&wanted.commitment).unwrap();
         assert_eq!(withheld, &["/author"]);
         assert!(shown.fields.iter().all(|it| !it.field.pointer.starts_with("/author")));
     }
     let whole = chunk().await.unwrap();
-    let whole: GivenChunk = cbor::decode(&whole).unwrap();
+    let whole: ChunkReply = cbor::decode(&whole).unwrap();
     assert!(!whole.content.windows(6).any(|it| it == b"remark"), "withheld in chunks, too");
     let holders = owner.holders(TYPE, &id).await.unwrap().holders;
     assert_eq!(holders.len(), 1, "{holders:?}");
@@ -180,9 +182,9 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     assert_eq!((partner.total.given, partner.total.owed, partner.total.sent), (0, 1, 1));
 
     // Invalid requests: an unknown version, too many records, and malformed bytes.
-    let older = Wanted { commitment: sha256(&[b"older"]), ..wanted };
+    let older = VersionRef { commitment: sha256(&[b"older"]), ..wanted };
     assert_eq!(refusal(exchange.ask(question(vec![older])).await), "superseded");
-    assert_eq!(exchange.ask(question(vec![wanted; MAX_WANTED + 1])).await, None);
+    assert_eq!(exchange.ask(question(vec![wanted; MAX_REQUESTED + 1])).await, None);
     assert_eq!(exchange.request(b"nonsense".to_vec()).await, None);
 
     // The partner was entitled to this record until the agreement was suspended.
@@ -194,8 +196,8 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
 
 /// A record of the partner's, on the ledger.
 struct NotarizedRecord {
-    wanted: Wanted,
-    given: Given,
+    wanted: VersionRef,
+    given: RecordReply,
 }
 
 impl NotarizedRecord {
@@ -220,8 +222,8 @@ impl NotarizedRecord {
         exchange.do_as_partner(control::CONTRACT, "notarize", cbor::encode(&version)).await;
         let id = version.id;
         let commitment = version.commitment;
-        let wanted = Wanted { record_type: schema.record_type, id, commitment };
-        NotarizedRecord { wanted, given: Given::Whole { text, secret } }
+        let wanted = VersionRef { record_type: schema.record_type, id, commitment };
+        NotarizedRecord { wanted, given: RecordReply::Whole { text, secret } }
     }
 }
 
@@ -235,7 +237,7 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     exchange.propose("drugs").await;
     exchange.sign("drugs").await;
     let of =
-        |wanted: &Wanted| records.iter().find(|it| it.wanted == *wanted).unwrap().given.clone();
+        |wanted: &VersionRef| records.iter().find(|it| it.wanted == *wanted).unwrap().given.clone();
 
     // The node treats a malformed reply as no reply, and retries.
     let (ask, request) = exchange.asked().await;
@@ -243,13 +245,13 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     request.respond.respond(b"nonsense".to_vec()).unwrap();
     // Swap the two documents, so that neither matches its commitment.
     let (ask, request) = exchange.asked().await;
-    let swapped: Vec<Given> = ask.records.iter().rev().map(of).collect();
+    let swapped: Vec<RecordReply> = ask.records.iter().rev().map(of).collect();
     request.respond.respond(cbor::encode(&swapped)).unwrap();
     let (ask, request) = exchange.asked().await;
     let faults: Vec<_> = ask.receipts.iter().filter_map(|it| it.fault.as_deref()).collect();
     assert_eq!(faults, ["wrong-commitment"; 2]);
     assert!(ask.records.is_empty(), "it is not asked for the same at once");
-    request.respond.respond(cbor::encode(&Vec::<Given>::new())).unwrap();
+    request.respond.respond(cbor::encode(&Vec::<RecordReply>::new())).unwrap();
     let figures = exchange.network.node(1).metrics().await;
     assert_eq!(figures.value("precinto_alarms_total{kind=\"record\"}"), 2.0);
 
@@ -257,29 +259,29 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     // is corrupt.
     exchange.propose("more").await;
     let (ask, request) = exchange.asked().await;
-    let answer = [Given::InChunks, of(&ask.records[1])];
+    let answer = [RecordReply::InChunks, of(&ask.records[1])];
     request.respond.respond(cbor::encode(&answer.to_vec())).unwrap();
     let (wanted, request) = exchange.asked_for_chunk().await;
     let whole = cbor::encode(&of(&wanted.record));
     assert!(whole.len() < CHUNK_BYTES && wanted.file.is_none());
     let mut content = whole.clone();
     content[100] ^= 1;
-    let damaged = GivenChunk { bytes: whole.len() as u64, content };
+    let damaged = ChunkReply { bytes: whole.len() as u64, content };
     request.respond.respond(cbor::encode(&damaged)).unwrap();
     let honest = ask.records[1];
     let refused = ask.records[0];
     let (ask, request) = exchange.asked().await;
-    assert!(ask.receipts.contains(&Receipt { record: honest, fault: None }), "{ask:?}");
-    assert!(!ask.receipts.contains(&Receipt { record: refused, fault: None }), "{ask:?}");
-    request.respond.respond(cbor::encode(&Vec::<Given>::new())).unwrap();
+    assert!(ask.receipts.contains(&DeliveryAck { record: honest, fault: None }), "{ask:?}");
+    assert!(!ask.receipts.contains(&DeliveryAck { record: refused, fault: None }), "{ask:?}");
+    request.respond.respond(cbor::encode(&Vec::<RecordReply>::new())).unwrap();
 
     // The node finally accepts the correct document.
     exchange.propose("most").await;
     let (ask, request) = exchange.asked().await;
     assert_eq!(ask.records, [refused]);
-    request.respond.respond(cbor::encode(&vec![Given::InChunks])).unwrap();
+    request.respond.respond(cbor::encode(&vec![RecordReply::InChunks])).unwrap();
     let (_, request) = exchange.asked_for_chunk().await;
-    let right = GivenChunk { bytes: whole.len() as u64, content: whole };
+    let right = ChunkReply { bytes: whole.len() as u64, content: whole };
     request.respond.respond(cbor::encode(&right)).unwrap();
     let client = exchange.network.client(1);
     let found = async || {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use precinto_consensus::{Applied, Committed, Config, Input, Margin, Output, Replica, Timing};
-use precinto_core::{LogPort, log::Gathered};
+use precinto_core::{LogPort, log::GroupCommit};
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace, Origin},
     hash::Hash,
@@ -101,7 +101,7 @@ impl Harness {
                 self.replica.take_output();
             let quiet = writes.is_empty() && committed.is_empty() && snapshot_offer.is_none();
             for task in writes {
-                let written = Gathered::new(task).write(&self.log).expect("the disk works");
+                let written = GroupCommit::new(task).write(&self.log).expect("the disk works");
                 self.replica.feed(self.now_ms, Input::Persisted(written));
             }
             for entry in committed {

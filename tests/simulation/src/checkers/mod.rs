@@ -19,11 +19,11 @@ use precinto_checkers::{
 use precinto_consensus::{Committed, HardState, Output, SnapshotMark, Status};
 use precinto_core::{
     LedgerCell,
-    apply::{Applier, Done, prepare},
+    apply::{Applier, JobResult, prepare},
     open,
     provable::Provable,
 };
-use precinto_execution::{Prechecked, precheck};
+use precinto_execution::{PrecheckedItem, precheck};
 use precinto_protocol::{
     cbor,
     genesis::Genesis,
@@ -191,7 +191,7 @@ impl Checkers {
         &mut self,
         node: NodeId,
         entry: &Committed,
-        done: &Done,
+        done: &JobResult,
         (group, ledger): (&Membership, &Ledger),
     ) -> Step {
         if entry.index == self.entries.last().map_or(0, |last| last.index) + 1 {
@@ -350,7 +350,7 @@ fn replay(channel: &Channel, entries: &[Committed]) -> Result<Vec<ObservedBlock>
     let mut blocks = vec![newest()];
     let mut applier = Applier::new(executor, LedgerCell::new(ledger.clone()), Provable::default());
     for entry in entries {
-        let check = |items: &[ByteVec]| -> Vec<Prechecked> {
+        let check = |items: &[ByteVec]| -> Vec<PrecheckedItem> {
             items.iter().map(|item| precheck(item, &tools.keys)).collect()
         };
         applier.apply(prepare(entry.clone(), check)).map_err(|error| failed(&error))?;

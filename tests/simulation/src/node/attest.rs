@@ -159,7 +159,7 @@ impl Process {
         from: NodeId,
         env: &mut Environment,
     ) -> Step {
-        self.attestation.hear(signed, from)?;
+        self.attestation.receive_checkpoint(signed, from)?;
         self.handle_notices(env)
     }
 

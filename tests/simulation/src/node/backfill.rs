@@ -2,9 +2,9 @@
 
 use precinto_checkers::history::Heights;
 use precinto_core::{
-    Whole,
-    backfill::{self, Backfill, Holders},
-    whole_blocks,
+    BlockRead,
+    backfill::{self, Backfill, PeerHistories},
+    read_block_range,
 };
 use precinto_protocol::{block::ExecutedBlock, identity::NodeId};
 
@@ -28,7 +28,7 @@ const REPLY_BYTES: usize = 16 * 1024;
 pub(super) struct BackfillState {
     steps: Backfill,
     /// The last report of each peer, until a request to that peer times out.
-    pub holders: Holders,
+    pub holders: PeerHistories,
     /// The number and the peer of the open request.
     request: Option<(u64, NodeId)>,
     /// Whether a step or a reply is due.
@@ -37,7 +37,7 @@ pub(super) struct BackfillState {
 
 impl BackfillState {
     pub(super) fn new(steps: Backfill) -> BackfillState {
-        BackfillState { steps, holders: Holders::new(), request: None, running: false }
+        BackfillState { steps, holders: PeerHistories::new(), request: None, running: false }
     }
 }
 
@@ -76,7 +76,7 @@ impl Process {
                 env.trace.remark(env.now, || format!("n{node}: the backfill waits: {reason}"));
                 PAUSE
             }
-            backfill::Step::Worked => {
+            backfill::Step::Progressed => {
                 let base = ledger.view().base()?;
                 let replayed = self.backfill.steps.replayed().to_be_bytes();
                 env.trace.event(env.now, node, "backfills below", base, &replayed);
@@ -122,9 +122,9 @@ impl Process {
 
     /// Returns the blocks that a peer or an auditor gets from the height `from` on.
     pub(crate) fn blocks(&self, from: u64, max_bytes: usize) -> Step<Vec<ExecutedBlock>> {
-        Ok(match whole_blocks(&self.view(), from, max_bytes)? {
-            Whole::Here(range) => range.blocks,
-            Whole::Elsewhere { .. } => Vec::new(),
+        Ok(match read_block_range(&self.view(), from, max_bytes)? {
+            BlockRead::Available(range) => range.blocks,
+            BlockRead::BeforeSnapshot { .. } => Vec::new(),
         })
     }
 

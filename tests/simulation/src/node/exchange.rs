@@ -10,8 +10,8 @@ use std::{
 use precinto_checkers::exchange::{Extent, Held};
 use precinto_consensus::{Input, ReadOutcome};
 use precinto_exchange::{
-    Ask, Clerk, Confirmed, Due, Given, Line, MAX_WANTED, Opening, Proven, Round, Store, Wanted,
-    memory::MemoryStore,
+    ExchangeRules, FetchQueue, FetchRequest, FetchRound, LastConfirmation, MAX_REQUESTED, Opening,
+    RecordReply, RequiredAction, Store, VerifiedContent, VersionRef, memory::MemoryStore,
 };
 use precinto_protocol::{
     commitment::RecordType,
@@ -36,19 +36,19 @@ const CONFIRM_TIMEOUT: u64 = 2 * SECOND;
 /// The exchange state of one process.
 #[derive(Default)]
 pub(super) struct Exchange {
-    fetch_queues: BTreeMap<MemberId, Line>,
+    fetch_queues: BTreeMap<MemberId, FetchQueue>,
     /// Open requests to owners, by request number.
     rounds: BTreeMap<u64, OutgoingRequest>,
     /// Peers' requests that await a reply.
     incoming: Vec<IncomingRequest>,
-    confirmed: Confirmed,
+    confirmed: LastConfirmation,
     /// The id and start time of the read that will confirm that this node is up to date.
     confirming: Option<(u64, Duration)>,
 }
 
 struct OutgoingRequest {
     owner: MemberId,
-    round: Round,
+    round: FetchRound,
     /// The owner's nodes that have not been tried yet.
     left: Vec<NodeId>,
 }
@@ -56,7 +56,7 @@ struct OutgoingRequest {
 struct IncomingRequest {
     from: NodeId,
     number: u64,
-    ask: Ask,
+    ask: FetchRequest,
     until: u64,
 }
 
@@ -69,10 +69,12 @@ impl Process {
         let active = self.nodes.iter().filter(|node| node.is_active());
         let owners: BTreeSet<MemberId> = active.map(|node| node.member.clone()).collect();
         for owner in owners {
-            let missing = self.decide(env, |clerk| {
+            let missing = self.decide(env, |rules| {
                 let mut missing = Vec::new();
-                for version in clerk.ledger.versions(&owner)? {
-                    if let Due::Fetch(wanted) = clerk.due(RecordType::ControlResult, &version)? {
+                for version in rules.ledger.versions(&owner)? {
+                    if let RequiredAction::Fetch(wanted) =
+                        rules.due(RecordType::ControlResult, &version)?
+                    {
                         missing.push(wanted);
                     }
                 }
@@ -93,13 +95,13 @@ impl Process {
     fn decide<T>(
         &self,
         env: &mut Environment,
-        decide: impl FnOnce(&Clerk<'_, ExchangeView, MemoryStore>) -> Step<T>,
+        decide: impl FnOnce(&ExchangeRules<'_, ExchangeView, MemoryStore>) -> Step<T>,
     ) -> Step<Option<T>> {
         let Some(member) = self.member_of(self.host.node) else { return Ok(None) };
         let now_ms = self.now(env).wall_ms;
         let view = ExchangeView::new(self.view(), now_ms)?;
         let store = &self.host.store;
-        decide(&Clerk { member: &member, ledger: &view, store, now_ms }).map(Some)
+        decide(&ExchangeRules { member: &member, ledger: &view, store, now_ms }).map(Some)
     }
 
     /// The member of an active node.
@@ -109,20 +111,21 @@ impl Process {
     }
 
     fn ask(&mut self, owner: MemberId, env: &mut Environment) -> Step {
-        let receipts = self.host.store.receipts(&owner, MAX_WANTED)?;
-        let ask = self.exchange.fetch_queues.entry(owner.clone()).or_default().ask(receipts);
+        let receipts = self.host.store.receipts(&owner, MAX_REQUESTED)?;
+        let ask =
+            self.exchange.fetch_queues.entry(owner.clone()).or_default().next_request(receipts);
         if ask.records.is_empty() && ask.receipts.is_empty() {
             return Ok(());
         }
         let others = self.nodes.iter().filter(|it| it.is_active() && it.id != self.host.node);
         let left = others.filter(|it| it.member == owner).map(|it| it.id).collect();
-        self.ask_next(OutgoingRequest { owner, round: Round::new(ask), left }, env)
+        self.ask_next(OutgoingRequest { owner, round: FetchRound::new(ask), left }, env)
     }
 
     fn ask_next(&mut self, mut outgoing: OutgoingRequest, env: &mut Environment) -> Step {
         let Some(node) = outgoing.left.pop() else { return self.take(outgoing, env) };
         let number = self.number();
-        let question = outgoing.round.question();
+        let question = outgoing.round.next_request();
         self.exchange.rounds.insert(number, outgoing);
         env.send(self.host.node, node, Body::RequestRecords(number, question));
         self.set_timer(REPLY_TIMEOUT, Timer::RequestTimeout(number), env);
@@ -133,11 +136,11 @@ impl Process {
     pub(super) fn on_records(
         &mut self,
         number: u64,
-        given: Option<Vec<Given>>,
+        given: Option<Vec<RecordReply>>,
         env: &mut Environment,
     ) -> Step {
         let Some(mut outgoing) = self.exchange.rounds.remove(&number) else { return Ok(()) };
-        outgoing.round.hear(given);
+        outgoing.round.add_reply(given);
         self.ask_next(outgoing, env)
     }
 
@@ -147,11 +150,11 @@ impl Process {
         env: &mut Environment,
     ) -> Step {
         let Some(answered) = round.end() else { return Ok(()) };
-        let taken = self.decide(env, |clerk| {
-            clerk.take(&owner, answered, |wanted, version, proven| {
+        let taken = self.decide(env, |rules| {
+            rules.receive(&owner, answered, |wanted, version, proven| {
                 let (opening, text) = match proven {
-                    Proven::Whole { text, secret } => (Opening::Secret(secret), text),
-                    Proven::Part(part) => (Opening::Part(part), String::new()),
+                    VerifiedContent::Whole { text, secret } => (Opening::Secret(secret), text),
+                    VerifiedContent::Part(part) => (Opening::Part(part), String::new()),
                 };
                 Ok(entry(&version.member, wanted, opening, text))
             })
@@ -172,13 +175,13 @@ impl Process {
         self.exchange.fetch_queues.entry(owner.clone()).or_default().done(&taken.done);
         // Request again: more records may be missing, and the owner needs the delivery
         // acknowledgements.
-        if taken.useful { self.ask(owner, env) } else { Ok(()) }
+        if taken.made_progress { self.ask(owner, env) } else { Ok(()) }
     }
 
     /// Describes a node's copy of a record for the checker.
-    fn held(&self, owner: &str, node: NodeId, (record, extent): (&Wanted, Extent)) -> Held {
+    fn held(&self, owner: &str, node: NodeId, (record, extent): (&VersionRef, Extent)) -> Held {
         let holder = self.member_of(node).unwrap_or_default();
-        let Wanted { id, commitment, .. } = *record;
+        let VersionRef { id, commitment, .. } = *record;
         Held { owner: owner.into(), holder, id, commitment, extent }
     }
 
@@ -186,7 +189,7 @@ impl Process {
     pub(super) fn on_records_request(
         &mut self,
         (from, number): (NodeId, u64),
-        ask: Ask,
+        ask: FetchRequest,
         env: &mut Environment,
     ) -> Step {
         let until = env.now + CONFIRM_TIMEOUT;
@@ -231,7 +234,7 @@ impl Process {
         let this = |(read, _): &mut (u64, Duration)| *read == outcome.read;
         match self.exchange.confirming.take_if(this) {
             Some((_, asked)) if outcome.ready => {
-                self.exchange.confirmed = Confirmed::at(asked);
+                self.exchange.confirmed = LastConfirmation::at(asked);
                 self.give(env)
             }
             _ => Ok(()),
@@ -242,21 +245,21 @@ impl Process {
         let IncomingRequest { from, number, ask, .. } = question;
         let Some(member) = self.member_of(from) else { return Ok(()) };
         let records = ask.records.clone();
-        let delivery = self.decide(env, |clerk| clerk.give((&member, from), ask, true))?;
+        let delivery = self.decide(env, |rules| rules.deliver((&member, from), ask, true))?;
         let (Some(delivery), Some(own)) = (delivery, self.member_of(self.host.node)) else {
             return Ok(());
         };
-        for (record, given) in records.iter().zip(&delivery.given) {
+        for (record, given) in records.iter().zip(&delivery.replies) {
             let extent = match given {
-                Given::Whole { .. } => Extent::Whole,
-                Given::Part { .. } => Extent::Part,
-                Given::Nothing(_) | Given::InChunks => continue,
+                RecordReply::Whole { .. } => Extent::Whole,
+                RecordReply::Part { .. } => Extent::Part,
+                RecordReply::Nothing(_) | RecordReply::InChunks => continue,
             };
             env.count("records given");
             let held = self.held(&own, from, (record, extent));
             env.checkers.exchange.delivered(&held, self.height(), env.now)?;
         }
-        env.send(self.host.node, from, Body::Records(number, delivery.given));
+        env.send(self.host.node, from, Body::Records(number, delivery.replies));
         Ok(())
     }
 }

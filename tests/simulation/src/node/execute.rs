@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use precinto_consensus::{Committed, Input, SnapshotMark};
-use precinto_core::apply::{self, ApplyError, Done, Job};
+use precinto_core::apply::{self, ApplyError, Job, JobResult};
 use precinto_execution::precheck;
 
 use super::Process;
@@ -101,7 +101,7 @@ impl Process {
     }
 
     /// Reports a stored result to the pending transactions, the replica and the attestation.
-    fn report_applied(&mut self, done: &Done, env: &mut Environment) -> Step {
+    fn report_applied(&mut self, done: &JobResult, env: &mut Environment) -> Step {
         done.settle(&self.pending)?;
         for input in done.inputs() {
             self.feed(input, env);

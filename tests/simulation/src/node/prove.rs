@@ -3,7 +3,7 @@
 use precinto_checkers::{Violation, proofs};
 use precinto_core::{
     log_path,
-    prove::{ProveError, Question},
+    prove::{ProofQuery, ProveError},
 };
 use precinto_protocol::{
     cbor,
@@ -49,13 +49,13 @@ impl Process {
         };
         let node = self.host.node;
         let view = self.view();
-        let mut questions = vec![Question::Records(RegistryKey::nodes())];
+        let mut questions = vec![ProofQuery::Records(RegistryKey::nodes())];
         let mut current = view.state_scan(RegistryKey::nodes().as_bytes(), None, MAX_READ_ITEMS)?;
         for (key, value) in view.state_scan(StateKey::new(PROBE_ID).as_bytes(), None, 1)? {
-            questions.push(Question::Records(StateKey::from_bytes(&key)?));
+            questions.push(ProofQuery::Records(StateKey::from_bytes(&key)?));
             current.push((key, value));
         }
-        questions.extend(transactions.iter().copied().map(Question::Transaction));
+        questions.extend(transactions.iter().copied().map(ProofQuery::Transaction));
         match proven.prove_current(&questions, &newest, &view) {
             Ok(file) => proofs::expect_current(node, &env.channel.trust, &file, &current)?,
             Err(ProveError::Outdated(_)) => return Ok(false),

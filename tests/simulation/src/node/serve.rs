@@ -5,8 +5,9 @@ use std::collections::VecDeque;
 use minicbor::bytes::ByteVec;
 use precinto_consensus::{Input, ReadOutcome};
 use precinto_core::{
-    Found, StatePort, find,
-    intake::{Batch, Due, ForwardAnswer, Route},
+    LocalStatus, StatePort,
+    intake::{Batch, Due, ForwardReply, Route},
+    look_up_statuses,
 };
 use precinto_execution::{Query, QueryAt};
 use precinto_protocol::{cbor, identity::NodeId, transaction::TransactionId};
@@ -76,14 +77,14 @@ impl Process {
     }
 
     fn transaction(&self, id: TransactionId, env: &mut Environment) -> Step<ResponseBody> {
-        let Ok(lookup) = find(&self.pending, &self.ledger, &[id]) else {
+        let Ok(lookup) = look_up_statuses(&self.pending, &self.ledger, &[id]) else {
             return Ok(ResponseBody::Unavailable);
         };
-        let (status, result) = match &lookup.all[0] {
-            Found::Unknown => (ReportedStatus::Unknown, Vec::new()),
-            Found::Pending => (ReportedStatus::Pending, Vec::new()),
-            Found::Expired => (ReportedStatus::Expired, Vec::new()),
-            Found::Finished(outcome) => match decode_outcome(&outcome.bytes) {
+        let (status, result) = match &lookup.statuses[0] {
+            LocalStatus::Unknown => (ReportedStatus::Unknown, Vec::new()),
+            LocalStatus::Pending => (ReportedStatus::Pending, Vec::new()),
+            LocalStatus::Expired => (ReportedStatus::Expired, Vec::new()),
+            LocalStatus::Finished(outcome) => match decode_outcome(&outcome.bytes) {
                 Ok(decode_outcome) => decode_outcome,
                 Err(_) => return Ok(ResponseBody::Unavailable),
             },
@@ -132,7 +133,7 @@ impl Process {
     fn route(&mut self, due: Due, env: &mut Environment) {
         let now = self.now(env);
         match self.intake.route(&self.replica.status(), due, now) {
-            Route::Stay => {}
+            Route::Nowhere => {}
             Route::Queue(batch) => {
                 for (_, bytes) in batch {
                     self.feed(Input::Submit(bytes), env);
@@ -168,7 +169,7 @@ impl Process {
     pub(super) fn forwarded(
         &mut self,
         number: u64,
-        answer: Option<ForwardAnswer>,
+        answer: Option<ForwardReply>,
         env: &mut Environment,
     ) {
         let Some(Forward { leader, ids, rest }) = self.forwards.remove(&number) else { return };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use precinto_consensus::{Applied, Input, SnapshotMark, SnapshotOffer, SnapshotSource};
-use precinto_core::{apply::Done, open};
+use precinto_core::{apply::JobResult, open};
 use precinto_execution::Ledger as Executor;
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_storage::{
@@ -195,7 +195,7 @@ impl Process {
     }
 
     /// Makes the staged snapshot the ledger.
-    pub(super) fn install(&mut self, mark: SnapshotMark, env: &mut Environment) -> Step<Done> {
+    pub(super) fn install(&mut self, mark: SnapshotMark, env: &mut Environment) -> Step<JobResult> {
         let staged = self.staged.take_if(|staged| staged.mark == mark);
         let Some(StagedSnapshot { ledger, executor, .. }) = staged else {
             return Err(Stop::Ends("the replica installs a snapshot that was not staged".into()));

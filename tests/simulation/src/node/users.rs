@@ -1,7 +1,7 @@
 //! The users of a node. At random times they file, correct and withdraw records, and change
 //! agreements.
 
-use precinto_exchange::{Entry, Ledger, Opening, Wanted};
+use precinto_exchange::{Entry, Ledger, Opening, VersionRef};
 use precinto_protocol::{
     aeo::Date,
     agreements::{self, Agreement, Change, Propose, Purpose, RecordRef, Share, Terms},
@@ -93,7 +93,7 @@ impl Process {
             }
             false => text,
         };
-        let wanted = Wanted { record_type, id, commitment };
+        let wanted = VersionRef { record_type, id, commitment };
         self.host.store.put(entry(member, &wanted, Opening::Secret(secret), kept));
         let facts = ControlFacts {
             month: Month::of(Date::of_ms(START_MS)),
@@ -163,7 +163,12 @@ fn propose(member: &MemberId, env: &mut Environment) -> MethodCall {
 }
 
 /// Builds a vault entry. It has no search terms, because the simulation does not search.
-pub(super) fn entry(owner: &MemberId, wanted: &Wanted, opening: Opening, text: String) -> Entry {
+pub(super) fn entry(
+    owner: &MemberId,
+    wanted: &VersionRef,
+    opening: Opening,
+    text: String,
+) -> Entry {
     Entry {
         commitment: wanted.commitment,
         kind: wanted.record_type.name().into(),

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use precinto_consensus::{Input, SnapshotMark, WriteTask};
-use precinto_core::log::Gathered;
+use precinto_core::log::GroupCommit;
 
 use super::{Process, execute::Work};
 use crate::{
@@ -24,7 +24,7 @@ enum WriterState {
     /// The apply thread is installing a snapshot. Afterwards, this task resets the log.
     Installing(WriteTask),
     /// An fsync is under way.
-    Writing(Gathered),
+    Writing(GroupCommit),
 }
 
 /// The log writer's queue and state.
@@ -70,7 +70,7 @@ impl Process {
     }
 
     fn start_fsync(&mut self, task: WriteTask, env: &mut Environment) {
-        let mut gathered = Gathered::new(task);
+        let mut gathered = GroupCommit::new(task);
         while let Some(Job::Write(_)) = self.writer.jobs.front()
             && let Some(Job::Write(next)) = self.writer.jobs.pop_front()
         {

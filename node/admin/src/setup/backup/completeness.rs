@@ -4,7 +4,7 @@ use anyhow::Context;
 use precinto_protocol::hash::tagged;
 use precinto_server::{
     node::{COPIED_WITHIN_MS, ChannelFiles, each_expected},
-    vault_copy::Frozen,
+    vault_copy::StableCopy,
 };
 use precinto_storage::archive;
 
@@ -12,8 +12,8 @@ use precinto_storage::archive;
 /// newer than `vault`.
 pub(super) fn missing(
     channel: &ChannelFiles,
-    ledger: &Frozen,
-    vault: &Frozen,
+    ledger: &StableCopy,
+    vault: &StableCopy,
 ) -> anyhow::Result<(u64, [u8; 32])> {
     let node = channel.config.node;
     let view = archive::read(

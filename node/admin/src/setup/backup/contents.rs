@@ -23,7 +23,7 @@ use precinto_server::{
     },
     secrets::Secrets,
     temporary::is_temporary,
-    vault_copy::{self, Frozen},
+    vault_copy::{self, StableCopy},
     vault_key::ID_KEYS_FILE,
 };
 use zeroize::Zeroizing;
@@ -292,7 +292,7 @@ impl Contents {
         &mut self,
         name: &str,
         channel: &ChannelFiles,
-        frozen: &Frozen,
+        frozen: &StableCopy,
         prefix: &str,
     ) -> anyhow::Result<SavedChannel> {
         let config = &channel.config;

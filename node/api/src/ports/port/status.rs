@@ -7,6 +7,7 @@ use precinto_protocol::{
     identity::{MemberId, NodeId},
     registry::{Node, NodeRole},
 };
+pub use precinto_wire::ledger::CutOff;
 
 /// A node of the channel as this node sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -148,17 +149,4 @@ pub struct Health {
     pub misconduct: Vec<NodeId>,
     /// The problems that the node's parts report, with their details.
     pub problems: BTreeMap<crate::problems::Code, String>,
-}
-
-/// Present while no quorum confirms the node's copy of the ledger. The response may lack later
-/// changes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, utoipa::ToSchema)]
-pub struct CutOff {
-    /// Time up to which the node has every change, Unix time in milliseconds.
-    pub since_ms: u64,
-    /// Current time by the node's clock, Unix time in milliseconds. The node applies expiries and
-    /// scheduled changes up to this time.
-    pub now_ms: u64,
-    /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
-    pub stale: bool,
 }

@@ -10,13 +10,13 @@ use precinto_protocol::{
     genesis::is_member_id,
     proof::{Removals, question::Subject},
 };
-use precinto_wire::withholdings::WithholdingAnswer;
+use precinto_wire::{ledger::AsKnown, withholdings::WithholdingAnswer};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::{AsKnown, StandingAnswer},
+    answers::StandingAnswer,
     fields::Operator,
     names::{Names, key},
     proving::named,
@@ -26,7 +26,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::extract::ApiQuery,
-    model::ConsistencyParam,
+    model::{AsKnownExt, ConsistencyParam},
     ports::proof::{self, ProofParam, ProofRequest, Recipient},
     routes::{
         common::{
@@ -36,9 +36,11 @@ use crate::{
         },
         filters,
         register::{
-            identified::{Identified, not_on_ledger},
-            releasing::{not_recorded, provable},
-            withheld,
+            lookup::{IdentifierLookup, not_on_ledger},
+            withholdings::{
+                self,
+                release::{not_recorded, provable},
+            },
         },
     },
     state::AppState,
@@ -159,8 +161,9 @@ pub(crate) async fn benefit(
     // The node computes the decision itself, so that it agrees with the verifiers whichever
     // contract module the network runs.
     let written = (&*params.identifier, &operator);
-    let identified = Identified::read(&state, &caller, written, &query.member, query.as_of).await?;
-    let Identified { found, removals, as_of, .. } = &identified;
+    let identified =
+        IdentifierLookup::read(&state, &caller, written, &query.member, query.as_of).await?;
+    let IdentifierLookup { found, removals, as_of, .. } = &identified;
     let as_of = *as_of;
     let is_withheld = |tag: &_| {
         let deciding = removals.withholdings().deciding(tag, &query.member, as_of.times());
@@ -207,7 +210,7 @@ pub(crate) async fn benefit(
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
     let tags = of_issuer.map(|it| it.authorization.operator);
     let withheld =
-        |it| withheld::in_force(removals, it, &[query.tag], tags, &query.member, answer.as_of);
+        |it| withholdings::in_force(removals, it, &[query.tag], tags, &query.member, answer.as_of);
     let answer = BenefitAnswer {
         withheld: answer.authorization.as_ref().and_then(withheld),
         due: answer.is_due(),
@@ -239,7 +242,7 @@ fn decide(
 /// Chooses the identifier to prove: one whose listings lead a verifier to the same decision as the
 /// node.
 fn subject<'a>(
-    identified: &'a Identified,
+    identified: &'a IdentifierLookup,
     query: &BenefitQuery,
     mra: Option<&Mra>,
     answer: &aeo::BenefitAnswer,

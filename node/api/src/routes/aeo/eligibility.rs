@@ -13,7 +13,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::queries::by_number;
 use crate::{
-    access::reading::Reading,
+    access::read_audit::ReadAudit,
     error::ApiError,
     extender::{Naming, Snapshot},
     http::extract::{ApiPath, ApiQuery},
@@ -66,7 +66,7 @@ pub(crate) struct EligibilityAnswer {
 )]
 pub(crate) async fn eligibility(
     State(state): State<AppState>,
-    reading: Reading,
+    audit: ReadAudit,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<EligibilityParams>,
 ) -> Result<Json<EligibilityAnswer>, ApiError> {
@@ -86,7 +86,7 @@ pub(crate) async fn eligibility(
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
     let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
-    reading.record(audit_details, at.height, 1)?;
+    audit.record(audit_details, at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
     let withheld = withholdings::in_force(&removals, &standing, &[], [], &party, as_of);
     Ok(Json(EligibilityAnswer {

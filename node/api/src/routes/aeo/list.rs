@@ -18,13 +18,14 @@ use precinto_protocol::{
     hash::sha256,
     proof::{ISSUER_LEFT, Removals},
 };
+use precinto_wire::ledger::AsKnown;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::time::timeout;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::{AsKnown, StandingAnswer},
+    answers::StandingAnswer,
     expiry::date_statuses,
     names::{Names, key},
     versions::History,
@@ -34,7 +35,7 @@ use crate::{
     codes,
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
-    model::{AsOf, ConsistencyParam},
+    model::{AsKnownExt, AsOf, AsOfExt, ConsistencyParam},
     ports::port::NodePort,
     routes::{
         common::{

@@ -22,5 +22,5 @@ pub(super) mod queries;
 pub(super) mod tags;
 pub(super) mod versions;
 
-pub(super) use answers::{AeoPayload, IdentifierAnswer, OwnStanding};
+pub(super) use answers::AeoPayload;
 pub(super) use forms::read_row;

@@ -10,10 +10,11 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::OperatorDetails;
+use precinto_wire::{authorizations::IdentifierAnswer, ledger::AsKnown};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::answers::{AsKnown, IdentifierAnswer, StandingAnswer};
+use super::answers::{StandingAnswer, identifier_answer};
 use crate::{
     access::auth::Caller, error::ApiError, ports::read_context::ReadContext,
     routes::records::check_reader, state::AppState,
@@ -114,7 +115,7 @@ impl Names {
         self.get(member, number).map(|it| OperatorDetailsAnswer {
             record: it.id.to_string(),
             name: it.name.clone(),
-            identifiers: it.identifiers.iter().cloned().map(IdentifierAnswer::from).collect(),
+            identifiers: it.identifiers.iter().cloned().map(identifier_answer).collect(),
         })
     }
 

@@ -14,12 +14,13 @@ use precinto_protocol::{
     hash::Hash,
     proof::question::Subject,
 };
+use precinto_wire::ledger::AsKnown;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::{AsKnown, StandingAnswer},
+    answers::StandingAnswer,
     expiry::date_statuses,
     fields::{self, Operator},
     names::{Names, key},
@@ -30,14 +31,14 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery},
-    model::{AsOf, ConsistencyParam},
+    model::{AsKnownExt, AsOf, AsOfExt, ConsistencyParam},
     ports::{
         port::{NodePort, ProofOf},
         proof::{self, ProofParam, ProofRequest, Recipient},
     },
     routes::{
         common::{calls::query_aeo, fields::FieldError, times},
-        register::identified::{Found, Identified, not_on_ledger},
+        register::lookup::{IdentifierLookup, TagMatch, not_on_ledger},
     },
     state::AppState,
 };
@@ -178,7 +179,8 @@ pub(crate) async fn find(
     let times = AsKnown::new(at, found.as_of);
     let written = (&*identifier, &operator);
     let identified =
-        Identified::read(&state, &caller, written, &node.member(), Some(times.times())).await?;
+        IdentifierLookup::read(&state, &caller, written, &node.member(), Some(times.times()))
+            .await?;
     if !identified.found.is_empty() {
         found.operators = operators(&*node, &identified, &query, found.operators).await?;
     }
@@ -186,7 +188,8 @@ pub(crate) async fn find(
     let keys: Vec<_> = all.map(|it| key(&it.authorization)).collect();
     let is_read = params.has_names() || identified.is_private();
     let names = Names::read(&state, &caller, is_read, keys.clone()).await;
-    let is_valid = |it: &&Found| it.authorizations.iter().any(|it| it.standing == Standing::Valid);
+    let is_valid =
+        |it: &&TagMatch| it.authorizations.iter().any(|it| it.standing == Standing::Valid);
     let deciding = identified.found.iter().find(is_valid).or(identified.found.first());
     let audit_params = json!({ "operator": deciding.map_or(operator.tag, |it| it.tag).to_hex() });
     audit.record(names.audited(audit_params), at.height, keys.len())?;
@@ -229,7 +232,7 @@ pub(crate) async fn find(
 /// them. `own` is the result of `query`, which asks for the identifier's own tag.
 async fn operators(
     node: &dyn NodePort,
-    identified: &Identified,
+    identified: &IdentifierLookup,
     query: &FindQuery,
     own: Vec<FoundOperator>,
 ) -> Result<Vec<FoundOperator>, ApiError> {

@@ -12,7 +12,7 @@ use utoipa::{
 use crate::{
     error::ApiError,
     idempotency::{Reply, submit_one},
-    model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
+    model::{AsOf, AsOfExt, ConsistencyParam, TransactionAnswer, WaitParams},
     ports::port::{NodePort, OfficerCall, QueryCall, Wait},
     routes::transactions::{missing_result, settle_each},
 };

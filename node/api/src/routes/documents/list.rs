@@ -25,7 +25,7 @@ use crate::{
     access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
-    model::{AsOf, ConsistencyParam},
+    model::{AsOf, AsOfExt, ConsistencyParam},
     ports::{
         port::NodePort,
         read_context::ReadContext,

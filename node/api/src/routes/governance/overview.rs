@@ -11,7 +11,12 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::is_enabled;
-use crate::{error::ApiError, model::AsOf, ports::governance::AppliedStatement, state::AppState};
+use crate::{
+    error::ApiError,
+    model::{AsOf, AsOfExt},
+    ports::governance::AppliedStatement,
+    state::AppState,
+};
 
 /// The governance of the channel.
 #[derive(Serialize, ToSchema)]

@@ -28,7 +28,7 @@ use crate::{
         limits::{DEFAULT_PAGE, MAX_PAGE},
     },
     idempotency::{earlier_transaction, is_repetition},
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     ports::governance::{GovernanceState, ProposalQuery},
     state::AppState,
 };

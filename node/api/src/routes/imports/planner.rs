@@ -226,7 +226,7 @@ impl Planner<'_> {
         for _ in 0..MAX_SUCCESSORS {
             let Some(number) = facts.successor(row) else { break };
             let successor = self.facts_by_number(row, number, ConsistencyParam::Local).await?;
-            if !facts.yields_to(row, &successor) {
+            if !facts.applies_to_successor(row, &successor) {
                 break;
             }
             facts = successor;
@@ -255,7 +255,7 @@ impl Planner<'_> {
             facts.add_operators(&query.member, row, &found.operators);
             // A spreadsheet may have altered the number, for example by dropping zeros. The altered
             // number may belong to another operator.
-            if let Some(twin) = facts.twin(row).filter(|_| !facts.is_merged()) {
+            if let Some(twin) = facts.similar_number(row).filter(|_| !facts.is_merged()) {
                 let all = found.operators.into_iter().flat_map(|it| it.authorizations);
                 present = all
                     .map(|it| it.authorization)

@@ -10,7 +10,7 @@ use std::{
 use precinto_decoder::{Failure, Output};
 use precinto_import::{
     Error, Mapping, Place, RowError,
-    records::{self, Origins, Record, Refused},
+    records::{self, Origins, Record, RefusedRecord},
 };
 use precinto_records::RecordType;
 use precinto_tabular::fold;
@@ -65,7 +65,7 @@ pub(super) fn read(
     let names: BTreeMap<_, _> = known.iter().map(|(name, _)| (fold(name), name.clone())).collect();
     let field = |heading: &str| names.get(&fold(heading)).cloned();
     let survey = Survey::read(file, mapping, field)?;
-    let send_record = |record: Result<Record, Refused>| {
+    let send_record = |record: Result<Record, RefusedRecord>| {
         output.message(&match record.and_then(|it| it.of_member(member)) {
             Ok(record) => {
                 let document = raw(&record.document);
@@ -85,7 +85,7 @@ pub(super) fn read(
         Ok(summary) => summary,
         Err(error) => return survey.refused(error, mapping, known, field),
     };
-    output.message(&Message::Spoiled(take(&mut summary.spoiled)));
+    output.message(&Message::Spoiled(take(&mut summary.incomplete)));
     Ok(survey.summarized(summary, known))
 }
 

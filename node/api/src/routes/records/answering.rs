@@ -5,7 +5,7 @@ use precinto_protocol::agreements::Onward;
 use precinto_wire::mentions::AnswerPart;
 use serde_json::Value;
 
-use crate::{Holder, ports::records::Mentioning};
+use crate::{Holder, ports::records::MentioningDocument};
 
 pub(super) const COLUMNS: [&str; 8] =
     ["type", "owner", "record", "version", "state", "recorded", "item", "value"];
@@ -27,8 +27,13 @@ impl Scope<'_> {
         owner == self.member || self.owners.contains(&owner)
     }
 
-    pub(super) fn part(&self, found: &Mentioning, state: &str, mut document: Value) -> AnswerPart {
-        let Mentioning { record, notarized, newest, holders, .. } = found;
+    pub(super) fn part(
+        &self,
+        found: &MentioningDocument,
+        state: &str,
+        mut document: Value,
+    ) -> AnswerPart {
+        let MentioningDocument { record, notarized, newest, holders, .. } = found;
         let mut onward: Vec<_> =
             found.onward.iter().flatten().copied().map(Onward::name).map(str::to_owned).collect();
         onward.sort_unstable();

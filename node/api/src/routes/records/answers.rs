@@ -2,11 +2,11 @@
 
 use precinto_protocol::{hash::Hash, records::Version};
 use precinto_records::{Delay, Facts, Problem};
+use precinto_wire::results::ControlSubject;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-use super::subject::ControlSubject;
 use crate::{
     error::ApiError,
     ports::{

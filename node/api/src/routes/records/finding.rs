@@ -153,7 +153,7 @@ pub(crate) async fn find(
         return Err(ApiError::parameter("withdrawn", "`changed_since` always lists withdrawals"));
     }
     let (operators, unknown_identifiers) = match record_type {
-        RecordType::ControlResult => firms::searched(&state, &caller, &operators).await?,
+        RecordType::ControlResult => firms::expand_identifiers(&state, &caller, &operators).await?,
         _ => (operators, false),
     };
     for (scheme, identifier) in operators {

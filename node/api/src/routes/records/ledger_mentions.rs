@@ -40,7 +40,7 @@ pub(super) async fn of_firms(
         return Ok(Vec::new());
     }
     let register = state.search.register().await?;
-    let time_ms = register.state().1;
+    let time_ms = register.state().time_ms;
     let now = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let held = tags.iter().flat_map(|it| register.of_operator(it, now));
     let authorizations = Vec::from_iter(held.map(|it| it.authorization));

@@ -15,25 +15,25 @@ use super::{
     ledger_mentions,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    ports::{reader::Reader, records::Mentioning},
+    ports::{read_context::ReadContext, records::MentioningDocument},
     routes::{mappings, register::firms},
     state::AppState,
 };
 
 const MAX_TEXT_CHARS: usize = 200;
 
-fn mention_answer(found: Mentioning, scope: &Scope<'_>) -> Result<MentionAnswer, ApiError> {
+fn mention_answer(found: MentioningDocument, scope: &Scope<'_>) -> Result<MentionAnswer, ApiError> {
     let id = found.record.id;
     let unreadable =
         |error| ApiError::new(codes::INTERNAL, format!("failed to parse record {id}: {error}"));
     let state = found.notarized.as_ref().map_or("draft", |it| it.1.name());
     let answer =
         scope.part(&found, state, serde_json::from_str(&found.document).map_err(unreadable)?);
-    let Mentioning { record, newest, notarized, document, places, holders, .. } = found;
+    let MentioningDocument { record, newest, notarized, document, places, holders, .. } = found;
     Ok(MentionAnswer {
         record: RawValue::from_string(document).map_err(unreadable)?,
         record_type: record.record_type.name().into(),
@@ -64,7 +64,7 @@ fn mention_answer(found: Mentioning, scope: &Scope<'_>) -> Result<MentionAnswer,
 pub(crate) async fn find(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiJson(params): ApiJson<MentionParams>,
 ) -> Result<Json<MentionsAnswer>, ApiError> {
     if !caller.roles().contains(&Role::Auditor) {
@@ -123,8 +123,8 @@ pub(crate) async fn find(
     if !included.is_empty() {
         audit_details["included"] = json!(included);
     }
-    reading.record(audit_details, None, page.found.len())?;
-    state.records.note_reads(Reader::of(&caller), Content::Document, records).await?;
+    audit.record(audit_details, None, page.found.len())?;
+    state.records.report_reads(ReadContext::of(&caller), Content::Document, records).await?;
     let mentions =
         page.found.into_iter().map(|it| mention_answer(it, &scope)).collect::<Result<_, _>>()?;
     Ok(Json(MentionsAnswer {
@@ -148,10 +148,10 @@ pub(crate) async fn find(
 pub(crate) async fn list(
     state: State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<MentionParams>,
 ) -> Result<Json<MentionsAnswer>, ApiError> {
-    find(state, caller, reading, ApiJson(params)).await
+    find(state, caller, audit, ApiJson(params)).await
 }
 
 /// Returns a firm's identifiers besides the `searched` ones.

@@ -17,7 +17,6 @@ mod ledger_mentions;
 pub(crate) mod mentions;
 pub(crate) mod opening;
 pub(crate) mod proving;
-pub(crate) mod subject;
 pub(crate) mod summary;
 
 use precinto_protocol::{

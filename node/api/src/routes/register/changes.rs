@@ -11,7 +11,9 @@ use precinto_protocol::{
     },
     identity::Role,
 };
-use precinto_register::{ArrangementChange, Cause, Change, Holder, Named, PastLoss, View};
+use precinto_register::{
+    ArrangementChange, Cause, Change, Holder, NamedAuthorization, PastLoss, RegisterState, View,
+};
 use precinto_wire::{
     changes::{
         ArrangementNotice, ChangesAnswer, PastLossAnswer, ScheduledStatus, StatusChange,
@@ -35,7 +37,7 @@ use super::{
     withholdings::WithholdingHistory,
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     extender::Naming,
     feed::findings::finding_answer,
@@ -76,7 +78,7 @@ pub(crate) struct ChangesParams {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<ChangesParams>,
 ) -> Result<Json<ChangesAnswer>, ApiError> {
     let limit = params.limit.unwrap_or(DEFAULT_PAGE) as usize;
@@ -93,7 +95,7 @@ pub(crate) async fn list(
     let signed = state.search.agreements().await?;
     let naming = if limit == 0 { Naming::Unneeded } else { Naming::Preferred };
     let reader = RegisterReader::new(&state, &caller, naming).await?;
-    let (height, time_ms) = reader.register.state();
+    let RegisterState { height, time_ms } = reader.register.state();
     let own = state.node.member();
     let watch = state.watching.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(INITIAL_PERIOD_MS));
@@ -105,7 +107,7 @@ pub(crate) async fn list(
     let now = reader.as_of(None).times();
     let view = View { register, removals: &reader.removals, party: &own, now };
     let open = open_changes(&view, &watch);
-    let changes_ms = register.next_turn_ms();
+    let changes_ms = register.next_status_change_ms();
     let arrangements =
         open_arrangements(&view, &watch).into_iter().map(arrangement_notice).collect();
     let agreements = open_agreements(&signed, &view, &watch);
@@ -148,8 +150,9 @@ pub(crate) async fn list(
     let standing = |it: Holder| {
         Some((verdict(&register.authorization(&it.named.member, &it.named.number, now)?)?, it))
     };
-    let named =
-        |all: Vec<Named>| Vec::from_iter(all.into_iter().map(Holder::from).filter_map(standing));
+    let named = |all: Vec<NamedAuthorization>| {
+        Vec::from_iter(all.into_iter().map(Holder::from).filter_map(standing))
+    };
     let [findings, own_findings] = [findings, own_findings]
         .map(|all| Vec::from_iter(all.into_iter().take(limit).map(|it| (it.0, named(it.1)))));
     let holders =
@@ -172,7 +175,7 @@ pub(crate) async fn list(
     };
     read.extend(findings.iter().chain(&own_findings).map(|it| it.0.clone()));
     let ids = BTreeSet::from_iter(read.iter().map(|it| it.key.1.to_string()));
-    reading.record(
+    audit.record(
         names.audited(json!({ "findings": ids })),
         height,
         open.len() + histories.len() + extensions.len() + ids.len(),

@@ -12,7 +12,7 @@ use precinto_protocol::{
     hash::Hash,
     proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
 };
-use precinto_register::{Checked, Checker, Entry, Match, Part, Register};
+use precinto_register::{CheckedEntry, Checker, Entry, Match, Part, Register};
 use precinto_wire::checks::{CheckAnswer, CheckRow};
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
@@ -24,7 +24,7 @@ use super::{
     withholdings::release::{not_recorded, provable},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     extender::Naming,
@@ -120,7 +120,7 @@ pub(crate) struct CheckParams {
 pub(crate) async fn check(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<CheckParams>,
     ApiJson(form): ApiJson<CheckForm>,
 ) -> Result<Response, ApiError> {
@@ -156,7 +156,7 @@ pub(crate) async fn check(
         let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
         inquiry.aeo_type = aeo_type;
         inquiry.role = role;
-        let height = reader.register.state().0;
+        let height = reader.register.state().height;
         let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
         let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
         if !reader.learn_links(&state, results.iter().collect()).await {
@@ -181,14 +181,14 @@ pub(crate) async fn check(
         let rows =
             texts.into_iter().zip(results).map(|it| proof_row(it, &reader.register)).collect();
         let (names, _) = reader.finish(read.iter());
-        reading.record(names.audited(audit_details), height, None)?;
+        audit.record(names.audited(audit_details), height, None)?;
         let names = Some(names.report(&state, &caller).await?).filter(|_| has_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let has_names = reader.names.is_some();
     let unnamed = reader.register.unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
-    reading.record(names.audited(audit_details), height, results.len())?;
+    audit.record(names.audited(audit_details), height, results.len())?;
     let counts = match params.findings {
         true => state.feed.findings.count(&caller, &results).await?,
         false => vec![None; results.len()],
@@ -196,7 +196,7 @@ pub(crate) async fn check(
     let rows = Rows { names: names.report(&state, &caller).await?, removals, as_of: as_of.times() };
     let eligible =
         results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
-    let row = |(((entry, checked), findings), confirmed): (((_, Checked), _), _)| {
+    let row = |(((entry, checked), findings), confirmed): (((_, CheckedEntry), _), _)| {
         let spelling = checked.open_name.map(|it| it.spelling.to_hex());
         CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
     };
@@ -215,7 +215,7 @@ pub(crate) async fn check(
 /// no entry for the extension of a withholding.
 fn check_provable(
     reader: &RegisterReader,
-    results: &[Checked],
+    results: &[CheckedEntry],
     inquiry: &Inquiry,
 ) -> Result<(), ApiError> {
     let removals = provable(&reader.removals);
@@ -244,7 +244,7 @@ struct ProofRow {
     deciding: Option<(String, String)>,
 }
 
-fn proof_row((entry, checked): (String, Checked), register: &Register) -> ProofRow {
+fn proof_row((entry, checked): (String, CheckedEntry), register: &Register) -> ProofRow {
     let deciding = checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
     let alias_targets = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
     let only = checked

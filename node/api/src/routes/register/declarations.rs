@@ -3,7 +3,7 @@
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
 use precinto_records::{MAX_PROBLEMS, Problem as Fault, RecordType, parse_time, read_declaration};
-use precinto_register::{Checked, Checker, Matching, Shipment};
+use precinto_register::{CheckedEntry, Checker, FindingMatch, RegisterState, Shipment};
 use precinto_wire::{
     checks::OperatorEligibility,
     findings::{MatchedFinding, Unpermitted},
@@ -17,7 +17,7 @@ use super::{
     rows::{Rows, audit_summary, shown},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     extender::Naming,
@@ -100,10 +100,12 @@ struct CheckedOperator {
     /// The operator's role in the declaration.
     role: String,
     /// `None` if the role or the identifier's scheme cannot be checked.
-    checked: Option<(SupplyChainRole, Checked)>,
+    checked: Option<(SupplyChainRole, CheckedEntry)>,
 }
 
-fn results(declared: &[Result<CheckedDeclaration, Vec<Fault>>]) -> impl Iterator<Item = &Checked> {
+fn results(
+    declared: &[Result<CheckedDeclaration, Vec<Fault>>],
+) -> impl Iterator<Item = &CheckedEntry> {
     let operators = declared.iter().flatten().flat_map(|it| &it.operators);
     operators.filter_map(|it| Some(&it.checked.as_ref()?.1))
 }
@@ -123,7 +125,7 @@ fn results(declared: &[Result<CheckedDeclaration, Vec<Fault>>]) -> impl Iterator
 pub(crate) async fn check(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<DeclarationsParams>,
     ApiJson(body): ApiJson<Box<RawValue>>,
 ) -> Result<Json<DeclarationsEligibility>, ApiError> {
@@ -142,12 +144,12 @@ pub(crate) async fn check(
         false => None,
     };
     let party = state.node.member();
-    let (reader, declared, (height, time_ms)) = loop {
+    let (reader, declared, RegisterState { height, time_ms }) = loop {
         let reader = RegisterReader::new(&state, &caller, Naming::Required).await?;
         let at = reader.register.state();
         let check = |checker: &Checker<'_>, index: usize| {
             let declaration = read[index].as_ref().map_err(Clone::clone);
-            declaration.map(|it| check_one(checker, it, (&party, at.1)))
+            declaration.map(|it| check_one(checker, it, (&party, at.time_ms)))
         };
         let (reader, declared) = reader.check_all(&state, 0..read.len(), check).await?;
         if !reader.learn_links(&state, results(&declared).collect()).await {
@@ -163,7 +165,7 @@ pub(crate) async fn check(
     if params.findings {
         audit_details["findings"] = matched.len().into();
     }
-    reading.record(audit_details, height, declared.len() - refused)?;
+    audit.record(audit_details, height, declared.len() - refused)?;
     if !matched.is_empty() {
         super::results::record_shown(&state, &caller, matched).await?;
     }
@@ -196,7 +198,7 @@ pub(crate) async fn check(
     }
     let pairs = declarations.iter_mut().zip(matches.into_iter().flatten());
     for (declaration, (total, found)) in pairs.filter(|it| it.0.faults.is_empty()) {
-        let answer = |Matching { finding, matched }| MatchedFinding {
+        let answer = |FindingMatch { finding, matched }| MatchedFinding {
             result: finding_answer(&finding),
             matched: matched.into_iter().map(str::to_owned).collect(),
         };
@@ -236,7 +238,7 @@ async fn matching_findings(
     state: &AppState,
     caller: &Caller,
     declarations: &[Result<Value, Vec<Fault>>],
-) -> Result<Vec<(usize, Vec<Matching>)>, ApiError> {
+) -> Result<Vec<(usize, Vec<FindingMatch>)>, ApiError> {
     check_reader(caller, RecordType::ControlResult)?;
     let read = state.feed.findings.read(INDEX_WAIT, |it| {
         let of_one = |declaration: &Result<Value, _>| {

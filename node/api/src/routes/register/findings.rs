@@ -10,12 +10,12 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     feed::findings::finding_answer,
     http::{extract::ApiQuery, limits::INDEX_WAIT},
     routes::{
-        common::fields::{self, Wrong},
+        common::fields::{self, FieldError},
         records::check_reader,
     },
     state::AppState,
@@ -54,22 +54,22 @@ pub(crate) struct FindingsAnswer {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<FindingsParams>,
 ) -> Result<Json<FindingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
-    let operator = fields::hash("operator", &params.operator).map_err(Wrong::parameter)?;
+    let operator = fields::hash("operator", &params.operator).map_err(FieldError::parameter)?;
     let linker = &state.feed.findings;
     let read = linker.read(INDEX_WAIT, |it| {
         let found =
             it.links.of_firm(&it.checker.firm_of(operator, it.party).tags, it.now.effective_ms);
-        (Vec::from_iter(found.into_iter().cloned()), it.checker.register.state().0)
+        (Vec::from_iter(found.into_iter().cloned()), it.checker.register.state().height)
     });
     let (mut found, height) = read.await?;
     let total = found.len();
     found.sort_by_key(|it| Reverse(it.controlled_ms));
     found.truncate(MAX_LISTED);
-    reading.record(json!({ "operator": params.operator }), height, found.len())?;
+    audit.record(json!({ "operator": params.operator }), height, found.len())?;
     let findings = found.iter().map(|finding| finding_answer(finding)).collect();
     super::results::record_shown(&state, &caller, found).await?;
     Ok(Json(FindingsAnswer { findings, total, unpermitted: linker.unpermitted(true).await? }))

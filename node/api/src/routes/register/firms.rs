@@ -12,13 +12,13 @@ use utoipa::ToSchema;
 
 use super::RegisterReader;
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     extender::Naming,
     http::{extract::ApiJson, limits::INDEX_WAIT},
     routes::{
-        common::fields::{self, Wrong},
+        common::fields::{self, FieldError},
         records::check_reader,
         transactions::check_count,
     },
@@ -79,7 +79,7 @@ struct LinkedIdentifier {
 pub(crate) async fn link(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiJson(form): ApiJson<FirmsForm>,
 ) -> Result<Json<FirmsAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
@@ -87,17 +87,17 @@ pub(crate) async fn link(
     let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
     let register = state.search.register().await?;
     let links = register.links(&state.node.member(), &tag);
-    let height = register.state().0;
+    let height = register.state().height;
     drop(register);
     let mut linked = Vec::new();
     for (index, it) in form.identifiers.iter().enumerate() {
         let scheme: Scheme = fields::named("scheme", &it.scheme)?;
         let identifier = fields::bounded("identifier", &it.identifier)?;
-        let identifier = scheme.normalize_stored(identifier).map_err(Wrong::identifier)?;
+        let identifier = scheme.normalize_stored(identifier).map_err(FieldError::identifier)?;
         let firm = links.firm(scheme, &identifier, &tag);
         linked.extend(firm.map(|it| LinkedIdentifier { index, firm: it.to_hex() }));
     }
-    reading.record(json!({ "identifiers": form.identifiers.len() }), height, linked.len())?;
+    audit.record(json!({ "identifiers": form.identifiers.len() }), height, linked.len())?;
     Ok(Json(FirmsAnswer { linked }))
 }
 

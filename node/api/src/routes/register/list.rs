@@ -9,7 +9,7 @@ use precinto_protocol::{
     cbor,
     proof::ISSUER_LEFT,
 };
-use precinto_register::{Filter, Order, SortKey};
+use precinto_register::{Filter, Order, RegisterState, SortKey};
 use precinto_wire::{
     authorizations::{AuthorizationRow, DecisionAnswer},
     ledger::{AsKnown, LoadProgress},
@@ -20,7 +20,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{RegisterReader, rows::Rows, watch};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     codes,
     error::ApiError,
     extender::Naming,
@@ -32,7 +32,7 @@ use crate::{
     ports::loading::progress,
     routes::{
         common::{
-            fields::{self, Wrong},
+            fields::{self, FieldError},
             times,
         },
         filters::check_member,
@@ -157,7 +157,7 @@ struct PageCursor {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<RegisterParams>,
 ) -> Result<Json<RegisterAnswer>, ApiError> {
     let limit = params.limit.unwrap_or(DEFAULT_PAGE) as usize;
@@ -170,8 +170,8 @@ pub(crate) async fn list(
     let cursor = params.cursor.as_ref().map(|it| cursor(it).ok_or_else(bad_cursor)).transpose()?;
     let requested = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
-    let operator = operator.transpose().map_err(Wrong::parameter)?;
-    let mut filter = params.filter().map_err(Wrong::parameter)?;
+    let operator = operator.transpose().map_err(FieldError::parameter)?;
+    let mut filter = params.filter().map_err(FieldError::parameter)?;
     check_member(&*state.node, "member", filter.member).await?;
     let watched = watch::operators(&state.watching.read(caller.name())?);
     let party = state.node.member();
@@ -185,7 +185,7 @@ pub(crate) async fn list(
     if cursor.as_ref().is_some_and(|it| !it.has_names) {
         reader.names = None;
     }
-    let (height, time_ms) = reader.register.state();
+    let RegisterState { height, time_ms } = reader.register.state();
     let register = &**reader.register;
     if cursor.as_ref().is_some_and(|it| it.as_of.recorded_ms > time_ms) {
         let detail = "the previous pages were read at a block that this node has not reached";
@@ -218,7 +218,7 @@ pub(crate) async fn list(
     let verdict = |it| inquiry.verdict(std::slice::from_ref(it), register.mras(), &reader.removals);
     let verdicts: Vec<_> = page.authorizations.iter().filter_map(verdict).collect();
     let has_names = reader.names.is_some();
-    let changes_ms = register.next_turn_ms();
+    let changes_ms = register.next_status_change_ms();
     let next = page.authorizations.last().filter(|_| page.more).map(|it| {
         let member = it.authorization.member.clone();
         let number = it.authorization.number.clone();
@@ -227,7 +227,7 @@ pub(crate) async fn list(
 
     let (names, removals) = reader.finish(page.authorizations.iter());
     let audit_details = json!({ "member": params.member, "standing": params.standing, "mra": params.mra, "operator": params.operator });
-    reading.record(names.audited(audit_details), height, verdicts.len())?;
+    audit.record(names.audited(audit_details), height, verdicts.len())?;
     let rows =
         Rows { names: names.reported(&state, &caller).await, removals, as_of: inquiry.as_of };
     let row = |verdict: aeo::verdict::Verdict| {
@@ -250,7 +250,7 @@ pub(crate) async fn list(
 
 impl RegisterParams {
     /// Returns the conditions that do not depend on the register.
-    fn filter(&self) -> Result<Filter<'_>, Wrong> {
+    fn filter(&self) -> Result<Filter<'_>, FieldError> {
         fields::optional::<Standing>(
             "standing",
             self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),

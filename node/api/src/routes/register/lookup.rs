@@ -5,7 +5,7 @@ use precinto_protocol::{
     hash::Hash,
     proof::Removals,
 };
-use precinto_register::{Checked, Match, Part};
+use precinto_register::{CheckedEntry, Match, Part};
 use precinto_wire::ledger::AsKnown;
 
 use super::{RegisterReader, may_read_names};
@@ -72,7 +72,7 @@ impl IdentifierLookup {
                     found: tag_matches(&reader, &checked, &inquiry),
                     head_office: head_office.filter(|_| checked.evidence.contains(&Part::Branch)),
                     mras: reader.register.mras().to_vec(),
-                    height: reader.register.state().0,
+                    height: reader.register.state().height,
                     as_of: reader.as_of(requested),
                     removals: reader.removals,
                 });
@@ -107,7 +107,11 @@ impl IdentifierLookup {
     }
 }
 
-fn tag_matches(reader: &RegisterReader, checked: &Checked, inquiry: &Inquiry) -> Vec<TagMatch> {
+fn tag_matches(
+    reader: &RegisterReader,
+    checked: &CheckedEntry,
+    inquiry: &Inquiry,
+) -> Vec<TagMatch> {
     let numbered = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
     let mut all = Vec::new();
     for (tag, identifier) in checked.subjects.iter().cloned() {

@@ -4,7 +4,7 @@ use axum::{
     Json,
     extract::{FromRequest, Request, State},
 };
-use precinto_import::aeo::{Completeness, Missing};
+use precinto_import::aeo::{Completeness, MissingAuthorizations};
 use precinto_protocol::aeo::{StandingAuthorization, query::NumberQuery};
 use precinto_wire::authorizations::AuthorizationRow;
 use serde::{Deserialize, Serialize};
@@ -16,14 +16,14 @@ use super::{
     rows::{Rows, audit_summary},
 };
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     extender::Naming,
     http::{extract::ApiJson, limits::MAX_BATCH},
     model::{AsKnownExt, ConsistencyParam},
     routes::{
         aeo::fields::number,
-        common::{calls::ask, fields::optional},
+        common::{calls::query_aeo, fields::optional},
         imports::{ImportProblemAnswer, Slot},
     },
     state::AppState,
@@ -86,7 +86,7 @@ struct MissingRow {
 pub(crate) async fn missing(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     request: Request,
 ) -> Result<Json<MissingAnswer>, ApiError> {
     // The body may be as large as an import file, so the request needs an import slot.
@@ -103,7 +103,7 @@ pub(crate) async fn missing(
         .await?;
     // After one linearizable read, this node's state is at least as new as the request.
     let any = NumberQuery { member: state.node.member(), number: "0".into(), as_of: None };
-    ask::<_, Option<StandingAuthorization>>(
+    query_aeo::<_, Option<StandingAuthorization>>(
         &*state.node,
         "number",
         &any,
@@ -111,14 +111,19 @@ pub(crate) async fn missing(
     )
     .await?;
     let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
-    let compare =
-        move || Ok((Missing::of(&numbers, reader.register.issued_by(&any.member), list), reader));
-    let (Missing { authorizations, in_force, refusal }, reader) = slot.run(compare).await?;
+    let compare = move || {
+        Ok((
+            MissingAuthorizations::of(&numbers, reader.register.issued_by(&any.member), list),
+            reader,
+        ))
+    };
+    let (MissingAuthorizations { authorizations, in_force, refusal }, reader) =
+        slot.run(compare).await?;
     let as_of = reader.as_of(None).times();
-    let height = reader.register.state().0;
+    let height = reader.register.state().height;
     let named = || authorizations.iter().take(MAX_BATCH).map(|it| &it.0);
     let (names, removals) = reader.finish(named());
-    reading.record(names.audited(audit_summary(named())), height, authorizations.len())?;
+    audit.record(names.audited(audit_summary(named())), height, authorizations.len())?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
     let row = |(it, request)| MissingRow { authorization: rows.authorization(it), request };
     let authorizations = authorizations.into_iter().map(row).collect();

@@ -25,7 +25,7 @@ use precinto_protocol::{
     proof::Removals,
 };
 use precinto_records::RecordType;
-use precinto_register::{Checked, Checker, Extensions, NameIndex, Register};
+use precinto_register::{CheckedEntry, Checker, Extensions, NameIndex, Register, RegisterState};
 use precinto_wire::ledger::AsKnown;
 
 use super::{
@@ -38,7 +38,7 @@ use crate::{
     extender::{Naming, Snapshot},
     http::limits::{CHECK_SLICE, INDEX_WAIT},
     model::{AsKnownExt, AsOf, AsOfExt},
-    ports::{port::NodePort, search::Held},
+    ports::{port::NodePort, search::IndexGuard},
     state::AppState,
 };
 
@@ -46,9 +46,9 @@ use crate::{
 /// new blocks until this value is dropped.
 struct RegisterReader {
     node: Arc<dyn NodePort>,
-    register: Held<Register>,
+    register: IndexGuard<Register>,
     /// Absent if the caller may not read names, or the node cannot serve them yet.
-    names: Option<Held<NameIndex>>,
+    names: Option<IndexGuard<NameIndex>>,
     removals: Removals,
     members: Vec<MemberId>,
     /// The countries of `members`.
@@ -86,7 +86,7 @@ impl RegisterReader {
 
     /// Describes the ledger state together with the requested times, which default to the present.
     fn as_of(&self, requested: Option<aeo::AsOf>) -> AsKnown {
-        let (height, time_ms) = self.register.state();
+        let RegisterState { height, time_ms } = self.register.state();
         let state = AsOf::new(&*self.node, height, time_ms);
         AsKnown::new(state, requested.unwrap_or(state.present()))
     }
@@ -106,7 +106,7 @@ impl RegisterReader {
     /// Records the links between operators that the identifiers in `results` reveal. Returns true
     /// if a withholding may extend along a new link, in which case the caller must repeat its
     /// check.
-    async fn learn_links(&self, state: &AppState, results: Vec<&Checked>) -> bool {
+    async fn learn_links(&self, state: &AppState, results: Vec<&CheckedEntry>) -> bool {
         let learn = |extensions: &mut Extensions| {
             self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
         };

@@ -14,7 +14,8 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::{
-    Audience, Concern, Finding, FindingKey, Holder, Measure, Named, Notice, ResultChange, View,
+    Audience, Concern, Finding, FindingKey, Holder, Measure, NamedAuthorization, Notice,
+    ResultChange, View,
 };
 use precinto_wire::{
     findings::{
@@ -141,9 +142,9 @@ pub(super) struct OpenResults {
     pub(super) all: Vec<(Arc<Finding>, bool)>,
     /// The findings that name one of this member's AEOs or a watched authorization: serious ones
     /// first, then the newest.
-    pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<Named>)>,
+    pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
     /// For a supervisor: the member's own findings on eligible partner operators.
-    pub(super) own: Vec<(Arc<Finding>, Vec<Named>)>,
+    pub(super) own: Vec<(Arc<Finding>, Vec<NamedAuthorization>)>,
 }
 
 impl OpenResults {
@@ -197,7 +198,7 @@ pub(super) async fn open_results(
             .iter()
             .filter_map(|(key, ms)| Some((parse_finding_key(key)?, *ms)))
             .collect(),
-        told: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
+        notified: watch.told.keys().filter_map(|it| parse_finding_key(it)).collect(),
         ..Audience::default()
     };
     let read = state.feed.findings.read(FINDINGS_WAIT, |it| {

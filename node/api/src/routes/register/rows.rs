@@ -6,7 +6,7 @@ use precinto_protocol::{
     aeo::{AsOf, PublicIdentifier, Scheme, StandingAuthorization, verdict::Verdict},
     proof::Removals,
 };
-use precinto_register::{Checked, Flaw};
+use precinto_register::{CheckedEntry, Flaw};
 use precinto_wire::{
     authorizations::{AuthorizationRow, DecisionAnswer},
     checks::{CheckedAnswer, FlawAnswer},
@@ -89,7 +89,7 @@ impl Rows {
         WithheldAuthorization { member, number, operator, standing, name }
     }
 
-    pub(super) fn checked(&self, checked: Checked) -> CheckedAnswer {
+    pub(super) fn checked(&self, checked: CheckedEntry) -> CheckedAnswer {
         let undecided =
             DecisionAnswer { reason: checked.reason().into(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
@@ -121,7 +121,7 @@ pub(super) fn public_identifier((scheme, value): (Scheme, String)) -> PublicIden
 }
 
 /// Returns the authorizations that a result shows.
-pub(super) fn shown(checked: &Checked) -> impl Iterator<Item = &StandingAuthorization> {
+pub(super) fn shown(checked: &CheckedEntry) -> impl Iterator<Item = &StandingAuthorization> {
     checked.verdict.iter().map(|it| &it.authorization).chain(&checked.others)
 }
 

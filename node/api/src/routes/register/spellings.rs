@@ -6,7 +6,7 @@ use precinto_protocol::{
     identity::Role,
 };
 use precinto_records::RecordType;
-use precinto_register::{Checked, Checker, Entry};
+use precinto_register::{CheckedEntry, Checker, Entry};
 use precinto_wire::spellings::{
     ConfirmSpellingForm, ConfirmedSpelling, DeleteSpellingForm, DeletedSpellingAnswer,
     SpellingsAnswer,
@@ -18,7 +18,7 @@ use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
-        reading::act,
+        read_audit::act,
     },
     clock::now_ms,
     codes,
@@ -136,7 +136,7 @@ pub(crate) async fn delete(
 /// now.
 fn read_decision(
     checker: &Checker<'_>,
-    open: &Checked,
+    open: &CheckedEntry,
     ConfirmSpellingForm { number, member, .. }: &ConfirmSpellingForm,
     inquiry: &Inquiry,
     caller: &Caller,
@@ -200,14 +200,14 @@ fn audit_change(
 pub(super) async fn apply(
     state: &AppState,
     reader: RegisterReader,
-    results: &mut [Checked],
+    results: &mut [CheckedEntry],
     inquiry: &Inquiry,
 ) -> Result<(RegisterReader, Vec<Option<ConfirmedSpelling>>), ApiError> {
     if reader.names.is_none() || results.iter().all(|it| it.open_name.is_none()) {
         return Ok((reader, vec![None; results.len()]));
     }
     let decisions = reader.with_checker(|it| state.spellings.read(it))?;
-    let apply = |checker: &Checker<'_>, result: &mut Checked| {
+    let apply = |checker: &Checker<'_>, result: &mut CheckedEntry| {
         let stored = decisions.get(&result.open_name?.spelling.to_hex())?;
         // The operator's legal name can change whenever `check_all` releases the indexes.
         let decision = stored.holds(checker).then_some(&stored.decision)?;

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     WAIT,
     commands::network::print_as_of,
-    named::Named,
+    named::EnumParser,
     output::{self, Table, received::Receive, short},
 };
 
@@ -29,7 +29,7 @@ pub enum AliasCommand {
         /// Kind of alias. receiver: you translate a partner's identifier, for your own use only;
         /// sender: you translate your identifier into a partner's; adopted: you adopted an
         /// identifier from a partner; common: both members use the identifier
-        #[arg(long, value_parser = Named(AliasMode::ALL, AliasMode::name))]
+        #[arg(long, value_parser = EnumParser(AliasMode::ALL, AliasMode::name))]
         mode: AliasMode,
         /// Write the alias to the ledger in plaintext; use this if your law makes the identifier
         /// public
@@ -60,7 +60,7 @@ pub struct OperatorAndAlias {
     #[command(flatten)]
     operator: Operator,
     /// Identifier scheme (register) of the alias
-    #[arg(value_parser = Named(Scheme::ALL, Scheme::name))]
+    #[arg(value_parser = EnumParser(Scheme::ALL, Scheme::name))]
     alias_scheme: Scheme,
     /// Alias: the operator's other identifier
     alias: String,

@@ -12,13 +12,13 @@ use precinto_client::{
 };
 use precinto_protocol::aeo::{Scheme, SupplyChainRole, normalize_number};
 
-use crate::{exit::Failure, named::Named};
+use crate::{exit::Failure, named::EnumParser};
 
 /// An operator.
 #[derive(Debug, Args)]
 pub struct Operator {
     /// Identifier scheme (the register that issued the identifier)
-    #[arg(value_parser = Named(Scheme::ALL, Scheme::name))]
+    #[arg(value_parser = EnumParser(Scheme::ALL, Scheme::name))]
     pub scheme: Scheme,
     /// Identifier of the operator; spaces, hyphens, dots and slashes are ignored
     pub identifier: String,
@@ -54,7 +54,7 @@ pub enum SchemeOrNumber {
 #[derive(Clone)]
 pub struct SchemeOrNumberParser;
 
-const SCHEMES: Named<Scheme> = Named(Scheme::ALL, Scheme::name);
+const SCHEMES: EnumParser<Scheme> = EnumParser(Scheme::ALL, Scheme::name);
 
 impl TypedValueParser for SchemeOrNumberParser {
     type Value = SchemeOrNumber;
@@ -155,7 +155,7 @@ pub struct Kinds {
     #[arg(long, value_delimiter = '+', required = true, ignore_case = true, value_parser = TYPE_NAMES)]
     pub types: Vec<String>,
     /// Roles in the supply chain, separated by +
-    #[arg(long, value_delimiter = '+', required = true, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_delimiter = '+', required = true, value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     pub roles: Vec<SupplyChainRole>,
 }
 

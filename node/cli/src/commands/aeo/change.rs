@@ -23,7 +23,7 @@ use crate::{
     WAIT,
     commands::network::print_as_of,
     exit::Failure,
-    named::Named,
+    named::EnumParser,
     output::{
         self, Table,
         received::{Receive, Received},
@@ -94,7 +94,7 @@ pub struct Amend {
     #[arg(long, value_delimiter = '+', ignore_case = true, value_parser = TYPE_NAMES)]
     types: Vec<String>,
     /// Roles in the supply chain, separated by +
-    #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_delimiter = '+', value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
     /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old
     /// last day. Days over 366 days ago keep their status
@@ -222,7 +222,7 @@ pub struct Change {
     #[command(flatten)]
     authorization: ExistingAuthorization,
     /// Reason for the change
-    #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    #[arg(long, value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     reason: ReasonClass,
     /// Your own reference for the decision; must not contain personal data
     #[arg(long, default_value = "", hide_default_value = true)]

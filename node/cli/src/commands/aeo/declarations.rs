@@ -15,9 +15,9 @@ use crate::{
     commands::record::{
         batches,
         documents::{self, Document},
-        is_fit,
+        is_sendable,
     },
-    exit::Found,
+    exit::ProblemsFound,
     output::{
         self, Table,
         loading::OPERATORS,
@@ -40,11 +40,15 @@ pub(super) async fn run(
         // Invalid JSON would break the whole request. Send null instead, so that the node refuses
         // only this declaration.
         let text = |it: &Document| {
-            RawValue::from_string(if is_fit(&it.text) { it.text.clone() } else { "null".into() })
+            RawValue::from_string(if is_sendable(&it.text) {
+                it.text.clone()
+            } else {
+                "null".into()
+            })
         };
         let texts = batch.iter().map(text).collect::<Result<Vec<_>, _>>()?;
         let answer = OPERATORS
-            .shown(client, client.aeo_check_declarations_with(&texts, findings).received())
+            .with_progress(client, client.aeo_check_declarations_with(&texts, findings).received())
             .await?;
         let in_batch: Unpermitted = answer.decode()?;
         if !in_batch.findings_not_permitted.is_empty() {
@@ -99,7 +103,7 @@ pub(super) async fn run(
     }
     if refused > 0 {
         output::notice(format_args!("Invalid declarations that were not checked: {refused}"));
-        return Err(Found.into());
+        return Err(ProblemsFound.into());
     }
     Ok(())
 }

@@ -260,7 +260,7 @@ async fn check_text(
     let mut list = ListCheck::new([text]);
     list.date = asked.effective.clone();
     list.known = asked.known.clone();
-    let answer = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+    let answer = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
     let row = answer.parts("rows", |list| list.rows.clone()).pop();
     Ok(row.filter(|row| row.result.authorization.is_some() || row.result.read_as.is_some()))
 }

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     members::{known_member, print_former},
-    named::{self, Named},
+    named::{self, EnumParser},
     output::{
         self, Table,
         loading::OPERATORS,
@@ -39,10 +39,10 @@ pub struct List {
     #[arg(long = "status", alias = "standing", value_name = "STATUS", value_parser = named::status(Standing::ALL, Standing::name))]
     standing: Option<String>,
     /// Only authorizations of this type
-    #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
+    #[arg(long = "type", value_parser = EnumParser(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
     /// Only authorizations for this role in the supply chain
-    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
     /// Only authorizations of a kind that this mutual recognition arrangement recognizes
     #[arg(long, value_name = "ID")]

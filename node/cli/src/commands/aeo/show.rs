@@ -23,7 +23,7 @@ use crate::{
     commands::network::print_as_of,
     exit::Failure,
     members::{all_members, known_member, print_former},
-    named::Named,
+    named::EnumParser,
     output::{
         self, Table,
         received::{Receive, Received},
@@ -430,10 +430,10 @@ pub struct Benefit {
     #[command(flatten)]
     operator: Operator,
     /// Role of the operator in this consignment
-    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: SupplyChainRole,
     /// Authorization type that the benefit requires
-    #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
+    #[arg(long = "type", value_parser = EnumParser(AeoType::ALL, AeoType::name))]
     aeo_type: AeoType,
     /// Member that would grant the benefit; default: the target node's member
     #[arg(long)]

@@ -62,7 +62,7 @@ impl Operators {
     /// full identifier.
     async fn read(self, client: &Client) -> anyhow::Result<WatchEntries> {
         let list = ListCheck::new(self.entries);
-        let response = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+        let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
         let checked: CheckAnswer = response.decode()?;
         let mut entries = WatchEntries::default();
         for CheckRow { entry, result, .. } in checked.rows {

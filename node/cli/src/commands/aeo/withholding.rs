@@ -17,7 +17,7 @@ use super::args::normal_number;
 use crate::{
     WAIT,
     commands::tx,
-    named::Named,
+    named::EnumParser,
     output::{
         self, Table,
         loading::OPERATORS,
@@ -40,7 +40,7 @@ pub struct Decision {
     #[arg(long, value_name = "MEMBER")]
     issuer: Option<String>,
     /// Reason for the decision
-    #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    #[arg(long, value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     reason: ReasonClass,
     /// Your own reference for the decision
     #[arg(long, default_value = "", hide_default_value = true)]
@@ -63,7 +63,7 @@ impl Decision {
         let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
         let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
         let request = client.call(Request::Signed(&form), &path, &wait).received();
-        let answer: Received<TransactionAnswer> = OPERATORS.shown(client, request).await?;
+        let answer: Received<TransactionAnswer> = OPERATORS.with_progress(client, request).await?;
         tx::report(&answer, json)?;
         let own = client.status().await?.member;
         let rows = read(client, Some(&own), true).await?;
@@ -145,7 +145,7 @@ impl EraseGrounds {
         let form = GroundsForm { number: self.number, member: self.issuer };
         let path = [&PATH[..], &["erase-grounds"]].concat();
         let request = client.call(Request::Post(&form), &path, &()).received();
-        let done: Received<GroundsErased> = OPERATORS.shown(client, request).await?;
+        let done: Received<GroundsErased> = OPERATORS.with_progress(client, request).await?;
         let erased = output::counted(done.erased, "decision");
         output::result(json, &done, format_args!("This node erased the grounds of {erased}"));
         if done.permanent > 0 {
@@ -209,7 +209,7 @@ async fn read(
         let query: Vec<_> =
             query.as_object().into_iter().flatten().filter(|it| !it.1.is_null()).collect();
         let request = client.call(Request::<()>::Get, &PATH, &query).received();
-        let page: Received<WithholdingsAnswer> = OPERATORS.shown(client, request).await?;
+        let page: Received<WithholdingsAnswer> = OPERATORS.with_progress(client, request).await?;
         after = rows.gather(page, "withholdings", |it| &mut it.withholdings).next;
         if after.is_none() {
             return Ok(rows);

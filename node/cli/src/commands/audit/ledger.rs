@@ -21,7 +21,7 @@ use precinto_storage::StorageError;
 use tokio::{runtime::Handle, task::spawn_blocking};
 
 use crate::{
-    exit::{Failure, Found},
+    exit::{Failure, ProblemsFound},
     output::{self, Table, progress::Progress},
     target::{Target, TargetArgs},
 };
@@ -91,7 +91,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
     print(&summary, json);
     match summary.verdict {
         Verdict::Clean => Ok(()),
-        Verdict::Differs => Err(Found.into()),
+        Verdict::Differs => Err(ProblemsFound.into()),
         Verdict::Unconfirmed => {
             let message = format!(
                 "the blocks from height {} onward are not signed by a majority of the members, according to {from}",

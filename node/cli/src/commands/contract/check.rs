@@ -8,7 +8,7 @@ use precinto_client::types::ProposalModule;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::{exit::Found, output};
+use crate::{exit::ProblemsFound, output};
 
 /// The comparison of one module.
 #[derive(Serialize)]
@@ -43,7 +43,7 @@ pub(super) fn run(
             }
         }
     }
-    if matches { Ok(()) } else { Err(Found.into()) }
+    if matches { Ok(()) } else { Err(ProblemsFound.into()) }
 }
 
 fn compare<'a>(

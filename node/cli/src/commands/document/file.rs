@@ -33,7 +33,7 @@ impl FileArg {
 pub fn digest(file: &Path) -> anyhow::Result<Hash> {
     match file.to_str().and_then(|text| text.parse().ok()) {
         Some(digest) => Ok(digest),
-        None => Ok(sha256(&[&input::whole(file, MAX_FILE_BYTES)?])),
+        None => Ok(sha256(&[&input::read_all(file, MAX_FILE_BYTES)?])),
     }
 }
 

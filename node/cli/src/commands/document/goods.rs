@@ -11,7 +11,7 @@ use super::file::FileArg;
 use crate::{
     WAIT,
     input::day,
-    named::Named,
+    named::EnumParser,
     output::{
         self,
         received::{Receive, Received},
@@ -24,7 +24,7 @@ pub struct Move {
     #[command(flatten)]
     carnet: FileArg,
     /// Type of border crossing
-    #[arg(value_parser = Named(Movement::ALL, Movement::name))]
+    #[arg(value_parser = EnumParser(Movement::ALL, Movement::name))]
     movement: Movement,
     /// Date on the voucher, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = day)]

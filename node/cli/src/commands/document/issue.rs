@@ -17,7 +17,7 @@ use super::file::{self, FileArg};
 use crate::{
     WAIT,
     input::day,
-    named::Named,
+    named::EnumParser,
     output::received::{Receive, Received},
 };
 
@@ -27,7 +27,7 @@ pub struct Issue {
     #[command(flatten)]
     document: FileArg,
     /// Kind of document
-    #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
+    #[arg(long, value_parser = EnumParser(DocumentKind::ALL, DocumentKind::name))]
     kind: DocumentKind,
     /// First day (UTC) of validity, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = day)]

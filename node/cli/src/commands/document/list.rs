@@ -10,7 +10,7 @@ use precinto_protocol::documents::{DocumentKind, DocumentStanding};
 use crate::{
     commands::network::print_as_of,
     members::print_former,
-    named::{self, Named},
+    named::{self, EnumParser},
     output::{
         self, Table,
         received::{Receive, Received},
@@ -32,7 +32,7 @@ pub struct List {
     #[arg(long, value_name = "KEY")]
     holder: Option<String>,
     /// Only documents of this kind
-    #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
+    #[arg(long, value_parser = EnumParser(DocumentKind::ALL, DocumentKind::name))]
     kind: Option<DocumentKind>,
     /// Only documents with this current status
     #[arg(long = "status", alias = "standing", value_name = "STATUS", value_parser = named::status(DocumentStanding::ALL, DocumentStanding::name))]

@@ -15,7 +15,7 @@ use self::file::FileArg;
 use super::tx::report;
 use crate::{
     WAIT,
-    named::Named,
+    named::EnumParser,
     output::received::Receive,
     target::{Target, TargetArgs},
 };
@@ -36,7 +36,7 @@ pub enum DocumentCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         document: FileArg,
         /// Reason for the revocation
-        #[arg(long, value_parser = Named(RevokeReason::ALL, RevokeReason::name))]
+        #[arg(long, value_parser = EnumParser(RevokeReason::ALL, RevokeReason::name))]
         reason: RevokeReason,
     },
     /// Transfer a title when you have the key files of both holders

@@ -203,7 +203,7 @@ impl Accept {
 /// Reads an offer file, and checks that it offers `document` to the key `to`.
 fn read(file: &Path, document: Hash, to: &[u8; 32]) -> anyhow::Result<SignedOffer> {
     let name = file.display();
-    let offer: SignedOffer = serde_json::from_slice(&input::whole(file, MAX_OFFER_BYTES)?)
+    let offer: SignedOffer = serde_json::from_slice(&input::read_all(file, MAX_OFFER_BYTES)?)
         .with_context(|| format!("{name} is not a valid offer"))?;
     ensure!(offer.document == document.to_hex(), "{name} offers another document");
     ensure!(offer.to == hex::encode(to), "{name} offers the document to another key");

@@ -7,7 +7,7 @@ use std::{
 
 use precinto_analytics::{
     Consignment, ControlResult, DataError, History, Input, PublishedTables, References,
-    TrainingSet, card::Source, date_imported,
+    TrainingSet, backdate_imported, card::Source,
 };
 use precinto_client::{
     Client,
@@ -114,7 +114,7 @@ pub(super) async fn read_with(
             "note: results of {partners} are left out, because an agreement selects them by their findings"
         ));
     }
-    date_imported(inputs.iter_mut().filter(|it| !it.findings_only).map(|it| &mut it.result));
+    backdate_imported(inputs.iter_mut().filter(|it| !it.findings_only).map(|it| &mut it.result));
     Ok(inputs)
 }
 

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use precinto_analytics::{
-    Controls, Period, Review, Reviewed,
+    Controls, Period, Review, ReviewedModel,
     card::{Estimate, Method},
 };
 use precinto_client::{Client, types::EvaluationOptions};
@@ -56,7 +56,7 @@ impl Evaluate {
             [model] => print_details(&review, model),
             models => {
                 summary(&review).iter().for_each(|it| output::line(format_args!("{it}")));
-                for Reviewed { model, judgement, .. } in models {
+                for ReviewedModel { model, judgement, .. } in models {
                     output::line(format_args!("\n{model}: {}", judgement.summary));
                 }
             }
@@ -103,7 +103,7 @@ fn cases(review: &Review) -> String {
     }
 }
 
-fn holdout_note(model: &Reviewed) -> Option<String> {
+fn holdout_note(model: &ReviewedModel) -> Option<String> {
     let name = &model.model;
     model.holdout.then(|| {
         format!(
@@ -146,7 +146,7 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
     lines
 }
 
-fn print_details(review: &Review, model: &Reviewed) {
+fn print_details(review: &Review, model: &ReviewedModel) {
     output::line(format_args!("Model {}\n{}", model.model, model.judgement.summary));
     output::line(format_args!("\n{}", cases(review)));
     holdout_note(model).inspect(|it| output::line(format_args!("{it}")));

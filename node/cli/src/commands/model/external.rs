@@ -7,7 +7,7 @@ use clap::Args;
 use precinto_analytics::{
     card::{self, Warning},
     classifier::AnyCard,
-    external::{ExternalCard, Metric, Origin, Owned},
+    external::{ExternalCard, Metric, Origin, OwnerRecordCount},
 };
 use precinto_client::Client;
 use precinto_protocol::{cbor, proof::trace::Manifest};
@@ -72,7 +72,7 @@ impl Options {
                 "docs/using/OWN-MODELS.md describes the files",
             )
         };
-        let listed = input::whole(&self.records, MAX_RECORDS_BYTES)?;
+        let listed = input::read_all(&self.records, MAX_RECORDS_BYTES)?;
         let records = read_records(&listed).map_err(|it| invalid(&self.records, &it))?;
         let header = listed.split(|it| *it == b'\n').next().unwrap_or_default();
         let usual =
@@ -102,7 +102,7 @@ impl Options {
             manifest_root: root.to_hex(),
             external: Origin {
                 record_type: self.trained_on.clone().unwrap_or(usual.record_type.into()),
-                sources: Owned::count(&manifest.records),
+                sources: OwnerRecordCount::count(&manifest.records),
                 metrics: self.metric.clone(),
             },
             warnings: vec![Warning::new("unverified-model", unverified)],

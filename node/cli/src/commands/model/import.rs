@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use clap::Args;
-use precinto_analytics::{Model, Trained, TrainingSet, UNEVALUATED, card::Warning};
+use precinto_analytics::{Model, TrainingOutput, TrainingSet, UNEVALUATED, card::Warning};
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::hash::{Hash, sha256};
 
@@ -66,7 +66,7 @@ impl Import {
         let holdout = self.holdout_model.as_deref().map(read_model).transpose()?;
         let (lineage, manifest) = table::read(&self.table)?;
         let version = lineage.feature_version;
-        let model = model.or_in(lineage.currency).or_of_version(version);
+        let model = model.with_default_currency(lineage.currency).with_default_version(version);
         let unfit = format!(
             "{} does not have the features of the table, which are of version {version}",
             self.file.display()
@@ -106,10 +106,12 @@ impl Import {
         let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
         inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
         let set = data::training_set(client, inputs, &[], usize::MAX).await?;
-        let holdout = holdout.map(|(_, it)| it.or_in(lineage.currency).or_of_version(version));
+        let holdout = holdout.map(|(_, it)| {
+            it.with_default_currency(lineage.currency).with_default_version(version)
+        });
         let unverified = holdout.as_ref().map(|it| check_holdout(&set, &model, it)).transpose()?;
         let has_period = set.test_from_ms() == lineage.test_from_ms;
-        let Trained { file, calibration, evaluation, .. } =
+        let TrainingOutput { file, calibration, evaluation, .. } =
             set.adopt((&file, model), holdout.filter(|_| has_period))?;
         let unevaluated = |why| Warning::new("no-evaluation", why);
         warnings.push(match unverified {
@@ -148,7 +150,7 @@ fn check_predictions(model: &Model, file: &Path, table: &Path) -> anyhow::Result
                     cannot run this model: register it with `model register --external`";
         Failure::failed("invalid-model", format!("{}: {cause}", file.display()), hint)
     };
-    let text = String::from_utf8_lossy(&input::whole(file, MAX_PREDICTIONS_BYTES)?).into_owned();
+    let text = String::from_utf8_lossy(&input::read_all(file, MAX_PREDICTIONS_BYTES)?).into_owned();
     ensure!(!text.trim().is_empty(), refuse("the file is empty".into()));
     let mut rows = table::features(table)?;
     for (number, line) in (1..).zip(text.trim_end().lines()) {

@@ -119,7 +119,7 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
 
 /// Reads and validates a model file.
 pub(crate) fn read_model(path: &Path) -> anyhow::Result<(Vec<u8>, Model)> {
-    let file = input::whole(path, MAX_MODEL_BYTES)?;
+    let file = input::read_all(path, MAX_MODEL_BYTES)?;
     let model = Model::read(&file).and_then(|it| Model::check_keys(&file).map(|()| it));
     let model = model.map_err(|error| {
         let hint = "docs/using/ANALYTICS.md describes the model file; `model register --external` takes any other";

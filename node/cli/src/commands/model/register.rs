@@ -127,7 +127,7 @@ impl Classifier {
         parse: impl FnOnce(Vec<u8>) -> anyhow::Result<T>,
     ) -> Result<T, Failure> {
         let path = self.directory.join(name);
-        let file = input::whole(&path, limit)
+        let file = input::read_all(&path, limit)
             .map_err(|error| Failure::failed("invalid-model", format!("{error:#}"), HINT))?;
         parse(file).map_err(|error| invalid(&path, &format!("{error:#}")))
     }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, path::Path};
 
 use anyhow::ensure;
 use precinto_analytics::{
-    Described, External, Input, Period, Review, card::Warning, classifier::AnyCard, review,
+    External, Input, ModelDescription, Period, Review, card::Warning, classifier::AnyCard, review,
 };
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_tabular::{Error, Head, Options, Row, fold};
@@ -75,12 +75,13 @@ async fn describe(
     is_from_file: bool,
     inputs: &[Input],
     json: bool,
-) -> anyhow::Result<(Vec<u8>, Described)> {
+) -> anyhow::Result<(Vec<u8>, ModelDescription)> {
     let name = model.card.reference().to_owned();
     match &model.card {
-        AnyCard::Risk(card) => {
-            Ok((model.fetch(client, &card.file, json).await?, Described::BuiltIn(card.clone())))
-        }
+        AnyCard::Risk(card) => Ok((
+            model.fetch(client, &card.file, json).await?,
+            ModelDescription::BuiltIn(card.clone()),
+        )),
         AnyCard::External(_) => {
             let records = model.manifest(client, json).await?.records;
             let is_listed = |input: &&Input| {
@@ -101,7 +102,7 @@ async fn describe(
                 }
             };
             let external = External { name, unseen_from: days.max().unwrap_or(0), judged_from_ms };
-            Ok((Vec::new(), Described::External(external)))
+            Ok((Vec::new(), ModelDescription::External(external)))
         }
         AnyCard::Classifier(_) => {
             let message =

@@ -185,7 +185,7 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
             "write the table again with `precinto model table`",
         )
     };
-    let lineage = serde_json::from_slice(&input::whole(&directory.join(LINEAGE), MAX_BYTES)?);
+    let lineage = serde_json::from_slice(&input::read_all(&directory.join(LINEAGE), MAX_BYTES)?);
     let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE, &error))?;
     let other_features = "the table uses an unknown feature version";
     ensure!(
@@ -193,7 +193,7 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
         invalid(LINEAGE, &other_features)
     );
     let altered = format!("the file does not match its digest in {LINEAGE}");
-    let manifest = cbor::decode(&input::whole(&directory.join(MANIFEST), MAX_BYTES)?);
+    let manifest = cbor::decode(&input::read_all(&directory.join(MANIFEST), MAX_BYTES)?);
     let manifest: Manifest = manifest.map_err(|error| invalid(MANIFEST, &error))?;
     let root = manifest.root().map(|it| it.to_hex());
     ensure!(root.as_ref() == Some(&lineage.manifest_root), invalid(MANIFEST, &altered));

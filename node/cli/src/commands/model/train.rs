@@ -8,8 +8,8 @@ use std::{
 use anyhow::Context;
 use clap::{Args, builder::RangedU64ValueParser};
 use precinto_analytics::{
-    Consignment, ControlResult, MAX_DEPTH, MAX_ROWS, MAX_TREES, Parameters, Trained, TrainingError,
-    card::Warning,
+    Consignment, ControlResult, MAX_DEPTH, MAX_ROWS, MAX_TREES, Parameters, TrainingError,
+    TrainingOutput, card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::{aeo::Date, proof::trace::Manifest};
@@ -127,7 +127,7 @@ impl Train {
         let parameters =
             Parameters { trees: self.trees, depth: self.depth, learning_rate: self.learning_rate };
         let trained = set.train(parameters, truth.as_deref(), &mut || progress.add(1));
-        let Trained { file, calibration, evaluation, threats, warnings } =
+        let TrainingOutput { file, calibration, evaluation, threats, warnings } =
             trained.map_err(refusal)?;
         drop(progress);
         data::check_agreements(client, used.iter().map(|(member, id)| (member.as_str(), id)))

@@ -20,7 +20,7 @@ use serde::Serialize;
 
 use crate::{
     commands::tx,
-    named::Named,
+    named::EnumParser,
     output::{
         self,
         received::{Receive, Received},
@@ -38,7 +38,7 @@ pub enum ProposalCommand {
     /// List the proposals, newest first
     List {
         /// List only proposals with this status
-        #[arg(long, value_parser = Named(ProposalStatus::ALL, ProposalStatus::name))]
+        #[arg(long, value_parser = EnumParser(ProposalStatus::ALL, ProposalStatus::name))]
         status: Option<ProposalStatus>,
     },
     /// Show a proposal's changes, ballots, installation reports and warnings

@@ -8,8 +8,8 @@ use precinto_records::FILED;
 use super::find::reference;
 use crate::{
     WAIT,
-    exit::{Failure, Found},
-    named::Named,
+    exit::{Failure, ProblemsFound},
+    named::EnumParser,
     output::{
         self, Table,
         received::{Receive, Received},
@@ -23,7 +23,7 @@ const BATCH: usize = 100;
 #[derive(Debug, Args)]
 pub struct Decision {
     /// Type of the records
-    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
     record_type: RecordType,
     /// Proposals to decide on; a unique prefix of each is enough
     #[arg(required = true)]
@@ -94,7 +94,7 @@ impl Decision {
                 output::line(format_args!("{outcome}: record {}{why}", record.id));
             }
         }
-        if refused { Err(Found.into()) } else { Ok(()) }
+        if refused { Err(ProblemsFound.into()) } else { Ok(()) }
     }
 
     /// Declines the selected proposals.

@@ -7,7 +7,7 @@ use precinto_records::{FILED, NOTARIZED, RecordType};
 use crate::{
     WAIT,
     commands::tx,
-    named::Named,
+    named::EnumParser,
     output::{
         self,
         received::{Receive, Received},
@@ -18,7 +18,7 @@ use crate::{
 #[derive(Debug, Args)]
 pub struct EraseReplacedArgs {
     /// Type of the record
-    #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&NOTARIZED, RecordType::name))]
     record_type: RecordType,
     /// Id of the record
     id: String,
@@ -32,7 +32,7 @@ pub struct EraseReplacedArgs {
 #[command(group = ArgGroup::new("what").args(["record_type", "all"]).required(true))]
 pub struct EraseCopiesArgs {
     /// Type of one record
-    #[arg(value_parser = Named(&FILED, RecordType::name), requires = "id")]
+    #[arg(value_parser = EnumParser(&FILED, RecordType::name), requires = "id")]
     record_type: Option<RecordType>,
     /// Id of that record, which your member never receives again
     id: Option<String>,

@@ -13,7 +13,7 @@ use precinto_server::keyfile;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use crate::{named::Named, output, proof};
+use crate::{named::EnumParser, output, proof};
 
 /// Value of the field `format`.
 pub(crate) const FORMAT: &str = "precinto/record/1";
@@ -42,7 +42,7 @@ pub(crate) struct ExportedRecord {
 #[derive(Debug, Args)]
 pub struct Export {
     /// Type of the record
-    #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&NOTARIZED, RecordType::name))]
     record_type: RecordType,
     /// Id of the record
     id: String,

@@ -14,7 +14,7 @@ use precinto_client::{
 };
 use precinto_import::{
     Place, RowError,
-    records::{Listed, rivals},
+    records::{ExportLine, rivals},
 };
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
@@ -26,8 +26,8 @@ use serde_json::value::RawValue;
 use super::documents;
 use crate::{
     WAIT,
-    exit::{Failure, Found},
-    named::Named,
+    exit::{Failure, ProblemsFound},
+    named::EnumParser,
     output::{self, progress::Progress},
 };
 
@@ -48,7 +48,7 @@ const MAX_SHOWN: usize = 20;
 #[derive(Debug, Args)]
 pub struct File {
     /// Type of the records
-    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
     record_type: RecordType,
     /// File with one JSON document, or with one document per line; - for standard input
     file: PathBuf,
@@ -110,7 +110,7 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
         print(&refused);
         output::line(format_args!("{} valid, {} invalid", count - refused.len(), refused.len()));
     }
-    if refused.is_empty() { Ok(()) } else { Err(Found.into()) }
+    if refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
 }
 
 /// Replaces each line that `record find --export` wrote with the document inside it. Removes and
@@ -121,7 +121,7 @@ fn unwrap_exported(
 ) -> Vec<RefusedDocument> {
     let mut refused = Vec::new();
     documents.retain_mut(|document| {
-        let Some(listed) = Listed::read(&document.text) else { return true };
+        let Some(listed) = ExportLine::read(&document.text) else { return true };
         let unwrapped = listed.document(document.place, member).map(|it| document.text = it.into());
         let refuse = |error: RowError| {
             let fault = Fault {
@@ -202,11 +202,11 @@ impl File {
             );
         }
         let mut refused = Vec::new();
-        if documents.iter().any(|it| Listed::read(&it.text).is_some()) {
+        if documents.iter().any(|it| ExportLine::read(&it.text).is_some()) {
             refused = unwrap_exported(&mut documents, Some(&client.status().await?.member));
         }
         // Oversized or malformed documents cannot be sent, so they are validated locally.
-        let unsendable: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
+        let unsendable: Vec<_> = documents.extract_if(.., |it| !is_sendable(&it.text)).collect();
         refused.extend(faults(self.record_type, &unsendable));
         let mut follows = BTreeMap::new();
         let mut warned = BTreeSet::new();
@@ -310,7 +310,7 @@ pub(super) async fn send_batch(
 }
 
 /// Whether a text is valid JSON, and within the size limit of a record.
-pub(crate) fn is_fit(text: &str) -> bool {
+pub(crate) fn is_sendable(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
 }
 
@@ -370,7 +370,7 @@ impl Report {
                 "run the same command again: records that are already on the ledger stay unchanged";
             return Err(Failure::retry("not-final", message, hint).into());
         }
-        if self.refused.is_empty() { Ok(()) } else { Err(Found.into()) }
+        if self.refused.is_empty() { Ok(()) } else { Err(ProblemsFound.into()) }
     }
 }
 

@@ -22,7 +22,7 @@ use super::{outline, table::RecordTable};
 use crate::{
     coverage::RequiredRecords,
     cut_off,
-    named::Named,
+    named::EnumParser,
     output::{
         self, Table,
         received::{Receive, Received},
@@ -36,7 +36,7 @@ pub(super) const PAGE_SIZE: u32 = 100;
 #[derive(Debug, Args)]
 pub(super) struct Filter {
     /// Type of the records
-    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
     record_type: RecordType,
     /// Words to search for in descriptions and remarks. In control results, the names of countries,
     /// drugs, irregularities, methods of concealment and modes of transport match too, in English,
@@ -57,13 +57,13 @@ pub(super) struct Filter {
     #[arg(long, value_name = "CODE")]
     hs: Option<String>,
     /// Finding of the control
-    #[arg(long, value_parser = Named(Finding::ALL, Finding::name))]
+    #[arg(long, value_parser = EnumParser(Finding::ALL, Finding::name))]
     finding: Option<Finding>,
     /// Type of irregularity, such as drugs
     #[arg(long, value_name = "CODE")]
     irregularity: Option<String>,
     /// Category of irregularity
-    #[arg(long, value_parser = Named(Category::ALL, Category::name))]
+    #[arg(long, value_parser = EnumParser(Category::ALL, Category::name))]
     category: Option<Category>,
     /// A country anywhere on the route of a control result: a code such as PY, or a name
     #[arg(long)]
@@ -122,7 +122,7 @@ pub struct Find {
     receipts: bool,
     /// Only your own records, and partners' records that an agreement in force shares for this
     /// purpose
-    #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
+    #[arg(long, value_parser = EnumParser(Purpose::ALL, Purpose::name))]
     purpose: Option<Purpose>,
     /// Also list withdrawn records, which --finding, --irregularity, --category, --drug and
     /// --concealment omit by default

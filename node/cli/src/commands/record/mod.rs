@@ -19,7 +19,7 @@ mod table;
 mod uploads;
 
 pub use file::File;
-pub(crate) use file::{batches, is_fit};
+pub(crate) use file::{batches, is_sendable};
 pub use files::attach;
 pub(crate) use files::{digest, download, upload};
 
@@ -37,7 +37,7 @@ use precinto_wire::{
 use super::tx;
 use crate::{
     WAIT,
-    named::Named,
+    named::EnumParser,
     output::{self, received::Receive},
     proof::ProofArgs,
     target::{Target, TargetArgs},
@@ -52,7 +52,7 @@ pub enum RecordCommand {
     /// no node
     Example {
         /// Type of the record
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Print the JSON Schema instead
         #[arg(long)]
@@ -61,13 +61,13 @@ pub enum RecordCommand {
     /// Show the meaning of the codes in the built-in code lists; needs no node
     Codes {
         /// Code list to show; default: show the available lists
-        #[arg(value_parser = Named(CodeList::NAMES, |name| name))]
+        #[arg(value_parser = EnumParser(CodeList::NAMES, |name| name))]
         list: Option<&'static str>,
     },
     /// Validate documents, except for codes from published tables; needs no node
     Check {
         /// Type of the records
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// File with one JSON document, or with one document per line; - for standard input
         file: PathBuf,
@@ -85,7 +85,7 @@ pub enum RecordCommand {
     #[command(disable_version_flag = true)]
     Show {
         /// Type of the record
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -114,7 +114,7 @@ pub enum RecordCommand {
     /// version
     History {
         /// Type of the record
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -129,7 +129,7 @@ pub enum RecordCommand {
     /// requires it (`records.approval`)
     Pending {
         /// Type of the records
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Print the document of this proposal; a unique prefix is enough
         proposal: Option<String>,
@@ -157,7 +157,7 @@ pub enum RecordCommand {
     /// node
     Fetch {
         /// Type of the record
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -181,7 +181,7 @@ pub enum RecordCommand {
     /// erased it
     Holders {
         /// Type of the record
-        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
@@ -196,12 +196,12 @@ pub enum RecordCommand {
     /// reason `rights`, every holder also erases the document. Needs the role `supervisor`
     Withdraw {
         /// Type of the record
-        #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
+        #[arg(value_parser = EnumParser(&NOTARIZED, RecordType::name))]
         record_type: RecordType,
         /// Id of the record
         id: String,
         /// Reason for the withdrawal
-        #[arg(long, value_parser = Named(WithdrawalReason::ALL, WithdrawalReason::name))]
+        #[arg(long, value_parser = EnumParser(WithdrawalReason::ALL, WithdrawalReason::name))]
         reason: WithdrawalReason,
         /// Withdraw only if this version is still the newest
         #[arg(long, value_name = "VERSION")]

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use precinto_analytics::{
-    Candidate, Consignment, FEATURE_VERSION, Feature, History, Input, Model, Observed, Period,
+    Candidate, Consignment, DriftMonitor, FEATURE_VERSION, Feature, History, Input, Model, Period,
     card::{Card, Warning},
     classifier::AnyCard,
     review,
@@ -94,7 +94,7 @@ impl ScoreArgs {
             }
         };
         drop(progress);
-        let mut observed = Observed::default();
+        let mut observed = DriftMonitor::default();
         scores.iter().for_each(|it| observed.add(&model, it));
         let mut warnings = observed.warnings(&model);
         let mut notices = Vec::new();
@@ -152,7 +152,8 @@ impl ScoreArgs {
         };
         let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;
         let health = health::of(client, &registered).await?;
-        let model = model.or_in(card.currency).or_of_version(card.feature_version);
+        let model =
+            model.with_default_currency(card.currency).with_default_version(card.feature_version);
         Ok((model, RegistryInfo { card: Some(Card::clone(card)), health }))
     }
 }

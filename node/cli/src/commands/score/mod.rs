@@ -22,11 +22,11 @@ use serde_json::value::RawValue;
 use self::outcome::{AT_STAKE, Outcome};
 use super::{
     model::{health, registry},
-    record::{batches, documents::Document, is_fit},
+    record::{batches, documents::Document, is_sendable},
 };
 use crate::{
     declarations::{Declarations, TableOptions},
-    exit::Found,
+    exit::ProblemsFound,
     output::{self, loading::CONTROL_RESULTS, progress::Progress},
 };
 
@@ -247,7 +247,7 @@ async fn send(
     options: &ScoreOptions,
 ) -> anyhow::Result<ScoreResults> {
     // A text that is not JSON cannot be part of a request.
-    let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_fit(&it.text));
+    let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_sendable(&it.text));
     let refuse =
         |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
     let mut scored = ScoreResults {
@@ -292,5 +292,5 @@ fn conclude(refused: usize) -> anyhow::Result<()> {
         return Ok(());
     }
     output::notice(format_args!("Invalid declarations that were not scored: {refused}"));
-    Err(Found.into())
+    Err(ProblemsFound.into())
 }

@@ -48,7 +48,7 @@ impl Correlate {
         let text;
         let codes: Vec<&str> = match &self.codes[..] {
             [only] if only == "-" => {
-                text = String::from_utf8(input::whole(Path::new("-"), MAX_LIST_BYTES)?)?;
+                text = String::from_utf8(input::read_all(Path::new("-"), MAX_LIST_BYTES)?)?;
                 let lines = text.trim_start_matches('\u{feff}').lines();
                 lines.flat_map(tables::codes_of_line).collect()
             }

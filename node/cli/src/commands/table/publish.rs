@@ -19,7 +19,7 @@ use crate::{
     WAIT,
     commands::{record::upload, tx::report},
     input::{self, day},
-    named::Named,
+    named::EnumParser,
     output::{self, received::Receive},
     reading::{describe, failure},
     target::Target,
@@ -43,7 +43,7 @@ pub struct Publish {
     #[arg(long)]
     name: String,
     /// Kind of table; must be the same for all versions
-    #[arg(long, value_parser = Named(TableKind::ALL, TableKind::name))]
+    #[arg(long, value_parser = EnumParser(TableKind::ALL, TableKind::name))]
     kind: TableKind,
     /// Your label for this version; for the table `hs`, it must name the edition, such as 2022 or
     /// HS2022
@@ -91,7 +91,7 @@ pub struct Publish {
 impl Publish {
     /// Publishes the file, unless it has errors.
     pub async fn run(self, target: &Target, json: bool) -> anyhow::Result<()> {
-        let bytes = input::whole(&self.file, MAX_FILE_BYTES)?;
+        let bytes = input::read_all(&self.file, MAX_FILE_BYTES)?;
         let failed = |error| failure(&self.file, error);
         let mapping = Mapping {
             sheet: self.sheet.clone(),

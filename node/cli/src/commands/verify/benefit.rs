@@ -15,7 +15,7 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::shown::{Names, ShownClaim};
-use crate::{commands::aeo::mra::print_mra, exit::Failure, named::Named, output};
+use crate::{commands::aeo::mra::print_mra, exit::Failure, named::EnumParser, output};
 
 /// Options that describe a benefit. Each option overrides the corresponding part of the question
 /// that the proof stores.
@@ -34,11 +34,11 @@ pub(super) struct BenefitArgs {
     #[arg(long, value_name = "MEMBER")]
     issuer: Option<String>,
     /// Role of the operator in the consignment; default: as in the stored question, or else any
-    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
     /// Authorization type that the benefit requires; default: as in the stored question, or else
     /// any
-    #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
+    #[arg(long = "type", value_name = "TYPE", value_parser = EnumParser(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
 }
 

@@ -260,8 +260,8 @@ impl Housekeeping {
             self.metrics.raft.observe(&self.raft.status(), ledger.synced().index);
             self.metrics.pending.set(self.pending.unfinished() as i64);
             self.metrics.network.observe(&self.network);
-            self.metrics.storage.store("ledger", ledger.figures());
-            self.metrics.storage.store("raft-log", self.raft_log.figures());
+            self.metrics.storage.store("ledger", ledger.metrics());
+            self.metrics.storage.store("raft-log", self.raft_log.metrics());
             if let Some(head) = ledger.head() {
                 let block = head.block;
                 self.metrics.ledger.set_head(block.height, block.time_ms, block.log_size);

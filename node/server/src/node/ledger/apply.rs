@@ -7,7 +7,7 @@ use std::{
 };
 
 use precinto_core::{
-    apply::{self, ApplyError, Done},
+    apply::{self, ApplyError, JobResult},
     evidence,
     pending::Pending,
 };
@@ -102,7 +102,7 @@ impl Applier {
 
     /// Executes an entry, and waits for the modules that it needs. Returns `None` if the node stops
     /// meanwhile.
-    fn execute(&mut self, mut job: apply::Job) -> Option<Done> {
+    fn execute(&mut self, mut job: apply::Job) -> Option<JobResult> {
         if let Err(error) = self.disk.before_write() {
             tracing::error!(%error, "failed to check free disk space");
         }
@@ -121,7 +121,7 @@ impl Applier {
         }
     }
 
-    fn entry(&mut self, done: Done, bytes: usize, started: std::time::Instant) {
+    fn entry(&mut self, done: JobResult, bytes: usize, started: std::time::Instant) {
         match done.change {
             Some((change, true)) => tracing::info!(?change, "the raft group changed"),
             Some((change, false)) => {
@@ -162,7 +162,7 @@ impl Applier {
         let _ = done.send(());
     }
 
-    fn publish(&self, done: Done) {
+    fn publish(&self, done: JobResult) {
         match done.settle(&self.pending) {
             Ok(ended) => self.waiters.wake(ended),
             Err(error) => owner::halt(&format!("failed to read the ledger: {error}")),
@@ -186,7 +186,7 @@ impl Applier {
             );
         }
         let nodes = self.registered.borrow().clone();
-        if let Err(error) = evidence::keep_blame(&self.steps.ledger(), effects, &nodes) {
+        if let Err(error) = evidence::store_bad_item(&self.steps.ledger(), effects, &nodes) {
             tracing::error!(%error, "failed to store evidence");
         }
     }

@@ -200,7 +200,9 @@ impl Task {
 
     fn handle_gossip(&mut self, frame: &Frame) {
         match cbor::decode(&frame.bytes) {
-            Ok(Gossip::Checkpoint(signed)) => or_abort(self.steps.hear(signed, frame.from)),
+            Ok(Gossip::Checkpoint(signed)) => {
+                or_abort(self.steps.receive_checkpoint(signed, frame.from))
+            }
             Ok(Gossip::Nodes(mut nodes)) => {
                 // Only a voter may report the role and the addresses of a known node.
                 let known = self.deps.nodes.borrow().clone();
@@ -210,8 +212,10 @@ impl Task {
                 // If the queue is full, drop the list: the peer resends it.
                 let _ = self.deps.contact_reports.try_send(nodes);
             }
-            Ok(Gossip::Block(theirs)) => or_abort(self.steps.hear_block(&theirs, frame.from)),
-            Ok(Gossip::Dispute(message)) => or_abort(self.steps.hear_dispute(message, frame.from)),
+            Ok(Gossip::Block(theirs)) => or_abort(self.steps.receive_header(&theirs, frame.from)),
+            Ok(Gossip::Dispute(message)) => {
+                or_abort(self.steps.receive_dispute(message, frame.from))
+            }
             Err(_) => self.dropped("malformed-gossip", frame.from),
         }
     }
@@ -229,7 +233,7 @@ impl Task {
                     let size = checkpoint.size;
                     let root = checkpoint.root;
                     self.gossip_block();
-                    if let Some(block) = or_abort(self.steps.block_around(size)) {
+                    if let Some(block) = or_abort(self.steps.header_at_size(size)) {
                         self.gossip(&Gossip::Block(block));
                     }
                     tracing::error!(node, size, %root, "a node signed a different history");

@@ -18,9 +18,9 @@ use std::{
 use futures::future::join_all;
 use parking_lot::Mutex;
 use precinto_core::{
-    LedgerCell, Whole,
-    backfill::{Backfill, Holders, Step},
-    whole_blocks,
+    BlockRead, LedgerCell,
+    backfill::{Backfill, PeerHistories, Step},
+    read_block_range,
 };
 use precinto_network::{NetworkHandle, Request, RequestError, RequestLane};
 use precinto_protocol::{block::ExecutedBlock, cbor, identity::NodeId};
@@ -107,7 +107,7 @@ impl History {
         self.is_stalled.load(Ordering::Relaxed)
     }
 
-    fn holders(&self) -> Holders {
+    fn holders(&self) -> PeerHistories {
         let connected = self.network.peers().into_iter().filter(|peer| peer.connected);
         connected.filter_map(|peer| Some((peer.node, self.of(peer.node)?))).collect()
     }
@@ -153,9 +153,11 @@ impl History {
 
 /// Replies to [`SnapshotRequest::Blocks`]. A request that is dropped counts as refused.
 pub(in crate::node) fn serve(ledger: &LedgerCell, request: Request, from: u64, max_bytes: u32) {
-    match whole_blocks(&ledger.view(), from, max_bytes.min(MAX_REPLY_BYTES) as usize) {
-        Ok(Whole::Here(range)) => drop(request.respond.respond(cbor::encode(&range.blocks))),
-        Ok(Whole::Elsewhere { .. }) => {}
+    match read_block_range(&ledger.view(), from, max_bytes.min(MAX_REPLY_BYTES) as usize) {
+        Ok(BlockRead::Available(range)) => {
+            drop(request.respond.respond(cbor::encode(&range.blocks)))
+        }
+        Ok(BlockRead::BeforeSnapshot { .. }) => {}
         Err(error) => tracing::error!(%error, from, "failed to read blocks for a peer"),
     }
 }
@@ -245,7 +247,7 @@ impl Fetcher {
         if self.halt.reason().is_some() {
             return Ok(Step::Waiting("the node has halted"));
         }
-        if raft.commit.saturating_sub(raft.applied) >= MAX_LAG || ledger.figures().write_stalled {
+        if raft.commit.saturating_sub(raft.applied) >= MAX_LAG || ledger.metrics().write_stalled {
             return Ok(Step::Waiting("the node is busy with new blocks"));
         }
         let holders = self.history.holders();
@@ -255,7 +257,7 @@ impl Fetcher {
             let step = self.backfill.step(&ledger, &holders, &has_space)?;
             match step {
                 Step::Complete | Step::Waiting(_) => return Ok(step),
-                Step::Worked => {}
+                Step::Progressed => {}
                 Step::Fetch { peer, from } => {
                     let blocks =
                         self.fetch(peer, from, sizes.entry(peer).or_insert(MIN_REPLY_BYTES));

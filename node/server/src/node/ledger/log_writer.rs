@@ -6,7 +6,7 @@ use std::{
 };
 
 use precinto_consensus::{Input, SnapshotMark, WriteTask};
-use precinto_core::log::Gathered;
+use precinto_core::log::GroupCommit;
 use precinto_storage::RaftLog;
 
 use super::{raft::RaftHandle, snapshots::NotInstalled};
@@ -86,7 +86,7 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
         if let Some(mark) = first.snapshot {
             (self.install)(mark)?;
         }
-        let mut gathered = Gathered::new(first);
+        let mut gathered = GroupCommit::new(first);
         let mut left = None;
         while !gathered.is_full() && left.is_none() {
             left = match jobs.try_recv() {

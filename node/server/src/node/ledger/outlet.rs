@@ -120,7 +120,7 @@ impl NodeOutlet {
         let ledger = self.ledger.get();
         let nodes = self.nodes.borrow().clone();
         self.runtime.spawn_blocking(move || {
-            if let Err(error) = evidence::keep_two_blocks(&ledger, blocks, &nodes) {
+            if let Err(error) = evidence::store_two_blocks(&ledger, blocks, &nodes) {
                 tracing::error!(%error, "failed to store evidence");
             }
         });

@@ -9,7 +9,7 @@ use std::{
 use minicbor::bytes::ByteVec;
 use precinto_api::codes;
 use precinto_consensus::Input;
-use precinto_core::intake::{Batch, Due, ForwardAnswer, Intake, IntakeError, Now, Route};
+use precinto_core::intake::{Batch, Due, ForwardReply, Intake, IntakeError, Now, Route};
 use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{cbor, identity::NodeId, transaction::TransactionId};
 
@@ -116,11 +116,11 @@ impl Submitter {
     fn send(&self, due: Due) {
         let inner = &self.inner;
         match inner.intake.route(&inner.raft.status(), due, now()) {
-            Route::Stay => {}
+            Route::Nowhere => {}
             Route::Queue(transactions) => {
                 for (id, bytes) in transactions {
                     if inner.raft.send_external(Input::Submit(bytes)).is_err() {
-                        inner.intake.unsend([id]);
+                        inner.intake.mark_unsent([id]);
                     }
                 }
             }
@@ -136,7 +136,7 @@ impl Submitter {
     }
 
     /// Serves a peer's forwarded transactions.
-    pub(in crate::node) fn take_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardAnswer {
+    pub(in crate::node) fn take_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardReply {
         // The peer resends the transactions that are filtered out. Filtering shifts the indices in
         // the reply, but that only affects when transactions are resent.
         let taken = transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
@@ -173,10 +173,10 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
     let items = items.into_iter().map(ByteVec::from).collect();
     let body = cbor::encode(&PeerRequest::Submit(items));
     let answer = parts.network.request(leader, RequestLane::Request, body, FORWARD_WITHIN).await;
-    let answer = match answer.map(|bytes| cbor::decode::<ForwardAnswer>(&bytes)) {
+    let answer = match answer.map(|bytes| cbor::decode::<ForwardReply>(&bytes)) {
         Ok(Ok(answer)) => {
-            let taken = answer.taken;
-            let put_off = answer.put_off.len();
+            let taken = answer.accepted;
+            let put_off = answer.deferred.len();
             tracing::trace!(leader, count, taken, put_off, "forwarded");
             Some(answer)
         }

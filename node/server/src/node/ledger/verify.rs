@@ -10,7 +10,7 @@ use std::{
 use minicbor::bytes::ByteVec;
 use precinto_consensus::Committed;
 use precinto_core::apply;
-use precinto_execution::{KeyCache, Prechecked, PreparedBlock, precheck};
+use precinto_execution::{KeyCache, PrecheckedItem, PreparedBlock, precheck};
 use precinto_protocol::block::{Block, BlockError};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
@@ -71,8 +71,8 @@ pub fn prepare_again(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock, Blo
 }
 
 /// Prechecks the first share of the items on this thread, and the other shares on [`HELPERS`].
-fn check(items: &[ByteVec], keys: &KeyCache) -> Vec<Prechecked> {
-    let each = |items: &[ByteVec]| -> Vec<Prechecked> {
+fn check(items: &[ByteVec], keys: &KeyCache) -> Vec<PrecheckedItem> {
+    let each = |items: &[ByteVec]| -> Vec<PrecheckedItem> {
         items.iter().map(|item| precheck(item, keys)).collect()
     };
     let threads = (items.len() / ITEMS_PER_THREAD).min(HELPERS.current_num_threads() + 1);
@@ -81,7 +81,7 @@ fn check(items: &[ByteVec], keys: &KeyCache) -> Vec<Prechecked> {
     }
     let share = items.len().div_ceil(threads);
     let (own, rest) = items.split_at(share);
-    let mut helped: Vec<Vec<Prechecked>> = rest.chunks(share).map(|_| Vec::new()).collect();
+    let mut helped: Vec<Vec<PrecheckedItem>> = rest.chunks(share).map(|_| Vec::new()).collect();
     let mut checked = HELPERS.in_place_scope(|scope| {
         for (items, checked) in rest.chunks(share).zip(&mut helped) {
             scope.spawn(move |_| *checked = each(items));

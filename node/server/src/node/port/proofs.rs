@@ -5,8 +5,8 @@ use std::time::Duration;
 use precinto_api::{NodeError, ProofOf, ProofPort, StateValue, codes};
 use precinto_core::{
     log_path,
-    prove::{ProveError, Question, dated_seals},
-    retained::Retained,
+    prove::{ProofQuery, ProveError, dated_seals},
+    retained::RetainedVersion,
 };
 use precinto_protocol::{
     hash::Hash, log::consistency_proof, outcome::code, proof::DatedSeal, state::StateKey,
@@ -45,11 +45,11 @@ impl Port {
     }
 }
 
-fn questions(version: &Retained, what: &[ProofOf]) -> Result<Vec<Question>, NodeError> {
+fn questions(version: &RetainedVersion, what: &[ProofOf]) -> Result<Vec<ProofQuery>, NodeError> {
     let question = |what: &ProofOf| match what {
-        ProofOf::Transaction(id) => Ok(Question::Transaction(*id)),
+        ProofOf::Transaction(id) => Ok(ProofQuery::Transaction(*id)),
         ProofOf::Records { contract, components } => {
-            state_key(version, contract, components).map(Question::Records)
+            state_key(version, contract, components).map(ProofQuery::Records)
         }
     };
     what.iter().map(question).collect()
@@ -96,7 +96,7 @@ fn not_attested() -> NodeError {
 }
 
 fn state_key(
-    version: &Retained,
+    version: &RetainedVersion,
     contract: &str,
     components: &[impl AsRef<[u8]>],
 ) -> Result<StateKey, NodeError> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use precinto_api::{BoxFuture, NodeError, TransactionView, Wait, codes};
-use precinto_core::{Found, Look, find};
+use precinto_core::{LocalStatus, StatusLookup, look_up_statuses};
 use precinto_protocol::{
     block::Block,
     cbor,
@@ -62,9 +62,10 @@ impl SharedPort {
         }
         let ids = ids.to_vec();
         self.read(move |port, _| {
-            let found = find(&port.pending, &port.ledger, &ids)?;
-            let open = |found: &Found| matches!(found, Found::Pending | Found::Unknown);
-            Ok(found.all.iter().map(open).collect())
+            let found = look_up_statuses(&port.pending, &port.ledger, &ids)?;
+            let open =
+                |found: &LocalStatus| matches!(found, LocalStatus::Pending | LocalStatus::Unknown);
+            Ok(found.statuses.iter().map(open).collect())
         })
         .await
     }
@@ -79,17 +80,17 @@ async fn all(finished: Vec<oneshot::Receiver<()>>) {
 }
 
 fn views(port: &Port, ids: &[TransactionId]) -> anyhow::Result<Vec<TransactionView>> {
-    let Look { all, view } = find(&port.pending, &port.ledger, ids)?;
+    let StatusLookup { statuses, view } = look_up_statuses(&port.pending, &port.ledger, ids)?;
     let attested = port.signed.borrow().attested;
     let mut blocks = Blocks { view: &view, newest: None };
-    let views = ids.iter().zip(all).map(|(&id, found)| {
+    let views = ids.iter().zip(statuses).map(|(&id, found)| {
         let status = match found {
-            Found::Finished(stored) => {
+            LocalStatus::Finished(stored) => {
                 return finished_view(&mut blocks, id, &stored, attested);
             }
-            Found::Unknown => Status::Unknown,
-            Found::Pending => Status::Pending,
-            Found::Expired => Status::Expired,
+            LocalStatus::Unknown => Status::Unknown,
+            LocalStatus::Pending => Status::Pending,
+            LocalStatus::Expired => Status::Expired,
         };
         Ok(TransactionView::unfinished(id, status))
     });

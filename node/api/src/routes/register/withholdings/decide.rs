@@ -28,7 +28,7 @@ use crate::{
     access::{
         audit::{Act, Kind},
         auth::Caller,
-        reading::act,
+        read_audit::act,
     },
     codes,
     error::ApiError,
@@ -36,12 +36,12 @@ use crate::{
     grounds::{self, Place},
     http::extract::{ApiJson, ApiQuery},
     idempotency::{Reply, submit_one},
-    model::{TransactionAnswer, WaitParams},
+    model::WaitParams,
     ports::port::{OfficerCall, Wait},
     routes::{
         aeo::{self, forms::reference, guarding::revision},
         common::{
-            calls::{Answer, command_outcome},
+            calls::{CommandResult, Submitted, command_outcome},
             fields,
             times::{TimeForm, takes_effect},
         },
@@ -63,17 +63,14 @@ const OUTCOME_WAIT: Duration = Duration::from_secs(60);
 /// Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings", operation_id = "withhold_benefits", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn withhold(
     State(state): State<AppState>,
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<WithholdingForm>,
-) -> Answer {
+) -> CommandResult {
     decide(&state, &caller, &wait, "withhold", form).await
 }
 
@@ -85,17 +82,14 @@ pub(crate) async fn withhold(
 /// operator. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/lift", operation_id = "lift_withholding", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn lift(
     State(state): State<AppState>,
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<WithholdingForm>,
-) -> Answer {
+) -> CommandResult {
     decide(&state, &caller, &wait, "lift", form).await
 }
 
@@ -105,7 +99,7 @@ async fn decide(
     wait: &WaitParams,
     method: &str,
     form: WithholdingForm,
-) -> Answer {
+) -> CommandResult {
     let node = &*state.node;
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let limit = wait.limit()?;
@@ -261,7 +255,7 @@ fn find_partner_operator(
     issuer: Option<&str>,
     number: &str,
 ) -> Result<(Hash, Option<String>), ApiError> {
-    let time_ms = register.state().1;
+    let time_ms = register.state().time_ms;
     let found = register.numbered(number, AsOf { effective_ms: time_ms, recorded_ms: time_ms });
     let found = found.into_iter().map(|it| it.authorization);
     let (own, partners): (Vec<_>, Vec<_>) = found

@@ -11,7 +11,7 @@ use utoipa::IntoParams;
 
 use super::{Log, WithholdingHistory, key, logs};
 use crate::{
-    access::{auth::Caller, reading::Reading},
+    access::{auth::Caller, read_audit::ReadAudit},
     error::ApiError,
     extender::Naming,
     http::{
@@ -20,7 +20,7 @@ use crate::{
     },
     model::AsKnownExt,
     routes::{
-        common::fields::{self, Wrong},
+        common::fields::{self, FieldError},
         filters::check_member,
         register::{RegisterReader, rows::Rows},
     },
@@ -64,7 +64,7 @@ fn sources(all: &Withholdings, operator: Hash, party: &str) -> BTreeSet<Hash> {
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
-    reading: Reading,
+    audit: ReadAudit,
     ApiQuery(params): ApiQuery<WithholdingsParams>,
 ) -> Result<Json<WithholdingsAnswer>, ApiError> {
     let limit = params.limit.unwrap_or(DEFAULT_PAGE) as usize;
@@ -72,9 +72,9 @@ pub(crate) async fn list(
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_BATCH}")));
     }
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
-    let operator = operator.transpose().map_err(Wrong::parameter)?;
+    let operator = operator.transpose().map_err(FieldError::parameter)?;
     let same_firm = params.same_firm.as_deref().map(|it| fields::hash("same_firm", it));
-    let same_firm = same_firm.transpose().map_err(Wrong::parameter)?;
+    let same_firm = same_firm.transpose().map_err(FieldError::parameter)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
     let reader = RegisterReader::new(&state, &caller, Naming::Preferred).await?;
     let own = state.node.member();
@@ -107,10 +107,10 @@ pub(crate) async fn list(
     let histories = Vec::from_iter(
         rest.iter().take(limit).map(|it| WithholdingHistory::of(it, &reader.register, now)),
     );
-    let height = reader.register.state().0;
+    let height = reader.register.state().height;
     let (names, removals) = reader.finish(histories.iter().flat_map(WithholdingHistory::shown));
     let audit_details = json!({ "party": params.party, "operator": params.operator });
-    reading.record(names.audited(audit_details), height, histories.len())?;
+    audit.record(names.audited(audit_details), height, histories.len())?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
     let withholdings = histories.iter().map(|it| it.row(&rows)).collect();
     Ok(Json(WithholdingsAnswer { withholdings, total, next }))

@@ -21,7 +21,9 @@ use crate::{
     error::ApiError,
     extender::Naming,
     ports::port::{OfficerCall, Wait},
-    routes::{aeo::guarding::revision, common::calls::command_outcome, transactions::miscounted},
+    routes::{
+        aeo::guarding::revision, common::calls::command_outcome, transactions::missing_result,
+    },
     state::AppState,
 };
 
@@ -64,7 +66,7 @@ pub(super) async fn prepare_lifting(
     let node = &*state.node;
     let party = node.member();
     let snapshot = state.extender.snapshot(Naming::Unneeded).await?;
-    let now_ms = snapshot.register.state().1;
+    let now_ms = snapshot.register.state().time_ms;
     let all = snapshot.removals.withholdings().clone();
     drop(snapshot);
     let log = all.log(&operator, &party);
@@ -101,7 +103,7 @@ pub(super) async fn prepare_lifting(
         method: "withhold".into(),
         args: cbor::encode(&args),
     };
-    let id = node.call_as(supervisor, vec![call]).await.pop().ok_or_else(miscounted)??;
+    let id = node.call_as(supervisor, vec![call]).await.pop().ok_or_else(missing_result)??;
     let wait = Wait { attested: false, within: COMMIT_WAIT };
     match command_outcome(node, id, Some(wait)).await {
         // The node has recorded the extension in the meantime.

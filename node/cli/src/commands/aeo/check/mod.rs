@@ -28,7 +28,7 @@ use crate::{
     commands::verify,
     exit::Failure,
     input,
-    named::Named,
+    named::EnumParser,
     output::{self, loading::OPERATORS, received::Receive},
     reading,
 };
@@ -112,14 +112,14 @@ pub struct Check {
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
     /// Read every entry as an identifier of this scheme
-    #[arg(long, value_parser = Named(Scheme::ALL, Scheme::name))]
+    #[arg(long, value_parser = EnumParser(Scheme::ALL, Scheme::name))]
     scheme: Option<Scheme>,
     /// Role of the operators in the consignments, which also chooses among the parties of a
     /// manifest; default: the role that the headings name, or else any
-    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    #[arg(long, value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
     /// Authorization type that the benefit requires; default: any
-    #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
+    #[arg(long = "type", value_name = "TYPE", value_parser = EnumParser(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
     /// Check for this effective time: a date (end of that day in UTC) or a time; default: now
     #[arg(long = "effective", alias = "date", value_name = "TIME")]
@@ -172,7 +172,7 @@ impl Check {
         list.date = self.date;
         list.known = self.known;
         list.findings = self.findings;
-        let response = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+        let response = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
         let checked: CheckAnswer = response.decode()?;
         if let Some(file) = &self.output {
             write_table(file, &manifest, &checked, &list)?;
@@ -234,7 +234,7 @@ impl Check {
                 ..Manifest::default()
             });
         };
-        let bytes = input::whole(file, usize::try_from(MAX_FILE_BYTES)?)?;
+        let bytes = input::read_all(file, usize::try_from(MAX_FILE_BYTES)?)?;
         let options = Options {
             sheet: self.sheet.clone(),
             encoding: self.encoding.clone(),

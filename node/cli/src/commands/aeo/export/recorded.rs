@@ -1,7 +1,7 @@
 //! Conversion of an authorization in a response to the protocol's types.
 
 use precinto_client::{ClientError, types::StandingAuthorization};
-use precinto_import::aeo::{ListedTerms, Recorded};
+use precinto_import::aeo::{ListedTerms, RecordedAuthorization};
 use precinto_protocol::aeo::Date;
 
 /// Returns the error for a response about an authorization that this release cannot interpret.
@@ -13,10 +13,10 @@ pub(super) fn unknown_value(number: &str) -> ClientError {
 }
 
 /// Converts an authorization; `None` if it has a value that this release does not know.
-pub(super) fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
+pub(super) fn to_recorded(standing: &StandingAuthorization) -> Option<RecordedAuthorization> {
     let authorization = &standing.authorization;
     let terms = &standing.authorization.terms;
-    Some(Recorded {
+    Some(RecordedAuthorization {
         operator: authorization.operator.parse().ok()?,
         valid_from: Date::parse(&authorization.valid_from)?,
         terms: ListedTerms {

@@ -61,7 +61,7 @@ impl MissingFromFile {
         listed: ListedNumbers,
         with_suspended: bool,
     ) -> anyhow::Result<MissingFromFile> {
-        let mut found = match OPERATORS.shown(client, client.aeo_missing(&listed)).await {
+        let mut found = match OPERATORS.with_progress(client, client.aeo_missing(&listed)).await {
             Err(error)
                 if error.code() == Some("unknown-path") && listed.suspend_missing.is_none() =>
             {

@@ -34,11 +34,11 @@ use precinto_protocol::aeo::ReasonClass;
 
 use self::{missing::MissingFromFile, planning::Planner, report::Report, write_plan::WritePlan};
 use crate::{
-    draft::{Drafted, Drafting},
+    draft::{DraftOptions, ImportTable},
     exit::Failure,
-    named::Named,
+    named::EnumParser,
     output::{self, progress::Progress},
-    reading::{self, Reading},
+    reading::{self, ReadOptions},
     target::Target,
 };
 
@@ -105,7 +105,7 @@ pub struct Options {
     #[arg(long, conflicts_with = "no_amend")]
     restore: bool,
     /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
-    #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    #[arg(long, value_name = "REASON", value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     statuses: Option<ReasonClass>,
     /// Let the row with this number end a suspension that a person made, although the row has no
     /// date; may be repeated
@@ -116,7 +116,7 @@ pub struct Options {
     keep_suspended: Vec<String>,
     /// Suspend the authorizations in force that the file lacks, with this reason, and reinstate
     /// those that it lists again
-    #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    #[arg(long, value_name = "REASON", value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     suspend_missing: Option<ReasonClass>,
     /// Confirm that the file is complete although it lacks up to this many authorizations
     #[arg(long, value_name = "COUNT", requires = "suspend_missing")]
@@ -137,9 +137,9 @@ pub struct Options {
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
     #[command(flatten)]
-    reading: Reading,
+    reading: ReadOptions,
     #[command(flatten)]
-    drafting: Drafting,
+    drafting: DraftOptions,
 }
 
 /// Validates a file, compares it with the ledger, imports the differences and prints a report.
@@ -155,8 +155,8 @@ pub async fn run(
     let input = reading::open(file)?.into_inner();
     let mapping = options.reading.mapping()?;
     let table =
-        Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping };
-    if options.drafting.write_asked(&table, json)? {
+        ImportTable { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping };
+    if options.drafting.write_if_requested(&table, json)? {
         return Ok(());
     }
     let report = import_table(target, &table, options, !json).await?;
@@ -181,7 +181,7 @@ pub async fn import(
     let mapping = options.reading.mapping()?;
     import_table(
         target,
-        &Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping },
+        &ImportTable { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping },
         options,
         verbose,
     )
@@ -190,7 +190,7 @@ pub async fn import(
 
 async fn import_table(
     target: &Target,
-    table: &Drafted<'_>,
+    table: &ImportTable<'_>,
     options: &Options,
     verbose: bool,
 ) -> anyhow::Result<Report> {
@@ -340,7 +340,7 @@ async fn plan<'a>(
 /// Reads and validates a file, and prompts the user about unrecognized remarks. Returns the rows,
 /// and the mapping extended by the remarks that the user called harmless.
 fn read_with_prompts(
-    table: &Drafted<'_>,
+    table: &ImportTable<'_>,
     options: &Options,
     verbose: bool,
 ) -> anyhow::Result<(List, Mapping)> {

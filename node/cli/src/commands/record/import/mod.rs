@@ -23,7 +23,7 @@ use precinto_client::{
 use precinto_import::{
     Error, Mapping, Place, RowError,
     draft::Kind,
-    records::{self, Record, Refused, Summary},
+    records::{self, Record, RefusedRecord, Summary},
 };
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{FILED, MAX_RECORD_BYTES};
@@ -33,11 +33,11 @@ use tokio::{sync::mpsc, task::spawn_blocking};
 use self::report::Report;
 use super::file::{BATCH, BATCH_BYTES, IN_FLIGHT, send_batch};
 use crate::{
-    draft::{Drafted, Drafting},
-    exit::{Failure, Found},
-    named::Named,
+    draft::{DraftOptions, ImportTable},
+    exit::{Failure, ProblemsFound},
+    named::EnumParser,
     output::progress::Progress,
-    reading::{self, Reading},
+    reading::{self, ReadOptions},
 };
 
 /// The format of a table of records, for `--help`.
@@ -56,7 +56,7 @@ file again therefore changes nothing, even after a correction.
 #[derive(Debug, clap::Args)]
 pub struct Import {
     /// Type of the records
-    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    #[arg(value_parser = EnumParser(&FILED, RecordType::name))]
     record_type: RecordType,
     /// The table; - for standard input
     file: PathBuf,
@@ -77,9 +77,9 @@ pub struct Import {
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
     #[command(flatten)]
-    reading: Reading,
+    reading: ReadOptions,
     #[command(flatten)]
-    drafting: Drafting,
+    drafting: DraftOptions,
 }
 
 /// The records of one request, and the invalid rows that were read with them.
@@ -88,7 +88,7 @@ struct Batch {
     records: Vec<Record>,
     documents: Vec<Box<RawValue>>,
     bytes: usize,
-    refused: Vec<Refused>,
+    refused: Vec<RefusedRecord>,
 }
 
 /// The position of each record in the file, with the version that the check found on the ledger.
@@ -101,13 +101,13 @@ impl Import {
         let began = Instant::now();
         let mapping = self.reading.mapping()?;
         let input = reading::open(&self.file)?.into_inner();
-        let table = Drafted {
+        let table = ImportTable {
             path: &self.file,
             input: &input,
             kind: Kind::Records(self.record_type),
             mapping: &mapping,
         };
-        if self.drafting.write_asked(&table, json)? {
+        if self.drafting.write_if_requested(&table, json)? {
             return Ok(());
         }
         let offer_draft = || {
@@ -147,7 +147,7 @@ impl Import {
         }
         let refused =
             if self.dry_run { report.compared.skipped(self.restore) } else { report.refused };
-        if report.invalid + refused == 0 { Ok(()) } else { Err(Found.into()) }
+        if report.invalid + refused == 0 { Ok(()) } else { Err(ProblemsFound.into()) }
     }
 
     /// Streams the table to the node. Without `checked`, the node only validates the records; with
@@ -249,7 +249,7 @@ fn read(
     Ok(summary)
 }
 
-fn encode(record: Record) -> Result<(Record, Box<RawValue>), Refused> {
+fn encode(record: Record) -> Result<(Record, Box<RawValue>), RefusedRecord> {
     let document =
         serde_json::value::to_raw_value(&record.document).expect("a JSON value can be written");
     if document.get().len() <= MAX_RECORD_BYTES {
@@ -257,5 +257,5 @@ fn encode(record: Record) -> Result<(Record, Box<RawValue>), Refused> {
     }
     let reason = format!("the record exceeds {MAX_RECORD_BYTES} bytes");
     let errors = vec![RowError::of_row(record.place, reason, "split it into several records")];
-    Err(Refused { reference: None, place: record.place, lines: record.lines, errors })
+    Err(RefusedRecord { reference: None, place: record.place, lines: record.lines, errors })
 }

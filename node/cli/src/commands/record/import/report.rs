@@ -161,10 +161,10 @@ impl Report {
 
     /// Ends the check. Returns the positions of the records that must not be filed.
     pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<Place> {
-        self.valid -= summary.spoiled.difference(&self.bad).count();
-        self.understood.retain(|it| !summary.spoiled.contains(&it.place));
-        self.compared.finish(|place| !summary.spoiled.contains(place));
-        self.bad.extend(summary.spoiled);
+        self.valid -= summary.incomplete.difference(&self.bad).count();
+        self.understood.retain(|it| !summary.incomplete.contains(&it.place));
+        self.compared.finish(|place| !summary.incomplete.contains(place));
+        self.bad.extend(summary.incomplete);
         self.format = reading::describe(&summary.head);
         self.rows = summary.rows;
         self.unread = summary.unread;

@@ -20,7 +20,7 @@ use serde::Serialize;
 use self::rows::{Outcome, Row};
 use super::{Verify, VerifyContext, newest::NewestData};
 use crate::{
-    exit::{Failure, Found},
+    exit::{Failure, ProblemsFound},
     input,
     output::{
         self, Table, plain,
@@ -160,7 +160,11 @@ impl Verify {
         }
         let is_clean =
             report.files.iter().all(|it| it.result == Outcome::Verified || it.is_unrelated);
-        if is_clean && report.counts[&Outcome::Verified] > 0 { Ok(()) } else { Err(Found.into()) }
+        if is_clean && report.counts[&Outcome::Verified] > 0 {
+            Ok(())
+        } else {
+            Err(ProblemsFound.into())
+        }
     }
 
     fn describe(

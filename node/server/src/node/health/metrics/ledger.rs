@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use precinto_execution::{BlockEffects, ItemFate};
+use precinto_execution::{BlockEffects, ItemResult};
 use precinto_protocol::outcome::Outcome;
 use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, Result};
 
@@ -92,12 +92,12 @@ impl LedgerMetrics {
                 self.transactions.with_label_values(&[outcome]).inc_by(count as u64);
             }
         }
-        for fate in &effects.fates {
+        for fate in &effects.item_results {
             let label = match fate {
-                ItemFate::Executed(_) => continue,
-                ItemFate::Void(_) => "void",
-                ItemFate::Expired(_) => "expired",
-                ItemFate::Duplicate(_) => "duplicate",
+                ItemResult::Executed(_) => continue,
+                ItemResult::Void(_) => "void",
+                ItemResult::Expired(_) => "expired",
+                ItemResult::Duplicate(_) => "duplicate",
             };
             self.transactions.with_label_values(&[label]).inc();
         }

@@ -51,7 +51,7 @@ impl NetworkMetrics {
     }
 
     pub(in crate::node) fn observe(&self, network: &NetworkHandle) {
-        raise_to(&self.strangers, network.stats().strangers.get());
+        raise_to(&self.strangers, network.stats().unknown_peers.get());
         raise_to(&self.failed_dials, network.stats().failed_dials.get());
         for peer in network.peers() {
             let node = peer.node.to_string();

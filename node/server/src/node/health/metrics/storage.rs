@@ -1,6 +1,6 @@
 //! Metrics of the databases and their disk.
 
-use precinto_storage::StoreFigures;
+use precinto_storage::DatabaseMetrics;
 use prometheus::{Histogram, IntGauge, IntGaugeVec, Result};
 
 use super::register::Registrar;
@@ -47,7 +47,7 @@ impl StorageMetrics {
         })
     }
 
-    pub(in crate::node) fn store(&self, name: &str, figures: StoreFigures) {
+    pub(in crate::node) fn store(&self, name: &str, figures: DatabaseMetrics) {
         self.bytes.with_label_values(&[name]).set(figures.bytes as i64);
         self.write_stopped.with_label_values(&[name]).set(i64::from(figures.write_stalled));
     }

@@ -455,7 +455,7 @@ fn a_size_is_found_at_a_boundary_or_nowhere() {
     let disk = MemoryDisk::new();
     let mut loader = SnapshotLoader::in_memory(&disk, identity(), manifest.unwrap()).unwrap();
     chunks.iter().for_each(|chunk| loader.put_chunk(chunk).unwrap());
-    loader.verify(|_| Ok(())).unwrap().take_over(&storage.ledger).unwrap();
+    loader.verify(|_| Ok(())).unwrap().copy_local_data_from(&storage.ledger).unwrap();
     storage.ledger = Ledger::open_in_memory(&disk, &identity()).unwrap();
     let newest = storage.grow();
     let view = storage.ledger.view();

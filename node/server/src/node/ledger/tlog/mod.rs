@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use precinto_api::{BoxFuture, NodeError, Tile, TlogPort, codes};
-use precinto_core::{LedgerCell, LookUp, log_path, pending::Pending, provable::Provable};
+use precinto_core::{LedgerCell, SubtreeLookup, log_path, pending::Pending, provable::Provable};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
     block::Origin,
@@ -102,7 +102,7 @@ impl Tlog {
 /// Builds a Merkle proof path with `make`. Fails if this node is missing a needed tree node.
 fn path(
     view: &LedgerView,
-    make: impl FnOnce(LookUp<'_>) -> Result<Vec<Hash>, LogProofError>,
+    make: impl FnOnce(SubtreeLookup<'_>) -> Result<Vec<Hash>, LogProofError>,
 ) -> Result<Vec<Hash>, NodeError> {
     or_internal(log_path(view, make))?.ok_or_else(not_held)
 }

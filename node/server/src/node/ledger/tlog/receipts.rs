@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use minicbor::bytes::ByteVec;
 use precinto_api::{NodeError, codes};
-use precinto_core::{Found, Look, find};
+use precinto_core::{LocalStatus, StatusLookup, look_up_statuses};
 use precinto_network::RequestLane;
 use precinto_protocol::{
     cbor,
@@ -96,14 +96,15 @@ impl Tlog {
     /// Returns the index and the bytes of the log leaf that holds a committed transaction's
     /// statement.
     pub(super) fn statement(&self, id: TransactionId) -> Result<(u64, Vec<u8>), NodeError> {
-        let Look { mut all, view } = or_internal(find(&self.pending, &self.ledger, &[id]))?;
-        let record: OutcomeRecord = match all.remove(0) {
-            Found::Finished(stored) => or_internal(cbor::decode(&stored.bytes))?,
-            Found::Pending => return Err(not_committed(Status::Pending).retryable()),
-            Found::Expired => return Err(not_committed(Status::Expired)),
+        let StatusLookup { mut statuses, view } =
+            or_internal(look_up_statuses(&self.pending, &self.ledger, &[id]))?;
+        let record: OutcomeRecord = match statuses.remove(0) {
+            LocalStatus::Finished(stored) => or_internal(cbor::decode(&stored.bytes))?,
+            LocalStatus::Pending => return Err(not_committed(Status::Pending).retryable()),
+            LocalStatus::Expired => return Err(not_committed(Status::Expired)),
             // A ledger without block 0 began with a snapshot, and the transaction may be older than
             // the snapshot.
-            Found::Unknown => match or_internal(view.summary(0))? {
+            LocalStatus::Unknown => match or_internal(view.summary(0))? {
                 Some(_) => return Err(not_committed(Status::Unknown).retryable()),
                 None => return Err(not_held()),
             },

@@ -2,12 +2,13 @@
 
 use precinto_analytics::{AtStake, Health, Reason, Score, ThreatScore, card::Warning};
 use precinto_api::{
-    ModelHealth, ModelWarning, MoneyAtStake, ScoreDetails, ScoreReason, Scored, ThreatAnswer,
+    DeclarationScore, ModelHealth, ModelWarning, MoneyAtStake, ScoreDetails, ScoreReason,
+    ThreatAnswer,
 };
 
 use super::testing::VerdictReport;
 
-pub(super) fn scored(reference: &str, random: bool, score: Score) -> Scored {
+pub(super) fn scored(reference: &str, random: bool, score: Score) -> DeclarationScore {
     let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results, .. } =
         score;
     let threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
@@ -25,7 +26,7 @@ pub(super) fn scored(reference: &str, random: bool, score: Score) -> Scored {
     let threats = threats.into_iter().map(threat).collect();
     let at_stake = at_stake.map(money);
     let details = ScoreDetails { threats, at_stake, absent, unchecked, later_results };
-    Scored {
+    DeclarationScore {
         reference: reference.into(),
         score,
         line,

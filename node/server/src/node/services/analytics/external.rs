@@ -4,7 +4,7 @@
 use precinto_analytics::{
     Health,
     card::Warning,
-    external::{ExternalCard, Owned},
+    external::{ExternalCard, OwnerRecordCount},
 };
 use precinto_api::{NodeError, codes};
 use precinto_protocol::{
@@ -86,7 +86,7 @@ pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), Node
     let manifest: Manifest = cbor::decode(&file)
         .map_err(|_| invalid(&"the manifest is not uploaded, or is malformed"))?;
     if manifest.root().is_none_or(|it| it.to_hex() != card.manifest_root)
-        || Owned::count(&manifest.records) != card.external.sources
+        || OwnerRecordCount::count(&manifest.records) != card.external.sources
     {
         return Err(invalid(&"the manifest does not match the card"));
     }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Health, TrainedOn};
+use precinto_analytics::{Health, TrainingRecords};
 use precinto_api::{NodeError, codes};
 use precinto_protocol::records::RecordId;
 use tokio::sync::Mutex as AsyncMutex;
@@ -31,7 +31,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 
 /// The training records of one model.
 pub(super) struct Lineage {
-    pub(super) trained_on: TrainedOn,
+    pub(super) trained_on: TrainingRecords,
     /// The last comparison: [`Rates::added`] and [`Rates::removed`] at that time, and the uncovered
     /// records by owner.
     compared: Mutex<Option<([u64; 2], Vec<u64>)>>,
@@ -84,7 +84,7 @@ impl Lineages {
             let read = async {
                 let card = this.models.card(&record, &commitment)?;
                 let file = this.models.file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
-                let decode = move || TrainedOn::read(&file);
+                let decode = move || TrainingRecords::read(&file);
                 let trained_on =
                     owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
                 Ok(Arc::new(Lineage { trained_on, compared: Mutex::default() }))

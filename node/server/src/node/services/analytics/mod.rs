@@ -23,7 +23,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use precinto_analytics::{Consignment, HitRate, Observed, card::Warning, classifier::AnyCard};
+use precinto_analytics::{Consignment, DriftMonitor, HitRate, card::Warning, classifier::AnyCard};
 use precinto_api::{
     AnalyticsPort, EvaluationQuery, HitRateRow, ModelHealth, NodeError, PortFuture, ResultsPage,
     ResultsQuery, ScoreRequest, Scores, codes,
@@ -81,7 +81,7 @@ pub(in crate::node) struct Analytics {
     lineages: Arc<Lineages>,
     evaluations: Evaluations,
     /// The commitment of the active model, and the declarations that it has scored lately.
-    observed: Mutex<(Option<Hash>, Observed)>,
+    observed: Mutex<(Option<Hash>, DriftMonitor)>,
     tables: Tables,
     controls: Arc<Live<Controls>>,
     /// Whether the rates have been requested since the node started.
@@ -293,7 +293,7 @@ impl Analytics {
             warnings.push(warning("unusable-table", "use a published table", cause));
         }
         let valid = Vec::from_iter(scores.iter().flatten().map(|it| &it.2));
-        let mut observed = Observed::default();
+        let mut observed = DriftMonitor::default();
         valid.iter().for_each(|it| observed.add(&loaded.model, it));
         warnings.extend(observed.warnings(&loaded.model));
         if is_active {

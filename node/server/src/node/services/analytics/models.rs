@@ -148,7 +148,7 @@ impl Models {
         let file = self.file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
         let model = owner::blocking(move || Model::read(&file)).await;
         let model = model.map_err(|error| invalid(&record, &error))?;
-        let model = model.or_in(card.currency).or_of_version(version);
+        let model = model.with_default_currency(card.currency).with_default_version(version);
         if model.feature_version() != version {
             let problem = format!(
                 "the model file does not have the features of version {version}, which its card names"

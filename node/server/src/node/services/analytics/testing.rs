@@ -7,7 +7,7 @@ use std::{
 };
 
 use precinto_analytics::{
-    Assignment, Described, External, MAX_MODEL_BYTES, Observed, Period, Score, Verdict,
+    Assignment, DriftMonitor, External, MAX_MODEL_BYTES, ModelDescription, Period, Score, Verdict,
     card::Warning,
 };
 use precinto_api::{EvaluationQuery, ModelStanding, NodeError, codes};
@@ -68,12 +68,15 @@ impl Analytics {
     }
 
     /// Returns the model's file (empty for an external model) and its description for a review.
-    async fn describe(&self, model: &EvaluableModel) -> Result<(Vec<u8>, Described), NodeError> {
+    async fn describe(
+        &self,
+        model: &EvaluableModel,
+    ) -> Result<(Vec<u8>, ModelDescription), NodeError> {
         match model {
             EvaluableModel::BuiltIn(it) => {
                 let file =
                     self.models.file(&it.record, &it.card.file, MAX_MODEL_BYTES as u64).await?;
-                Ok((file, Described::BuiltIn(Box::new(it.card.clone()))))
+                Ok((file, ModelDescription::BuiltIn(Box::new(it.card.clone()))))
             }
             EvaluableModel::External(it) => {
                 let lineage = self.lineages.of(it.record.id).await?;
@@ -85,7 +88,7 @@ impl Analytics {
                     unseen_from,
                     judged_from_ms: it.registered_ms,
                 };
-                Ok((Vec::new(), Described::External(external)))
+                Ok((Vec::new(), ModelDescription::External(external)))
             }
         }
     }
@@ -142,7 +145,7 @@ impl Analytics {
     pub(super) fn observe(&self, active: &LoadedModel, scores: &[&Score]) {
         let mut observed = self.observed.lock();
         if observed.0 != Some(active.commitment) {
-            *observed = (Some(active.commitment), Observed::default());
+            *observed = (Some(active.commitment), DriftMonitor::default());
         }
         for score in scores {
             observed.1.fade();

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use precinto_api::{NodeError, Reader, Sharing, codes};
+use precinto_api::{NodeError, ReadContext, Sharing, codes};
 use precinto_exchange::Entry;
 use precinto_protocol::{
     agreements::{CopyState, Grant, Purpose, Reads, RecordRef, reading::Content},
@@ -126,7 +126,7 @@ impl Exchange {
         }
         let sharing = Sharing {
             agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
-            purposes: terms.purposes().into_iter().map(Purpose::name).collect(),
+            purposes: terms.purposes().into_iter().map(Purpose::name).map(str::to_owned).collect(),
             keep_until_ms: ends_ms,
         };
         Ok(Some(Access { entry, sharing: Some(sharing), state }))
@@ -134,9 +134,9 @@ impl Exchange {
 
     /// Counts one read of each record for its owner's next access report. Refuses a file whose
     /// record is not shared for the reader's purpose.
-    pub(in crate::node) fn note_reads(
+    pub(in crate::node) fn report_reads(
         &self,
-        reader: &Reader,
+        reader: &ReadContext,
         content: Content,
         mut records: Vec<RecordRef>,
     ) -> Result<(), NodeError> {

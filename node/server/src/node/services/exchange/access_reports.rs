@@ -8,7 +8,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use precinto_api::{NodeError, Told};
+use precinto_api::{AccessReport, NodeError};
 use precinto_exchange::{ReceivedReport, ReportProgress};
 use precinto_network::RequestLane;
 use precinto_protocol::{
@@ -203,10 +203,10 @@ impl Exchange {
     pub(in crate::node) fn received_report(
         &self,
         transaction: &TransactionId,
-    ) -> Result<Option<Told>, NodeError> {
+    ) -> Result<Option<AccessReport>, NodeError> {
         let report = self.vault.received_report(transaction).map_err(vault_error)?;
         let Some(ReceivedReport { member, reading, list, .. }) = report else { return Ok(None) };
         let read = list.open(&self.member, &reading.root);
-        Ok(read.map(|read| Told { member, reading, list, reads: read.reads }))
+        Ok(read.map(|read| AccessReport { member, reading, list, reads: read.reads }))
     }
 }

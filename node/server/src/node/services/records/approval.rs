@@ -5,7 +5,8 @@
 //! named in the call.
 
 use precinto_api::{
-    Consistency, NodeError, OfficerCall, Pending, PendingPage, Proposed, QueryCall, Unfiled, codes,
+    Consistency, FilingError, NodeError, OfficerCall, PendingChange, PendingPage, ProposalRef,
+    QueryCall, codes,
 };
 use precinto_exchange::{Proposal, VersionRef};
 use precinto_protocol::{
@@ -220,8 +221,8 @@ impl Inner {
                 forgotten.map_err(|error| internal(&error.into()))?;
                 continue;
             }
-            let proposed = Proposed { id: record.id, commitment: record.commitment };
-            pending.push(Pending {
+            let proposed = ProposalRef { id: record.id, commitment: record.commitment };
+            pending.push(PendingChange {
                 proposed,
                 withdrawal,
                 erases_replaced: erases_before.is_some(),
@@ -261,8 +262,8 @@ impl Inner {
         &self,
         approver: OnBehalf,
         record_type: RecordType,
-        proposed: &Proposed,
-    ) -> Result<(OnBehalf, Draft), Unfiled> {
+        proposed: &ProposalRef,
+    ) -> Result<(OnBehalf, Draft), FilingError> {
         let _guard = self.proposal_lock.lock();
         let proposal = self.proposed(record_type, proposed)?;
         let Proposal { record, withdrawal, by, .. } = proposal.clone();
@@ -289,7 +290,7 @@ impl Inner {
             let schema =
                 Schema::with_hash(entry.schema).ok_or_else(|| unknown_record(record.id))?;
             let document = self.checker().check(schema, entry.text.as_bytes(), wall_clock_ms());
-            self.call(&document.map_err(Unfiled::Invalid)?, &record, number, approved_by)
+            self.call(&document.map_err(FilingError::Invalid)?, &record, number, approved_by)
         };
         let approved = Proposal { approved_ms: Some(wall_clock_ms()), ..proposal };
         self.exchange.vault.propose(&[approved]).map_err(|error| internal(&error.into()))?;
@@ -301,7 +302,7 @@ impl Inner {
     pub(super) fn decline(
         &self,
         record_type: RecordType,
-        proposed: &Proposed,
+        proposed: &ProposalRef,
     ) -> Result<(), NodeError> {
         let _guard = self.proposal_lock.lock();
         let id = self.proposed(record_type, proposed)?.record.id;
@@ -315,7 +316,7 @@ impl Inner {
     fn proposed(
         &self,
         record_type: RecordType,
-        &Proposed { id, commitment }: &Proposed,
+        &ProposalRef { id, commitment }: &ProposalRef,
     ) -> Result<Proposal, NodeError> {
         let waiting = self.proposal(record_type, &id)?;
         waiting.filter(|it| it.record.commitment == commitment).ok_or_else(|| {

@@ -2,7 +2,7 @@
 //! module `feed` reads it.
 
 use parking_lot::Mutex;
-use precinto_api::{ChangesQuestion, KeptRecord, NodeError, RecordChanges, ShownRecord};
+use precinto_api::{ChangesQuery, NodeError, RecordChanges, ShownRecord, StoredRecord};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     hash::{Hash, sha256},
@@ -104,7 +104,7 @@ impl Tracker for Changes {
 }
 
 impl RecordService {
-    pub(super) async fn changed(&self, query: ChangesQuestion) -> Result<RecordChanges, NodeError> {
+    pub(super) async fn changed(&self, query: ChangesQuery) -> Result<RecordChanges, NodeError> {
         self.0.exchange.check_caught_up().await?;
         let (changes, is_current) = self.0.changes.within(query.within).await?;
         self.blocking(move |inner| inner.changed(&changes, &query, is_current)).await
@@ -115,7 +115,7 @@ impl Inner {
     fn changed(
         &self,
         changes: &Changes,
-        query: &ChangesQuestion,
+        query: &ChangesQuery,
         is_current: bool,
     ) -> Result<RecordChanges, NodeError> {
         let mut page = RecordChanges { until: query.after, is_current, changes: Vec::new() };
@@ -180,7 +180,7 @@ impl Inner {
         &self,
         record: &RecordRef,
         purpose: Purpose,
-    ) -> Result<Option<KeptRecord>, NodeError> {
+    ) -> Result<Option<StoredRecord>, NodeError> {
         let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let Some(recorded) = agreed.ledger.record(record)? else { return Ok(None) };
         let newest = (record.record_type, &recorded.0.clone());

@@ -1,7 +1,9 @@
 //! Compares a submitted document with the versions of its record, for checks, previews and filing
 //! alike.
 
-use precinto_api::{Checked, Comparison, NodeError, RecordVerdict, Submission, Unfiled, codes};
+use precinto_api::{
+    CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
+};
 use precinto_exchange::IdKeys;
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
@@ -36,10 +38,10 @@ impl Inner {
         keys: &IdKeys,
         record_type: RecordType,
         documents: &[Submission],
-    ) -> Result<Vec<Checked>, NodeError> {
+    ) -> Result<Vec<CheckResult>, NodeError> {
         let ledger = self.ledger()?;
         let schema = (record_type, self.schema(record_type)?);
-        let check = |(it, record): (&Submission, Result<Record, Unfiled>)| -> Checked {
+        let check = |(it, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
             let record = record?;
             let (own, current) = self.locate((&ledger, keys), &record)?;
             let comparison = self.compare(&ledger, &own, current.as_ref(), it)?;

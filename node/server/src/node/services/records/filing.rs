@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use precinto_api::{Filed, NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
+use precinto_api::{
+    AcceptedChange, FilingError, NodeError, OfficerCall, RecordVerdict, Submission,
+};
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, VersionRef};
 use precinto_import::records::rivals;
 use precinto_protocol::{
@@ -50,7 +52,7 @@ pub(super) fn check_new(
 fn refuse_conflicts(
     record_type: RecordType,
     documents: &[Submission],
-    checked: &mut [Result<Record, Unfiled>],
+    checked: &mut [Result<Record, FilingError>],
 ) {
     let mut counts = BTreeMap::<&str, usize>::new();
     let references: Vec<Option<&str>> =
@@ -65,12 +67,12 @@ fn refuse_conflicts(
             other + 1
         );
         let problem = Problem { pointer: String::new(), code: Fault::Contradiction, hint };
-        checked[at] = Err(Unfiled::Invalid(vec![problem]));
+        checked[at] = Err(FilingError::Invalid(vec![problem]));
     }
 }
 
 /// Refuses a name with a tab or a line break, which other texts of a record may have.
-fn check_names(document: &str) -> Result<(), Unfiled> {
+fn check_names(document: &str) -> Result<(), FilingError> {
     let record: Value = serde_json::from_str(document).unwrap_or_default();
     let mut names = record["names"]
         .as_array()
@@ -80,7 +82,7 @@ fn check_names(document: &str) -> Result<(), Unfiled> {
     let Some(at) = names.position(|it| it.contains(char::is_control)) else { return Ok(()) };
     let pointer = format!("/names/{at}/name");
     let hint = "contains a tab or a line break: write the name on one line".into();
-    Err(Unfiled::Invalid(vec![Problem { pointer, code: Fault::Invisible, hint }]))
+    Err(FilingError::Invalid(vec![Problem { pointer, code: Fault::Invisible, hint }]))
 }
 
 /// A prepared change of a record.
@@ -128,10 +130,10 @@ impl Inner {
         (options, keys): (FilingOptions, &IdKeys),
         record_type: RecordType,
         documents: &[Submission],
-        pending: Vec<Option<Filed>>,
-    ) -> Vec<Result<Draft, Unfiled>> {
+        pending: Vec<Option<AcceptedChange>>,
+    ) -> Vec<Result<Draft, FilingError>> {
         let refuse_all = |error: NodeError| {
-            let refused = |_| Err(Unfiled::Refused(error.clone()));
+            let refused = |_| Err(FilingError::Refused(error.clone()));
             documents.iter().map(refused).collect()
         };
         if let Err(error) = self.exchange.check_space() {
@@ -143,8 +145,9 @@ impl Inner {
         };
         let checked = self.validate((record_type, schema), documents);
         if options.strict && checked.iter().any(Result::is_err) {
-            let refused =
-                |it: Result<Record, Unfiled>| Err(it.err().unwrap_or(Unfiled::OthersInvalid));
+            let refused = |it: Result<Record, FilingError>| {
+                Err(it.err().unwrap_or(FilingError::OthersInvalid))
+            };
             return checked.into_iter().map(refused).collect();
         }
         let _guard = self.approval.contains(&record_type).then(|| self.proposal_lock.lock());
@@ -157,7 +160,7 @@ impl Inner {
                 }
                 let draft =
                     self.draft_one((&record, document), options, (&ledger, keys), &mut writes);
-                draft.map_err(Unfiled::Refused)
+                draft.map_err(FilingError::Refused)
             });
         let drafts = drafts.collect();
         match self.store(&writes) {
@@ -171,12 +174,12 @@ impl Inner {
         &self,
         schema: (RecordType, Option<&'static Schema>),
         documents: &[Submission],
-    ) -> Vec<Result<Record, Unfiled>> {
+    ) -> Vec<Result<Record, FilingError>> {
         let checker = self.checker();
         let now_ms = wall_clock_ms();
         let check = |it: &Submission| {
             let record =
-                check_new(&checker, schema, &it.document, now_ms).map_err(Unfiled::Invalid)?;
+                check_new(&checker, schema, &it.document, now_ms).map_err(FilingError::Invalid)?;
             if schema.0 == RecordType::Aeo {
                 check_names(&it.document)?;
             }
@@ -191,7 +194,7 @@ impl Inner {
 
     /// Refuses a control result whose `prompted_by` names no partner's result, because no partner
     /// would ever receive that feedback.
-    fn check_prompt(&self, record: &Record) -> Result<(), Unfiled> {
+    fn check_prompt(&self, record: &Record) -> Result<(), FilingError> {
         let Some((owner, id)) = prompted_by(record.value()) else { return Ok(()) };
         let prompting = RecordRef { owner, record_type: RecordType::ControlResult, id };
         let hint = if prompting.owner == self.node.member() {
@@ -201,7 +204,7 @@ impl Inner {
         } else {
             return Ok(());
         };
-        Err(Unfiled::Invalid(vec![Problem {
+        Err(FilingError::Invalid(vec![Problem {
             pointer: "/prompted_by".into(),
             code: Fault::Dangling,
             hint,
@@ -210,11 +213,11 @@ impl Inner {
 
     /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A
     /// record whose authorization does not exist yet passes.
-    pub(super) fn check_operator(&self, record: &Record) -> Result<(), Unfiled> {
+    pub(super) fn check_operator(&self, record: &Record) -> Result<(), FilingError> {
         let is_aeo = record.schema().record_type == RecordType::Aeo;
         let Some(number) = record.reference().filter(|_| is_aeo) else { return Ok(()) };
         let granted = self.ledger().and_then(|it| it.authorization(&self.node.member(), number));
-        let Some(granted) = granted.map_err(Unfiled::Refused)? else { return Ok(()) };
+        let Some(granted) = granted.map_err(FilingError::Refused)? else { return Ok(()) };
         let mut identifiers = record.operator_identifiers().into_iter();
         if identifiers
             .any(|(scheme, it)| lookup_tag(&self.lookup_key, scheme, &it) == granted.operator)
@@ -227,7 +230,7 @@ impl Inner {
             published.unwrap_or_default()
         );
         let problem = Problem { pointer: "/identifiers".into(), code: Fault::Contradiction, hint };
-        Err(Unfiled::Invalid(vec![problem]))
+        Err(FilingError::Invalid(vec![problem]))
     }
 
     fn draft_one(

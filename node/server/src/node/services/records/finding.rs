@@ -3,7 +3,7 @@
 use std::{panic::resume_unwind, thread};
 
 use precinto_api::{
-    ChangedSince, EarlierCopy, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes,
+    ChangedSince, EarlierCopy, NodeError, RecordPage, RecordSearch, StoredRecord, codes,
 };
 use precinto_exchange::{Entry, IndexPosition, MAX_FOUND, Opening, Search};
 use precinto_protocol::{
@@ -46,7 +46,7 @@ struct Page<'a> {
     purpose: Option<Purpose>,
     /// Whether a search lists withdrawn records. A list of changes always includes them.
     withdrawn: bool,
-    records: Vec<KeptRecord>,
+    records: Vec<StoredRecord>,
     excluded: u64,
 }
 
@@ -54,9 +54,9 @@ impl Inner {
     pub(super) fn find(
         &self,
         record_type: RecordType,
-        question: RecordQuestion,
-    ) -> Result<RecordsFound, NodeError> {
-        let RecordQuestion {
+        question: RecordSearch,
+    ) -> Result<RecordPage, NodeError> {
+        let RecordSearch {
             terms,
             from_ms,
             until_ms,
@@ -99,7 +99,7 @@ impl Inner {
             Some(since) => page.changes(since, after.as_deref())?,
         };
         let resume = after.is_none().then_some(resume);
-        Ok(RecordsFound { records: page.records, next, excluded: page.excluded, resume })
+        Ok(RecordPage { records: page.records, next, excluded: page.excluded, resume })
     }
 
     /// Combines a version with the readable part of its document.
@@ -109,7 +109,7 @@ impl Inner {
         (record_type, newest): (RecordType, &Version<Facts>),
         (version, transaction): RecordedVersion,
         access: Option<Access>,
-    ) -> Result<KeptRecord, NodeError> {
+    ) -> Result<StoredRecord, NodeError> {
         let subject = Subject { record_type, version: &version, newest };
         let state = match &access {
             Some(access) => access.state,
@@ -123,7 +123,7 @@ impl Inner {
             && version.member != self.exchange.member;
         let earlier =
             if is_unshared { self.earlier_copy(agreed, (record_type, newest))? } else { None };
-        Ok(KeptRecord {
+        Ok(StoredRecord {
             filed_ms: agreed.ledger.filing_of(record_type, &version)?.recorded_ms,
             state,
             earlier,

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use precinto_api::{Holder, Mentioning, Mentions, NodeError};
+use precinto_api::{Holder, MentioningDocument, Mentions, NodeError};
 use precinto_exchange::{Entry, VaultError};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::Facts;
@@ -65,7 +65,7 @@ impl Inner {
         agreed: &AgreementView,
         query: &Mention,
         mut entry: Entry,
-    ) -> Result<Option<Mentioning>, NodeError> {
+    ) -> Result<Option<MentioningDocument>, NodeError> {
         let Ok(record_type) = entry.kind.parse() else { return Ok(None) };
         let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
         let newest = agreed.version(&record)?;
@@ -95,7 +95,7 @@ impl Inner {
         let sharing = notarized.iter().flat_map(|it| &it.2).flat_map(|it| &it.agreements);
         let covering = sharing.flat_map(|id| agreed.agreements.iter().find(|it| it.id == *id));
         let onward = covering.map(|it| it.terms.onward).collect();
-        Ok(Some(Mentioning {
+        Ok(Some(MentioningDocument {
             record,
             newest,
             notarized,

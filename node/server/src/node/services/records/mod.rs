@@ -40,10 +40,10 @@ use std::{collections::BTreeSet, sync::Arc};
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use precinto_api::{
-    BoxFuture, ChangesQuestion, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState,
-    Filed, Holder, KeptRecord, Mentions, NodeError, NodePort, OfficerCall, Opened, PendingPage,
-    PortFuture, Proposed, Reader, RecordChanges, RecordQuestion, RecordsFound, RecordsPort,
-    Submission, TableReceivers, Told, Unfiled, Upload, codes,
+    AcceptedChange, AccessReport, BoxFuture, ChangesQuery, CheckResult, Coverage, Cursor,
+    EventView, ExchangeStatus, FileState, FilingError, Holder, Mentions, NodeError, NodePort,
+    OfficerCall, PendingPage, PortFuture, ProposalRef, ReadContext, RecordChanges, RecordOpening,
+    RecordPage, RecordSearch, RecordsPort, StoredRecord, Submission, TableReceivers, Upload, codes,
 };
 use precinto_exchange::{MAX_FOUND, VaultError};
 use precinto_import::tables::{Contents, Correlation};
@@ -159,7 +159,7 @@ impl RecordsPort for RecordService {
         &self,
         record_type: RecordType,
         documents: Vec<Submission>,
-    ) -> PortFuture<'_, Vec<Checked>> {
+    ) -> PortFuture<'_, Vec<CheckResult>> {
         Box::pin(async move {
             let keys = self.0.exchange.id_keys().await?;
             self.read(move |inner| inner.check(&keys, record_type, &documents)).await
@@ -172,7 +172,7 @@ impl RecordsPort for RecordService {
         record_type: RecordType,
         documents: Vec<Submission>,
         strict: bool,
-    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
+    ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>> {
         Box::pin(async move {
             let keys = match self.0.exchange.id_keys().await {
                 Ok(keys) => keys,
@@ -204,7 +204,7 @@ impl RecordsPort for RecordService {
         id: RecordId,
         reason: WithdrawalReason,
         follows: Option<u32>,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         let digest =
             digest("withdraw", record_type, follows, &[&id.0, reason.to_string().as_bytes()]);
         Box::pin(self.change_one((officer, digest), move |inner| {
@@ -225,9 +225,9 @@ impl RecordsPort for RecordService {
         &self,
         officer: OnBehalf,
         record_type: RecordType,
-        proposed: Vec<Proposed>,
-    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
-        let approve = move |proposed: Proposed| {
+        proposed: Vec<ProposalRef>,
+    ) -> BoxFuture<'_, Vec<Result<AcceptedChange, FilingError>>> {
+        let approve = move |proposed: ProposalRef| {
             let content = [&officer.pseudonym[..], &proposed.id.0, proposed.commitment.as_bytes()];
             let digest = digest("approve", record_type, None, &content);
             self.change_one((officer, digest), move |it| {
@@ -238,15 +238,11 @@ impl RecordsPort for RecordService {
         Box::pin(approved.buffered(CONCURRENT_APPROVALS).collect())
     }
 
-    fn decline(&self, record_type: RecordType, proposed: Proposed) -> PortFuture<'_, ()> {
+    fn decline(&self, record_type: RecordType, proposed: ProposalRef) -> PortFuture<'_, ()> {
         Box::pin(self.blocking(move |inner| inner.decline(record_type, &proposed)))
     }
 
-    fn find(
-        &self,
-        record_type: RecordType,
-        question: RecordQuestion,
-    ) -> PortFuture<'_, RecordsFound> {
+    fn find(&self, record_type: RecordType, question: RecordSearch) -> PortFuture<'_, RecordPage> {
         Box::pin(self.read(move |inner| inner.find(record_type, question)))
     }
 
@@ -264,11 +260,15 @@ impl RecordsPort for RecordService {
         record_type: RecordType,
         id: RecordId,
         version: Option<u32>,
-    ) -> PortFuture<'_, Opened> {
+    ) -> PortFuture<'_, RecordOpening> {
         Box::pin(self.read(move |inner| inner.opening(&inner.own(record_type, id), version)))
     }
 
-    fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
+    fn show(
+        &self,
+        record: RecordRef,
+        version: Option<u32>,
+    ) -> PortFuture<'_, Option<StoredRecord>> {
         Box::pin(self.read(move |inner| {
             inner.exchange.check_owner(&record.owner)?;
             let agreed = AgreementView::newest(&inner.exchange.ledger, &inner.exchange.member)?;
@@ -279,11 +279,15 @@ impl RecordsPort for RecordService {
         }))
     }
 
-    fn show_for(&self, record: RecordRef, purpose: Purpose) -> PortFuture<'_, Option<KeptRecord>> {
+    fn show_for(
+        &self,
+        record: RecordRef,
+        purpose: Purpose,
+    ) -> PortFuture<'_, Option<StoredRecord>> {
         Box::pin(self.read(move |inner| inner.show_for(&record, purpose)))
     }
 
-    fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges> {
+    fn changes(&self, question: ChangesQuery) -> PortFuture<'_, RecordChanges> {
         Box::pin(self.changed(question))
     }
 
@@ -297,7 +301,7 @@ impl RecordsPort for RecordService {
         record_type: RecordType,
         id: RecordId,
         follows: Option<u32>,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         let digest = digest("erase-replaced", record_type, follows, &[&id.0]);
         Box::pin(self.change_one((officer, digest), move |inner| {
             Ok((officer, inner.erase_replaced(officer, inner.own(record_type, id), follows)?))
@@ -345,7 +349,7 @@ impl RecordsPort for RecordService {
 
     fn published_chunk(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         file: Hash,
         published_ms: u64,
         index: u32,
@@ -370,7 +374,7 @@ impl RecordsPort for RecordService {
             }
             let mut terms = Terms::default();
             terms.reference(&file.to_hex());
-            let question = RecordQuestion {
+            let question = RecordSearch {
                 terms,
                 from_ms: 0,
                 until_ms: u64::MAX,
@@ -382,11 +386,11 @@ impl RecordsPort for RecordService {
                 withdrawn: false,
             };
             let record_type = RecordType::ReferenceTable;
-            for KeptRecord { version, .. } in self.find(record_type, question).await?.records {
+            for StoredRecord { version, .. } in self.find(record_type, question).await?.records {
                 let record = RecordRef { owner: version.member, record_type, id: version.id };
                 if let Ok(chunk) = self.chunk(record.clone(), file, index).await {
                     if index == 0 {
-                        self.note_reads(reader, Content::Attachment, vec![record]).await?;
+                        self.report_reads(reader, Content::Attachment, vec![record]).await?;
                     }
                     return Ok(chunk);
                 }
@@ -398,7 +402,7 @@ impl RecordsPort for RecordService {
 
     fn table_contents(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>> {
         let job =
@@ -408,7 +412,7 @@ impl RecordsPort for RecordService {
 
     fn correlation(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         version: TableVersion,
         editions: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>> {
@@ -427,7 +431,7 @@ impl RecordsPort for RecordService {
         &self,
         officer: OnBehalf,
         version: Publish,
-    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+    ) -> BoxFuture<'_, Result<AcceptedChange, FilingError>> {
         Box::pin(async move {
             let document = self.0.table_description(&version).await?;
             let record_type = RecordType::ReferenceTable;
@@ -439,13 +443,13 @@ impl RecordsPort for RecordService {
         })
     }
 
-    fn note_reads(
+    fn report_reads(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         content: Content,
         records: Vec<RecordRef>,
     ) -> PortFuture<'_, ()> {
-        Box::pin(self.blocking(move |inner| inner.exchange.note_reads(&reader, content, records)))
+        Box::pin(self.blocking(move |inner| inner.exchange.report_reads(&reader, content, records)))
     }
 
     fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>> {
@@ -472,7 +476,7 @@ impl RecordsPort for RecordService {
         Box::pin(self.blocking(move |inner| inner.exchange.holders(record_type, id)))
     }
 
-    fn told(&self, transaction: TransactionId) -> PortFuture<'_, Option<Told>> {
+    fn access_report(&self, transaction: TransactionId) -> PortFuture<'_, Option<AccessReport>> {
         Box::pin(self.blocking(move |inner| inner.exchange.received_report(&transaction)))
     }
 

@@ -1,6 +1,6 @@
 //! Openings of commitments: an own document with its secret, or some fields of a readable copy.
 
-use precinto_api::{NodeError, Opened, codes};
+use precinto_api::{NodeError, RecordOpening, codes};
 use precinto_exchange::{Entry, Opening};
 use precinto_protocol::{
     agreements::RecordRef,
@@ -17,10 +17,10 @@ impl Inner {
         &self,
         record: &RecordRef,
         version: Option<u32>,
-    ) -> Result<Opened, NodeError> {
+    ) -> Result<RecordOpening, NodeError> {
         match self.readable_copy(record, version)? {
             (version, Entry { schema, text, opening: Opening::Secret(secret), .. }) => {
-                Ok(Opened { version, schema, document: text, secret })
+                Ok(RecordOpening { version, schema, document: text, secret })
             }
             _ => Err(not_held(record)),
         }

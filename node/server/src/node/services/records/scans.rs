@@ -1,6 +1,6 @@
 //! The rules for filing a scan that depend on the ledger.
 
-use precinto_api::{NodeError, Unfiled, codes};
+use precinto_api::{FilingError, NodeError, codes};
 use precinto_library::Labelling;
 use precinto_protocol::records::{RecordId, Version};
 use precinto_records::{Facts, Fault, Problem, Record, RecordType};
@@ -10,7 +10,7 @@ use crate::node::services::ledger_state::LedgerState;
 
 impl Inner {
     /// Refuses a scan whose `control_result` names no result of this member.
-    pub(super) fn check_control_result(&self, record: &Record) -> Result<(), Unfiled> {
+    pub(super) fn check_control_result(&self, record: &Record) -> Result<(), FilingError> {
         let id =
             record.value()["control_result"].as_str().and_then(|it| it.parse::<RecordId>().ok());
         let Some(id) = id else { return Ok(()) };
@@ -20,7 +20,7 @@ impl Inner {
         }
         let hint = format!("the ledger has no control result {id} of {}", result.owner);
         let problem = Problem { pointer: "/control_result".into(), code: Fault::Dangling, hint };
-        Err(Unfiled::Invalid(vec![problem]))
+        Err(FilingError::Invalid(vec![problem]))
     }
 
     /// Refuses a correction that keeps its taxonomy's name, if that name now refers to a table in

@@ -23,7 +23,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use parking_lot::Mutex;
-use precinto_api::{Filed, KeyedLock, OfficerCall, Unfiled, Wait};
+use precinto_api::{AcceptedChange, FilingError, KeyedLock, OfficerCall, Wait};
 use precinto_protocol::{
     hash::{Hash, tagged},
     outcome::Status,
@@ -47,20 +47,20 @@ const GENERATION_SIZE: usize = 25_000;
 pub(super) struct RecentChanges {
     drafting: KeyedLock,
     /// Two generations, the newer first. The older one is dropped when the newer one is full.
-    sent: Mutex<[HashMap<Hash, Filed>; 2]>,
+    sent: Mutex<[HashMap<Hash, AcceptedChange>; 2]>,
 }
 
 impl RecentChanges {
-    fn find(&self, digests: &[Hash]) -> Vec<Option<Filed>> {
+    fn find(&self, digests: &[Hash]) -> Vec<Option<AcceptedChange>> {
         let sent = self.sent.lock();
         digests.iter().map(|digest| sent.iter().find_map(|it| it.get(digest)).cloned()).collect()
     }
 
-    fn remember(&self, digests: &[Hash], results: &[Result<Filed, Unfiled>]) {
+    fn remember(&self, digests: &[Hash], results: &[Result<AcceptedChange, FilingError>]) {
         let mut sent = self.sent.lock();
         // Insert in reverse order: if a request has two equal changes, the first one commits.
         for (digest, result) in digests.iter().zip(results).rev() {
-            if let Ok(filed @ Filed { transaction: Some(_), .. }) = result {
+            if let Ok(filed @ AcceptedChange { transaction: Some(_), .. }) = result {
                 if sent[0].len() >= GENERATION_SIZE {
                     sent[1] = std::mem::take(&mut sent[0]);
                 }
@@ -82,7 +82,7 @@ pub(super) fn digest(
 }
 
 /// Changes that are ready to be sent, and the officer on whose behalf they are sent.
-type DraftBatch = (OnBehalf, Vec<Result<Draft, Unfiled>>);
+type DraftBatch = (OnBehalf, Vec<Result<Draft, FilingError>>);
 
 impl RecordService {
     /// Drafts and sends changes, and returns one result for each of `digests`. For each change,
@@ -90,8 +90,10 @@ impl RecordService {
     pub(super) async fn change(
         &self,
         digests: Vec<Hash>,
-        draft: impl FnOnce(&Inner, Vec<Option<Filed>>) -> Result<DraftBatch, Unfiled> + Send + 'static,
-    ) -> Vec<Result<Filed, Unfiled>> {
+        draft: impl FnOnce(&Inner, Vec<Option<AcceptedChange>>) -> Result<DraftBatch, FilingError>
+        + Send
+        + 'static,
+    ) -> Vec<Result<AcceptedChange, FilingError>> {
         let service = self.clone();
         let count = digests.len();
         let turn = self.0.recent.drafting.lock(digests.clone()).await;
@@ -101,7 +103,7 @@ impl RecordService {
             let (officer, drafts) = service.blocking(move |inner| draft(inner, pending)).await?;
             let results = service.send(officer, drafts).await;
             service.0.recent.remember(&digests, &results);
-            Ok::<_, Unfiled>(results)
+            Ok::<_, FilingError>(results)
         };
         // A separate task caches the transactions even if the client disconnects, which is when a
         // retry is likely.
@@ -115,9 +117,9 @@ impl RecordService {
     pub(super) async fn change_one(
         &self,
         (caller, digest): (OnBehalf, Hash),
-        draft: impl FnOnce(&Inner) -> Result<(OnBehalf, Draft), Unfiled> + Send + 'static,
-    ) -> Result<Filed, Unfiled> {
-        let draft = move |inner: &Inner, mut pending: Vec<Option<Filed>>| {
+        draft: impl FnOnce(&Inner) -> Result<(OnBehalf, Draft), FilingError> + Send + 'static,
+    ) -> Result<AcceptedChange, FilingError> {
+        let draft = move |inner: &Inner, mut pending: Vec<Option<AcceptedChange>>| {
             let (officer, draft) = match pending.pop().flatten() {
                 Some(filed) => (caller, Draft::repeating(filed)),
                 None => draft(inner)?,
@@ -127,7 +129,10 @@ impl RecordService {
         self.change(vec![digest], draft).await.pop().expect("one result for each change")
     }
 
-    async fn still_pending(&self, digests: &[Hash]) -> Result<Vec<Option<Filed>>, Unfiled> {
+    async fn still_pending(
+        &self,
+        digests: &[Hash],
+    ) -> Result<Vec<Option<AcceptedChange>>, FilingError> {
         let mut found = self.0.recent.find(digests);
         let ids: Vec<_> = found.iter().flatten().filter_map(|it| it.transaction).collect();
         if !ids.is_empty() {
@@ -144,8 +149,8 @@ impl RecordService {
     async fn send(
         &self,
         officer: OnBehalf,
-        drafts: Vec<Result<Draft, Unfiled>>,
-    ) -> Vec<Result<Filed, Unfiled>> {
+        drafts: Vec<Result<Draft, FilingError>>,
+    ) -> Vec<Result<AcceptedChange, FilingError>> {
         let call = |draft: &Result<Draft, _>| match &draft.as_ref().ok()?.step {
             Step::Call(call) => Some(call.clone()),
             Step::Nothing | Step::Approval(_) | Step::Pending(_) => None,
@@ -154,14 +159,21 @@ impl RecordService {
         let mut sent = self.0.node.call_as(officer, calls).await.into_iter();
         let filed = drafts.into_iter().map(|draft| {
             let Draft { id, version, step } = draft?;
-            let filed = Filed { id, version, transaction: None, proposal: None };
+            let filed = AcceptedChange { id, version, transaction: None, proposal: None };
             Ok(match step {
                 Step::Nothing => filed,
-                Step::Approval(commitment) => Filed { proposal: Some(commitment), ..filed },
-                Step::Pending(transaction) => Filed { transaction: Some(transaction), ..filed },
+                Step::Approval(commitment) => {
+                    AcceptedChange { proposal: Some(commitment), ..filed }
+                }
+                Step::Pending(transaction) => {
+                    AcceptedChange { transaction: Some(transaction), ..filed }
+                }
                 Step::Call(_) => {
                     let sent = sent.next().expect("the node answers every call");
-                    Filed { transaction: Some(sent.map_err(Unfiled::Refused)?), ..filed }
+                    AcceptedChange {
+                        transaction: Some(sent.map_err(FilingError::Refused)?),
+                        ..filed
+                    }
                 }
             })
         });
@@ -171,7 +183,9 @@ impl RecordService {
 
 impl Draft {
     /// Returns the draft of a change that repeats a pending one.
-    pub(super) fn repeating(Filed { id, version, transaction, .. }: Filed) -> Draft {
+    pub(super) fn repeating(
+        AcceptedChange { id, version, transaction, .. }: AcceptedChange,
+    ) -> Draft {
         Draft { id, version, step: transaction.map_or(Step::Nothing, Step::Pending) }
     }
 }

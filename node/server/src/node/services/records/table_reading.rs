@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use precinto_api::{NodeError, Reader, RecordsPort, codes};
+use precinto_api::{NodeError, ReadContext, RecordsPort, codes};
 use precinto_decoder::Job;
 use precinto_exchange::CHUNK_BYTES;
 use precinto_protocol::tables::TableVersion;
@@ -19,7 +19,7 @@ impl RecordService {
     /// reports the access.
     pub(super) async fn decode_table<J, T>(
         &self,
-        reader: Reader,
+        reader: ReadContext,
         version: &TableVersion,
         cache: &'static Cache<J, T>,
         job: J,

@@ -11,8 +11,8 @@ mod transactions;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use precinto_api::{
-    BoxFuture, ControlSummary, Held, LoadProgress, NameMatches, NodeError, PortFuture, SearchPort,
-    SummaryScope, TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
+    BoxFuture, ControlSummary, IndexGuard, LoadProgress, NameMatches, NodeError, PortFuture,
+    SearchPort, SummaryScope, TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
 use precinto_protocol::{
@@ -158,32 +158,32 @@ impl SearchPort for Indexes {
         self.exchange.loading.all()
     }
 
-    fn register(&self) -> PortFuture<'_, Held<Register>> {
+    fn register(&self) -> PortFuture<'_, IndexGuard<Register>> {
         Box::pin(async move {
             let register = timeout(INDEX_WAIT, self.register.current(&self.exchange)).await;
             Ok(Box::new(
                 register
                     .map_err(|_| self.incomplete(REGISTER, "the register of authorizations"))??,
-            ) as Held<Register>)
+            ) as IndexGuard<Register>)
         })
     }
 
-    fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>> {
+    fn names(&self, within: Duration) -> PortFuture<'_, IndexGuard<NameIndex>> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let names = timeout(within, self.names.current()).await;
             let names =
                 names.map_err(|_| self.incomplete(NameIndex::NAME, "the names of operators"))??;
-            Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as Held<NameIndex>)
+            Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as IndexGuard<NameIndex>)
         })
     }
 
-    fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>> {
+    fn findings(&self, within: Duration) -> PortFuture<'_, IndexGuard<Findings>> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let found = timeout(within, self.findings.current()).await;
             let found = found.map_err(|_| self.incomplete(Findings::NAME, "the findings"))??;
-            Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &*it.0)) as Held<Findings>)
+            Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &*it.0)) as IndexGuard<Findings>)
         })
     }
 

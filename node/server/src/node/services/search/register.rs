@@ -64,8 +64,10 @@ impl LiveRegister {
         let head = ledger.view().head().map_err(|error| internal(&error.into()))?;
         let end = Position { height: head.map_or(0, |it| it.block.height) + 1, index: 0 };
         let mut follower = self.0.clone().read_owned().await;
-        let present_ms = |it: &Follower| exchange.link.present_ms(it.register.state().1);
-        while !follower.has_reached(end) || follower.register.needs_turn(present_ms(&follower)) {
+        let present_ms = |it: &Follower| exchange.link.present_ms(it.register.state().time_ms);
+        while !follower.has_reached(end)
+            || follower.register.needs_status_refresh(present_ms(&follower))
+        {
             drop(follower);
             let mut writing = self.0.clone().write_owned().await;
             // Read under the lock, so that no step sees an older state than the step before it.
@@ -74,8 +76,8 @@ impl LiveRegister {
             let (result, writing) = owner::blocking(move || {
                 let step = writing.step(&state);
                 if writing.has_reached(end) {
-                    let present_ms = exchange.link.present_ms(writing.register.state().1);
-                    writing.register.turn(present_ms);
+                    let present_ms = exchange.link.present_ms(writing.register.state().time_ms);
+                    writing.register.refresh_statuses(present_ms);
                 }
                 (step.and_then(|()| writing.report_progress(&exchange, &state)), writing)
             })
@@ -91,7 +93,7 @@ impl Follower {
     /// Whether the register is loaded, is at a block boundary, and includes all blocks before
     /// `end`.
     fn has_reached(&self, end: Position) -> bool {
-        let after_block = Position { height: self.register.state().0 + 1, index: 0 };
+        let after_block = Position { height: self.register.state().height + 1, index: 0 };
         self.loading.is_none() && self.next_event == Some(after_block) && after_block >= end
     }
 

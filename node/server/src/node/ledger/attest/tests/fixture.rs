@@ -207,7 +207,7 @@ impl TestLedger {
     }
 
     pub(super) fn evidence(&self) -> Vec<Evidence> {
-        evidence::kept(&self.ledger.view()).unwrap()
+        evidence::load_all(&self.ledger.view()).unwrap()
     }
 
     /// Returns the node and the misconduct code of all evidence that proves misconduct.
