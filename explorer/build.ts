@@ -16,7 +16,7 @@ const VERIFIER_LOCALES = "../sdk/typescript/src/locales";
 rmSync(out, { recursive: true, force: true });
 mkdirSync(join(out, "assets"), { recursive: true });
 
-/** Writes a file of `locales/` as an asset, and returns what the shell must know before it loads that asset. */
+/** Writes a file of `locales/` as an asset, and returns the language's metadata with the asset's URL. */
 function writeLocale(code: string): Language {
   const { language, ...messages } = JSON.parse(readFileSync(`locales/${code}.json`, "utf8")) as { language: Language };
   const own = `${VERIFIER_LOCALES}/${code}.json`;

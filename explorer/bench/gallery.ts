@@ -20,7 +20,7 @@ const CHUNK_BYTES = 262_144;
 /** High enough for the whole page: the browser loads only the previews near the window. */
 const viewport = { width: 1920, height: 3200 };
 
-/** 16-bit bands with 6 bits of noise. */
+/** Generates a 16-bit PNG image of vertical bands, with 6 bits of noise. */
 function picture(): Buffer {
   const noise = createHash("shake256", { outputLength: width * height }).digest();
   const data = Uint16Array.from(noise, (it, at) => 30_000 + 20_000 * Math.sin((at % width) / 90) + (it >> 2));
@@ -61,7 +61,7 @@ async function fileScans(page: Page, image: Buffer, prefix: string): Promise<voi
   );
 }
 
-/** Returns the page's clock when all previews are loaded. */
+/** Waits until all previews are loaded, and returns the page's `performance.now()` at that moment. */
 async function loaded(page: Page): Promise<number> {
   const time = await page.waitForFunction(
     (scans) =>
@@ -86,7 +86,9 @@ async function reload(page: Page): Promise<number> {
 
 story("a gallery page of 50 previews", async ({ open }) => {
   const image = picture();
-  const [direct, later, reloaded]: number[][] = [[], [], []];
+  const direct: number[] = [];
+  const later: number[] = [];
+  const reloaded: number[] = [];
   for (let round = 0; round < Number(ROUNDS); round++)
     for (const first of [direct, later]) {
       const page = await open(MEMBER, "annotator", "/", { viewport });

@@ -25,7 +25,7 @@ function link(from: Page, to: string, text: string): string {
   return `<a href="${address(from.source, to)}"${current}>${label}</a>`;
 }
 
-/** Returns the links of an index in one group for each reader, whom a table row or a heading names. */
+/** Renders the links of an index page, grouped by audience. A link's table row or heading names its audience. */
 function groups(page: Page, links: Page["links"], language: string, isOpen: boolean): string {
   const reader = (it: Page["links"][number]): string => it.row || it.heading;
   const distinct = links.filter((it, at) => links.findIndex(({ source }) => source === it.source) === at);
@@ -38,7 +38,9 @@ function groups(page: Page, links: Page["links"], language: string, isOpen: bool
   return all.join("");
 }
 
-/** Follows the index of guides in the page's language, and then the README's table of the documentation. */
+/**
+ * Renders the navigation: first the guides in the page's language, then the pages in the README's documentation table.
+ */
 function navigation(page: Page, { pages }: Site): string {
   const { shell } = locale(page.language);
   const index = pages.get(translated(GUIDES, page.language)) ?? pages.get(GUIDES);

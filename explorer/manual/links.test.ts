@@ -1,4 +1,4 @@
-/** The links of the built manual. The stage `house` runs this file, which needs no network. */
+/** Checks the links of the built manual. These tests need no network, and run in the CI stage `house`. */
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -12,14 +12,17 @@ export interface Page {
   title: string;
   html: string;
   sections: { level: string; anchor: string; heading: string; text: string }[];
-  /** The links to other pages, each with the last heading and the first cell of the table row that it is in. */
+  /**
+   * The links to other pages. `heading` is the heading above the link, and `row` is the first cell of the link's table
+   * row.
+   */
   links: { source: string; text: string; heading: string; row: string }[];
 }
 
 const markdown = new MarkdownIt({ html: true });
 export const { escapeHtml } = markdown.utils;
 
-// Wide tables and code scroll separately, and the keyboard must reach them for that.
+// Wide tables and code blocks scroll separately. They are focusable, so that the keyboard can scroll them.
 markdown.renderer.rules.table_open = () => '<div class="table" tabindex="0"><table>';
 markdown.renderer.rules.table_close = () => "</table></div>";
 markdown.renderer.rules.fence = (tokens, at) => {
@@ -38,7 +41,9 @@ export const address = (page: string, file: string): string =>
 /** Reads a page. `served` has the repository's paths of all files of the manual. */
 export function readPage(source: string, served: string[]): Page {
   const tokens = markdown.parse(readFileSync(`../${source}`, "utf8"), {});
-  const [slugger, sections, links]: [GithubSlugger, Page["sections"], Page["links"]] = [new GithubSlugger(), [], []];
+  const slugger = new GithubSlugger();
+  const sections: Page["sections"] = [];
+  const links: Page["links"] = [];
   const resolve = (link: string): string => posix.join(posix.dirname(source), decodeURI(link));
   let row = "";
 

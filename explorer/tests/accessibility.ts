@@ -7,10 +7,10 @@ import type { Page } from "playwright-core";
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 /**
- * An expression for two visible elements of each style of text: the first and the last.
+ * A script that selects the first and the last visible element of each text style.
  *
- * The contrast rule is by far the slowest, and the rows of a table repeat its result. A style is all that the rule
- * reads: the element's kind and font, and the colours and opacities of the element and its ancestors.
+ * The contrast rule is by far the slowest, and gives the same result for every row of a table. A style consists of all
+ * inputs of that rule: the element's kind and font, and the colours and opacities of the element and its ancestors.
  */
 const TEXT_SAMPLES = `(() => {
   const backdrops = new Map([[null, ""]]);

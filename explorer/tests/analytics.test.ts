@@ -95,7 +95,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await analyst.getByText(/^The last training (has finished|failed)/).waitFor({ timeout: 600_000 });
     const { job } = await (await analyst.request.get("/v1/analytics/training")).json();
     assert.deepEqual([job.status, job.error], ["done", undefined]);
-    // An earlier model has not seen the newest cases, so no other model stands in for it.
+    // This model is trained without the newest cases, so the node evaluates the model itself and not its holdout model.
     const until = inDays(-120);
     await cli(
       ...as("analyst"),
@@ -269,7 +269,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     };
     await score(Array(50_001).fill("{}"));
     await see(page, "more than 50,000 declarations");
-    // The operators of an earlier finding give a reason with a rate.
+    // Declarations with the operators of earlier findings get a reason that cites a rate of findings.
     const found = await page.request.get("/v1/records/control-result?member=uy-dna&finding=discrepancy&limit=10");
     const known: string[] = (await found.json()).records.map((it: { record?: { operators: unknown } }, at: number) =>
       declaration(`K${at}`, { operators: it.record?.operators }),

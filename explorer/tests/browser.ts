@@ -22,10 +22,13 @@ const WAIT_MS = Number(process.env.WAIT_MS ?? 60_000);
 
 assert(BROWSER, "the tests need Chromium on the PATH");
 
-/** Query of a request that waits for its commit as long as the API allows. After the default of 10 s, it gets 202. */
+/**
+ * The query string that makes a request wait for its commit as long as the API allows. By default, the node responds
+ * with 202 after 10 s.
+ */
 export const COMMITTED = "wait=committed&timeout_ms=30000";
 
-/** Text that must stay text wherever a page shows it. */
+/** Text with markup, which no page may interpret as HTML. */
 export const MARKUP = `<img src=x onerror=alert(1)><b>{x}</b> & "Ñ"`;
 
 /** A suffix that makes names unique, so that tests can run again on the same network. */
@@ -103,7 +106,8 @@ async function open(
         protocol === "http:" && own.includes(origin) && !/^\/(v1|channels|readyz)\b/.test(pathname),
       (route) => {
         const file = join(EXPLORER_DIST, new URL(route.request().url()).pathname);
-        // Playwright does not route a redirect, so the page after the identity provider is the binary's.
+        // Playwright does not intercept redirects, so after a login at the identity provider the page and its assets
+        // come from the binary.
         if (file.includes("/assets/") && !existsSync(file)) return route.continue();
         return route.fulfill({
           path: /\.\w+$/.test(file) && existsSync(file) ? file : join(EXPLORER_DIST, "index.html"),

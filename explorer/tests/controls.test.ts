@@ -50,7 +50,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const keys = pointers("").flatMap((it) => {
       const name = /[a-z_]+(?=(\/0)?$)/.exec(it)?.[0];
       const choices = choicesAt(it);
-      // Schemes are abbreviations, and their fields have a title for each list.
+      // Scheme values are abbreviations and need no translation. Their fields have a separate title in each list.
       const parent = /^\/(photos|prompted_by)\/(0\/)?[a-z]/.exec(it)?.[1];
       if (parent) return [`field.${parent}.${it.split("/").at(-1)}`];
       return name === "scheme" || name === "amount"

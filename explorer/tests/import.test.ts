@@ -48,7 +48,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     assert.equal(await fieldOf(officer, "Razón social").inputValue(), "name");
     await press(officer, "Confirm the proposals and show the preview");
     await see(officer, /Fields without a column: .*Publish the identifier/);
-    // With as many previews as files, the note must still disappear.
+    // The counters of previews and of files are equal here. The note must still disappear.
     await press(officer, "Confirm the proposals and show the preview");
     await see(officer, /Fields without a column: .*Publish the identifier/);
     await constant(officer, "Publish the identifier permanently").selectOption("No");
@@ -102,7 +102,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await see(officer, "The encoding was guessed.");
     await see(officer, "planta baja");
     await officer.getByLabel("Ignore this column.").check();
-    // As a node of an earlier release, at which the page must not repeat a write automatically.
+    // Simulate an older node without idempotency keys. The page must then not retry a write automatically.
     await officer.route("**/v1/idempotency", (route) => route.fulfill({ status: 404 }), { times: 1 });
     await officer.route(
       "**/v1/aeo/authorizations/batch?*",

@@ -96,7 +96,8 @@ story("the national list is imported with its statuses", async ({ open, step }) 
       "To grant and suspend",
     ]);
     await inspect(page, "import-statuses");
-    // The page repeats the grant automatically. Before the changes of status, the node forgets its keys.
+    // The page retries the grant automatically. The node then loses its idempotency keys before the status changes are
+    // sent.
     let requests = 0;
     await page.route("**/v1/aeo/authorizations/batch?*", async (route) => {
       const response = await route.fetch();

@@ -1,8 +1,9 @@
 /**
- * An OpenID Connect provider for tests: `oidc-provider` with one client, mandatory PKCE and a login form of its own.
+ * An OpenID Connect provider for tests: `oidc-provider` with one client, mandatory PKCE and a custom login form.
  *
- * By itself: `node --import tsx tests/provider.ts --listen HOST:PORT --issuer URL --client-id ID --redirect-uri URL...
- * --people FILE [--client-secret TEXT] [--certificate PEM --key PEM]`. The file holds a JSON array of `Person`.
+ * To run it standalone: `node --import tsx tests/provider.ts --listen HOST:PORT --issuer URL --client-id ID
+ * --redirect-uri URL... --people FILE [--client-secret TEXT] [--certificate PEM --key PEM]`. The file holds a JSON
+ * array of `Person`.
  */
 import assert from "node:assert/strict";
 import { generateKeyPairSync, randomUUID } from "node:crypto";

@@ -8,7 +8,9 @@ import { digest, send, store } from "./scans";
 const WIDTH = 1200;
 const HEIGHT = 480;
 /** A dense block hides an object. Their values differ by less than one step of 8 bits over the image's range. */
-const [AIR, DENSE, HIDDEN] = [60_000, 1_040, 1_000];
+const DENSE = 1_040;
+const HIDDEN = 1_000;
+const AIR = 60_000;
 const within = (x: number, y: number, [left, top, right, bottom]: number[]): boolean =>
   x >= left && x < right && y >= top && y < bottom;
 const data = Uint16Array.from({ length: WIDTH * HEIGHT }, (_, at) => {

@@ -48,7 +48,10 @@ async function logIn(page: Page, who: Person): Promise<void> {
   await signIn(page, who);
 }
 
-/** Logs in as far as the provider's redirect. Returns the callback's URL, and the page's request that would finish. */
+/**
+ * Logs in until the provider redirects back. Returns the callback's URL, and the intercepted request that would finish
+ * the login.
+ */
 async function untilCallback(page: Page, who: Person): Promise<{ callback: string; finish: Route }> {
   const callback = page.waitForRequest(`${url}/sso/callback?*`);
   const finish = new Promise<Route>((resolve) => void page.route("**/v1/sso/finish", resolve));

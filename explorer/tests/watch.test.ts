@@ -44,7 +44,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     names: [{ kind: "legal", name: names[at] }],
     addresses: [{ kind: "registered", street: "Rambla 199", city: "Montevideo", country: "UY" }],
     contacts: [{ name: "AEO office" }],
-    // The identifier of the ledger is not the first one.
+    // The identifier under which the operator is on the ledger is deliberately not the first one.
     identifiers: [
       { scheme: "eori", value: `UY${dunsOf(at)}` },
       { scheme: "duns", value: dunsOf(at) },

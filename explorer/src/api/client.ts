@@ -10,7 +10,7 @@ export type Schemas = components["schemas"];
 export const channel = /^\/c\/([a-z0-9-]+)/.exec(location.pathname)?.[1];
 export const baseUrl = channel ? `/channels/${channel}` : "";
 
-/** The start of a command for the page's channel. */
+/** The prefix of the CLI commands that pages show. It selects the current channel. */
 export const PRECINTO = channel ? `precinto --channel ${channel}` : "precinto";
 
 /** An error response of the node, or a failure that the page describes in the same way. */
@@ -20,7 +20,7 @@ export class ApiError extends Error {
     detail = "",
     readonly hint = "",
     readonly retryable = false,
-    /** The field or parameter at fault, the name of its mistake, and the option of an import that settles it. */
+    /** The invalid field or parameter, the code of the cause, and the import option that would fix the error. */
     readonly mistake: { field?: string | null; cause?: string | null; remedy?: Schemas["RemedyAnswer"] | null } = {},
   ) {
     super(detail);
@@ -46,7 +46,10 @@ api.use({
 /** The start of the node's outage according to its last response, as Unix time in milliseconds. */
 export let cutOffSince: number | undefined;
 
-/** A result that a page keeps without reading it again. It stays unconfirmed after the outage in which it was read. */
+/**
+ * A result that a page reads once and never refetches. If the node was cut off from the network at that time, the
+ * result stays marked as unconfirmed, even after the outage.
+ */
 export interface Kept {
   /** The start of that outage, as Unix time in milliseconds. */
   cutOffSince?: number;
@@ -100,7 +103,7 @@ export function committed(transaction: Schemas["TransactionAnswer"]): Schemas["T
   throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
 }
 
-/** Validation errors of records that have another name as the cause of a field's error. */
+/** Maps the codes of record validation errors to the causes that form fields show, where the two names differ. */
 const FAULT_CAUSES: Record<string, string> = { missing: "required", "check-digit": "wrong-check-digit" };
 
 /** Returns the result of filing one record, and throws if the node refused the record. */
@@ -108,7 +111,8 @@ export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["Fil
   if (!result) throw new ApiError("internal");
   const faults = result.faults?.map((it) => `${it.pointer} ${it.hint}`).join("; ");
   const [fault] = result.faults ?? [];
-  // A form names its fields by the last step of a pointer, except that an identifier is a `value`.
+  // A form field is named after the last segment of its JSON pointer. The exception is an identifier's `value`, whose
+  // form field is named `identifier`.
   const field = fault?.pointer
     .replace(/^\/identifiers\/\d+\/value$/, "identifier")
     .split("/")
@@ -116,7 +120,7 @@ export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["Fil
   const mistake = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
   if (result.error)
     throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint, false, mistake);
-  // A document that fails validation has faults, but no error.
+  // If a document fails validation, the response has `faults` but no `error`.
   if (result.outcome === "refused") throw new ApiError("invalid-field", faults, "", false, mistake);
   if (result.transaction) committed(result.transaction);
   return result;

@@ -1,8 +1,9 @@
 /**
  * Keeps pages current. One event stream follows the ledger while the tab is visible.
  *
- * Every query is out of date after an event that concerns it (`sources.ts`), and when the ledger's time passes midnight
- * or a deadline in its result. The query is then refetched, or `Outdated` says so. Pages need no code for either.
+ * A query becomes outdated after an event that concerns it (`sources.ts`), and when the ledger's time passes midnight
+ * or a deadline in the query's result. The query is then refetched, or the `Outdated` component shows a notice. Pages
+ * need no code for either case.
  */
 import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
 import { useSyncExternalStore } from "react";
@@ -15,7 +16,7 @@ declare module "@tanstack/react-query" {
     queryMeta: {
       /** Overrides `Source.follows`. */
       follows?: boolean;
-      /** The query is a list or a search, which has its own `Outdated`. */
+      /** Whether the query is a list or a search, which shows its own `Outdated` notice. */
       list?: boolean;
     };
   }
@@ -24,23 +25,29 @@ declare module "@tanstack/react-query" {
 /** A burst of events causes one refetch in this period. */
 const BATCH_MS = 500;
 const REOPEN_MS = 3_000;
-/** A row can enter a list without an event: a partner's record arrives late, or a scheduled change takes effect. */
-const LIST_MS = 600_000;
 /**
- * The pauses before each look for a record that a query awaits. A stream of events causes one look in `ARRIVALS_MS`.
+ * The age at which a list counts as outdated. A row can enter a list without an event: a partner's record arrives late,
+ * or a scheduled change takes effect.
  */
-const [LOOKS_MS, ARRIVALS_MS] = [[2_000, 10_000, 60_000], 10_000];
+const LIST_MS = 600_000;
+/** The delay before each poll for a partner's record that a query is waiting for. */
+const LOOKS_MS = [2_000, 10_000, 60_000];
+/** A steady stream of events causes at most one poll in this period. */
+const ARRIVALS_MS = 10_000;
 
 interface Reading {
   /** The ledger's head when the last request started. */
   asked: Head;
   /** The head when the request for the shown result started. */
   shown: Head;
-  /** The height of the last event that concerns the query, and the ledger time after which the result is old. */
+  /** The height of the last event that concerns the query, and the ledger time after which the result is outdated. */
   limit: Head;
-  /** While a record is awaited: the browser's time of the next look, and the number of looks since the last event. */
+  /**
+   * Set while the query waits for a record: the browser's time of the next poll, and the number of polls since the last
+   * event.
+   */
   look?: { at: number; count: number };
-  /** The browser's time of the last look. */
+  /** The browser's time of the last poll. */
   looked?: number;
 }
 
@@ -59,7 +66,7 @@ cache.subscribe((change) => {
   const query = change.query as Query;
   const reading = readingOf(query);
   if (change.type !== "updated" || !sourceOf(query)) return;
-  // A further page does not renew the earlier pages.
+  // Fetching the next page of a list does not refresh the earlier pages.
   if (change.action.type === "fetch" && !query.state.fetchMeta?.fetchMore) reading.asked = head;
   if (change.action.type !== "success") return;
   const { time_ms } = (reading.shown = reading.asked);
@@ -77,7 +84,10 @@ function hasChanged(query: Query, since: "asked" | "shown"): boolean {
   return query.state.fetchStatus === "idle" && (limit.height > then.height || hasPassed);
 }
 
-/** Whether the result of a query that no page shows may be out of date. */
+/**
+ * Whether a query's cached result may be out of date. Unlike `isOutdated`, this also applies to a query that no page
+ * shows.
+ */
 export const isOld = (query: Query): boolean => hasChanged(query, "shown");
 
 const isDue = (query: Query): boolean =>
@@ -88,7 +98,7 @@ function awaitRecord(reading: Reading): void {
   reading.look = { at: Math.min(at, reading.look?.at ?? at), count: 0 };
 }
 
-/** Refetches a query if its look for an awaited record is due, and schedules the next look. */
+/** Refetches a query that is waiting for a record if its next poll is due, and schedules the following poll. */
 function lookForRecord(query: Query): void {
   const reading = readingOf(query);
   const now = Date.now();
@@ -100,7 +110,10 @@ function lookForRecord(query: Query): void {
   void queries.invalidateQueries({ queryKey: query.queryKey, exact: true });
 }
 
-/** Includes a query that follows the ledger, if its refetch has failed. */
+/**
+ * Whether a visible result is out of date and no refetch is due. This includes a query whose automatic refetch has
+ * failed.
+ */
 const isOutdated = (query: Query): boolean => query.isActive() && hasChanged(query, "shown") && !isDue(query);
 
 /** Refetches the queries whose keys start with these contracts' names. */
@@ -111,7 +124,10 @@ export async function refresh(...contracts: string[]): Promise<void> {
 /** Reads the page's lists again, each from its first page. */
 export const refreshLists = (): Promise<void> => queries.resetQueries({ predicate: (it) => Boolean(it.meta?.list) });
 
-/** Refetches what may be out of date. The old results stay meanwhile, so that forms keep their input. */
+/**
+ * Refetches the queries that may be out of date. The old results stay visible meanwhile, so that forms keep their
+ * input.
+ */
 export const refreshPage = (): Promise<void> =>
   queries.invalidateQueries({ predicate: (it) => (interrupted ? Boolean(sourceOf(it)) : isOutdated(it)) });
 
@@ -139,7 +155,8 @@ export function follow(height: number): () => void {
     }
   }
   /**
-   * A node that is cut off ends the stream every 15 seconds. The browser's own pause would count as an interruption.
+   * Reopens the stream immediately. A node that is cut off ends the stream every 15 seconds, and the browser's own
+   * reconnection delay would count as an interruption.
    */
   function resume({ data }: MessageEvent<string>): void {
     const closed = JSON.parse(data) as { code: string; resume: string };
@@ -171,10 +188,13 @@ function subscribe(listener: () => void): () => void {
   return () => listeners.delete(listener);
 }
 
-/** Returns since when the node is cut off from the network, if it is. */
+/** Returns the time at which the node was cut off from the network; undefined while the node is connected. */
 export const useCutOff = (): number | undefined => useSyncExternalStore(subscribe, () => cutOffSince);
 
-/** Says why one list, or else the rest of the page, may be out of date. */
+/**
+ * Returns the reason why `list` may be out of date, or false. Without `list`, checks the page's queries that are not
+ * lists.
+ */
 export function useOutdated(list?: QueryKey): "interrupted" | "outdatedList" | "outdatedPage" | false {
   return useSyncExternalStore(subscribe, () => {
     const outdated = cache.getAll().filter(isOutdated);

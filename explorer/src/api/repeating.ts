@@ -1,15 +1,18 @@
 /** Gives each write to the ledger an idempotency key, and repeats the write if its response is lost. */
 
-/** The pause before each repetition, in milliseconds. */
+/** The delay before each retry, in milliseconds. */
 const PAUSES_MS = [300, 1000, 3000];
 
-/** How long the node may take to say which keys it remembers. */
+/** The timeout of the request that reads how long the node remembers idempotency keys. */
 const PROBE_TIMEOUT_MS = 5000;
 
 /** The writes to the ledger that have no parameter `wait`. */
 const GOVERNANCE = /\/v1\/proposals(\/\d+\/\w+)?$/;
 
-/** Sends a request. If no repetition of a write determines its outcome, the result is that of the first attempt. */
+/**
+ * Sends a request, and retries a write whose outcome is unknown. If no retry gets a definite outcome, returns the
+ * result of the first attempt.
+ */
 export async function fetchOnce(request: Request, baseUrl: string): Promise<Response> {
   const { pathname, searchParams } = new URL(request.url);
   if (request.method === "GET" || !(searchParams.has("wait") || GOVERNANCE.test(pathname))) return fetch(request);
@@ -29,7 +32,9 @@ export async function fetchOnce(request: Request, baseUrl: string): Promise<Resp
   return first;
 }
 
-/** Whether an attempt has left the outcome open: its connection broke, or the node or a proxy gave up on it. */
+/**
+ * Whether the outcome of an attempt is unknown, because the connection broke or because the node or a proxy timed out.
+ */
 async function isLost(attempt: Promise<Response>): Promise<boolean> {
   const response = await attempt.catch(() => undefined);
   if (!response) return true;
@@ -41,7 +46,10 @@ async function isLost(attempt: Promise<Response>): Promise<boolean> {
   return !problem?.code || ["request-timeout", "outcome-unknown"].includes(problem.code);
 }
 
-/** Returns the period for which the node remembers keys: 0 for an earlier release, undefined if the node is down. */
+/**
+ * Returns how long the node remembers idempotency keys: 0 if its release does not support them, and undefined if the
+ * node is down.
+ */
 async function rememberedMs(baseUrl: string): Promise<number | undefined> {
   try {
     const response = await fetch(`${baseUrl}/v1/idempotency`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });

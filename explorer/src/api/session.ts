@@ -27,7 +27,10 @@ export function useSession(): Session {
   return session;
 }
 
-/** Returns the account name behind a pseudonym; undefined for another node's, or if this role may not resolve it. */
+/**
+ * Returns a function that resolves a pseudonym to an account name. The name is undefined if the account belongs to
+ * another node, or if the user's role may not resolve the pseudonym.
+ */
 export function usePerson(): (pseudonym: string | null | undefined) => string | undefined {
   const { data } = useQuery({
     queryKey: ["pseudonyms"],

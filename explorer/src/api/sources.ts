@@ -1,6 +1,6 @@
 /**
- * What makes a query out of date, by the start of its key. A key that is not listed gets the safe default: after any
- * event, the page says that it is out of date.
+ * The events that make each query outdated, looked up by the first elements of the query key. A key that is not listed
+ * gets the safe default: after any event, the page says that it is out of date.
  */
 import type { Query } from "@tanstack/react-query";
 import type { Schemas } from "./client";
@@ -10,17 +10,24 @@ type Concerns = (event: LedgerEvent, query: Query) => boolean;
 
 export interface Source {
   concerns: Concerns;
-  /** Whether the query is refetched unasked. Not for a list whose rows would move, or for reads of many records. */
+  /**
+   * Whether the query is refetched automatically. Do not set this for a list whose rows would move, or for a query that
+   * reads many records.
+   */
   follows?: boolean;
   /**
-   * The events after which a partner's record may arrive, which no event announces. Only for a query that reads none.
+   * Matches the events after which the query polls for a partner's record, because the arrival itself has no event. Set
+   * this only for a query that reads no private records.
    */
   awaits?: Concerns;
 }
 
 const any: Concerns = () => true;
 
-/** A proposal can remove a member, which ends its arrangements and agreements. */
+/**
+ * Matches the events of these contracts. Governance proposals match too, because removing a member ends its
+ * arrangements and agreements.
+ */
 const events =
   (...contracts: string[]): Concerns =>
   ({ contract, topic }) =>
@@ -29,7 +36,10 @@ const events =
 const changesSharing = ({ contract, topic }: LedgerEvent): boolean =>
   contract === "agreements" && !/\.(proposed|initialled|(replaced-)?destroyed)$/.test(topic);
 
-/** Private records also depend on the agreements. A key with a record's id ignores other records. */
+/**
+ * Matches the events that affect private records: those of these contracts, and changes of sharing agreements. If the
+ * query key contains a record's id, events about other records do not match.
+ */
 const records =
   (...contracts: string[]): Concerns =>
   (event, query) => {
@@ -38,7 +48,10 @@ const records =
     return events(...contracts)(event, query) || changesSharing(event);
   };
 
-/** An operator's name depends on its record and on its consent. */
+/**
+ * Matches the events that can change an operator's visible name: changes of its record, its consent or the sharing
+ * agreements.
+ */
 const details: Concerns = (event, query) => {
   const shown = (query.state.data as Schemas["NumberAnswer"] | undefined)?.authorization;
   if (event.member !== (shown?.member ?? event.member)) return changesSharing(event);
@@ -47,7 +60,10 @@ const details: Concerns = (event, query) => {
   return changed ? changed.number === shown?.number && changed.consent !== shown.consent : changesSharing(event);
 };
 
-/** A grant makes no operator lose or regain anything. A record counts only if it is one of the shown results. */
+/**
+ * Matches the events that can change the account's notices. A new authorization causes no notice, and a record matters
+ * only if it is among the shown results.
+ */
 const changesNotices: Concerns = (event, query) => {
   const results = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.results;
   if (event.withholding) return true;
@@ -56,13 +72,19 @@ const changesNotices: Concerns = (event, query) => {
   return results?.some((it) => it.id === event.record?.id) || events()(event, query) || changesSharing(event);
 };
 
-/** A finding needs a control result, an agreement, and an identifier that leads to an authorization. */
+/**
+ * Matches the events that can create a finding. A finding needs a control result, an agreement, and an identifier that
+ * resolves to an authorization.
+ */
 const changesFindings: Concerns = (event, query) =>
   event.transition?.action === "certify" ||
   Boolean(event.alias) ||
   records("control-results", "aeo-details")(event, query);
 
-/** The key names the shown authorization and its operator. The result has the operator's other authorizations. */
+/**
+ * Matches the events that affect an operator's other authorizations. The query key names the shown authorization and
+ * its operator, and the query's result lists the others.
+ */
 const otherAuthorizations: Concerns = (event, query) => {
   const shown = query.queryKey[1] as { member: string; number: string; operator: string };
   const others = (query.state.data as { rows: Schemas["RegisterRow"][] } | undefined)?.rows ?? [];
@@ -73,7 +95,10 @@ const otherAuthorizations: Concerns = (event, query) => {
   return !isShown && [shown, ...others].some((it) => it.operator === changed.operator);
 };
 
-/** The rows show the status of their operators' authorizations. A grant or an alias can add an extension. */
+/**
+ * Matches the events that affect a list of withholdings. The rows show the status of each operator's authorizations,
+ * and a new authorization or alias can extend a withholding to another operator.
+ */
 const withholdings: Concerns = (event, query) => {
   const rows = (query.state.data as Schemas["WithholdingRow"][] | undefined) ?? [];
   const { party, operator, same_firm } = query.queryKey[1] as Record<string, string | undefined>;
@@ -133,11 +158,11 @@ export function sourceOf({ queryKey: [first, second] }: Query): Source | undefin
 
 const DEADLINE = /^(changes|effective|expires|not_before|valid_from|\w*until)_ms$/;
 
-/** Returns the first time from `since` on at which a response says that something starts or ends. */
+/** Returns the earliest start or end time in a response that is not before `since`; `Infinity` if there is none. */
 export function nextDeadline(data: unknown, since: number): number {
   if (typeof data !== "object" || !data || ArrayBuffer.isView(data)) return Infinity;
   return Object.entries(data).reduce((first, [name, value]: [string, unknown]) => {
-    // Beside `known_ms`, `effective_ms` is the time of the query itself.
+    // In an object that also has `known_ms`, `effective_ms` is the time of the query and not a deadline.
     const ahead = typeof value === "number" && value >= since && DEADLINE.test(name);
     const counts = ahead && !(name === "effective_ms" && "known_ms" in data);
     return Math.min(first, counts ? value : nextDeadline(value, since));

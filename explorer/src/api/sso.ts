@@ -1,4 +1,6 @@
-/** Single sign-on: the trip to the identity provider and back. Logins belong to the node, not to a channel. */
+/**
+ * Single sign-on: the redirect to the identity provider, and its callback. Logins belong to the node, not to a channel.
+ */
 import { api, ApiError, ok } from "./client";
 
 const CALLBACK = "/sso/callback";
@@ -14,7 +16,7 @@ interface Attempt {
 
 export interface Provider {
   name: string;
-  /** The only origin to which the provider returns. */
+  /** The only origin to which the provider redirects after a login. */
   origin: string;
 }
 
@@ -30,7 +32,7 @@ export class ProviderError extends Error {
 
 export const currentPath = (): string => location.pathname + location.search + location.hash;
 
-/** What the login page shows: the node's member, and its identity provider, which is null without single sign-on. */
+/** The query for the login page: the node's member, and its identity provider, which is null without single sign-on. */
 export const ENTRANCE = {
   queryKey: ["sso"],
   async queryFn() {
@@ -41,7 +43,7 @@ export const ENTRANCE = {
   },
 };
 
-/** Leaves for the identity provider. */
+/** Redirects the browser to the identity provider. */
 export async function startLogin(): Promise<void> {
   const url = new URL((await ok(api.POST("/v1/sso/start", node))).url);
   const attempt: Attempt = { state: url.searchParams.get("state"), path: currentPath() };
@@ -50,8 +52,9 @@ export async function startLogin(): Promise<void> {
 }
 
 /**
- * Finishes a login if this page is the provider's callback, and resolves to its error, if any.
- * The address of the wanted page immediately replaces the callback's, so neither a reload nor Back repeats the code.
+ * Finishes a login if this page is the provider's callback, and resolves to the login's error, if any. The callback's
+ * URL is immediately replaced by that of the requested page, so that neither a reload nor Back sends the authorization
+ * code again.
  */
 export function finishLogin(): Promise<Error | undefined> | undefined {
   if (location.pathname !== CALLBACK) return undefined;
@@ -64,10 +67,11 @@ export function finishLogin(): Promise<Error | undefined> | undefined {
   const code = params.get("code");
   const state = params.get("state");
   const error = params.get("error");
-  // Anybody can write a link with an error text, so only the answer to this tab's attempt is quoted.
+  // Anybody can craft a link with an error text, so the text is shown only if `state` matches this tab's login attempt.
   if (error && state && state === attempt?.state) {
     const refusal = (): Error => new ProviderError(error, params.get("error_description") ?? "");
-    // The node logs the refusal, and lists it if it concerns the node.
+    // Report the refusal to the node, which logs it. If the cause is on the node's side, the node also lists it as a
+    // problem.
     return api.POST("/v1/sso/finish", { ...node, body: { code: "", state, error } }).then(refusal, refusal);
   }
   if (!code || !state) return Promise.resolve(new ApiError("sso-failed"));

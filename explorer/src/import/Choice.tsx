@@ -1,4 +1,4 @@
-/** The small parts of the column step: a list of codes, and the mark of a proposal. */
+/** Small components of the import's column step: a drop-down list of codes, and the badge of a proposed value. */
 import type { ReactElement } from "react";
 import { useText } from "../text";
 import type { Options } from "../ui/fields";
@@ -9,14 +9,14 @@ export const Proposed = (): ReactElement => <mark className={css.proposed}>{useT
 interface Props {
   label: string;
   options: Options;
-  /** Undefined until a code is chosen. The empty text is a code. */
+  /** The chosen code; undefined until one is chosen. The empty string is a valid code. */
   value: string | undefined;
-  /** Whether the user can return to no choice. */
+  /** Whether the user can clear the selection. */
   isClearable?: boolean;
   onChange: (value: string | undefined) => void;
 }
 
-/** A list of codes in a table. It also offers a present value that the options lack. */
+/** A drop-down list of codes for a table cell. The current value is offered even if `options` does not contain it. */
 export function CodeSelect({ label, options, value, isClearable, onChange }: Props): ReactElement {
   const t = useText("import", "common");
   const isListed = value === undefined || options.some(([code]) => code === value);

@@ -1,4 +1,7 @@
-/** The column step: the open fields, the values of coded columns, the columns to check, and the others folded away. */
+/**
+ * The import step that maps columns to fields. It shows the fields without a column, the translations of codes, and the
+ * columns that need review. The other columns are collapsed.
+ */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { useText } from "../text";
 import { Button } from "../ui/fields";
@@ -20,7 +23,7 @@ interface Props extends Facts {
   /** A field whose errors no longer apply, because an option outside the mapping has changed. */
   outdated?: string;
   onChange: (mapping: Mapping) => void;
-  /** Appears below the proposals. */
+  /** Content to show below the proposed mappings. */
   children?: ReactNode;
 }
 
@@ -43,7 +46,7 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
   const errorsAt = (column?: FileColumn): RowError[] => errors.filter((it) => column && isNamed(column, it.field));
   const set = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
 
-  /** Gives a column to another field, or to none. */
+  /** Maps a column to another field, or removes its mapping. */
   function assign(column: FileColumn, before: Source | undefined, choice: string): void {
     const ignore = (mapping.ignore ?? []).filter((it) => !isNamed(column, it));
     if (choice === IGNORED) ignore.push(column.name);
@@ -57,7 +60,8 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
 
   function choice(column: FileColumn, source: Source | undefined, at: number): ReactElement {
     const isShared = filledBy(column).length > 1;
-    // The arrow keys pass through the options, and must not take a field from a column that the user chose.
+    // A field that the user has mapped to another column is disabled. The arrow keys select every option that they
+    // pass, and would otherwise overwrite that mapping.
     const isTaken = (it: Source): boolean => it !== source && it.columns.length > 0 && !!ruleOf(mapping, it.field);
     const group = (label: string, isRequired: boolean): ReactElement => (
       <optgroup label={label}>
@@ -153,7 +157,7 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
       />
     </div>
   );
-  // A column stays in the upper table once it is settled, so that no row moves while the user works.
+  // A column stays in the upper table after its problem is resolved, so that no row moves while the user works.
   const isOpen = (it: FileColumn): boolean => Boolean(filledBy(it).some((it) => it.isProposed) || refusal(it));
   const opened = columns.filter((it) => !unfolded.includes(it.name) && isOpen(it)).map((it) => it.name);
   if (opened.length > 0) setUnfolded([...unfolded, ...opened]);

@@ -1,4 +1,7 @@
-/** The rows of a list that an officer must decide: undated reinstatements, and numbers with another identifier. */
+/**
+ * The imported rows that need an officer's decision: reinstatements without a date, and authorization numbers that the
+ * ledger has under another identifier.
+ */
 import { type ReactElement, useState } from "react";
 import { api, ApiError, committed, ok, type Schemas, WAIT } from "../api/client";
 import { useSession } from "../api/session";
@@ -13,13 +16,14 @@ import { Rows } from "./parts";
 import type { Answers } from "./Questions";
 import type { ReadRow } from "./reading";
 
-/** The options of a preview that list the numbers of decided rows. */
+/** The preview options that carry the officer's decisions. Each is a list of authorization numbers. */
 const DECISIONS = ["keep_suspended", "reinstate"] as const;
 
 const numberOf = (row: ReadRow): string => row.understood?.number ?? "";
 
 /**
- * The rows without a date that would end a suspension which a person made. A decided row stays, so that it can change.
+ * The rows that have no date and would end a manual suspension. A row stays visible after the officer's decision, so
+ * that the officer can change the decision.
  */
 export function Undated(props: {
   rows: ReadRow[];
@@ -117,7 +121,7 @@ export function Taken({ rows, onResolved }: { rows: ReadRow[]; onResolved: () =>
   );
 }
 
-/** Splits an identifier that the node writes after the code of its kind. */
+/** Parses an identifier in the node's format, `<scheme> <identifier>`. */
 function split(written?: string | null): Schemas["IdentifierForm"] {
   const [scheme = "", identifier = ""] = written?.split(" ") ?? [];
   return { scheme, identifier };
@@ -133,7 +137,8 @@ function Merger({ row, onDone, onClose }: { row: TakenRow; onDone: () => void; o
   const [operator, setOperator] = useState(() => split(row.recorded.identifier ?? alias.scheme));
   const [publish, setPublish] = useState(false);
   async function submit(): Promise<void> {
-    // An alias of another operator would make the firm eligible through the wrong authorization.
+    // Check the typed identifier first. An alias that points to another operator would make the firm eligible through
+    // the wrong authorization.
     const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
     if (tags[0] !== row.recorded.operator) throw new ApiError("other-identifier", t("notRecorded", { number }));
     committed(

@@ -8,7 +8,10 @@ import { Table } from "../ui/tables";
 import css from "./import.module.css";
 import { columnsOf, fieldKey, type Rule, withColumns } from "./mapping";
 
-/** As a value in the file: every other value. As a translation: the value itself. */
+/**
+ * The wildcard of a translation table. As the source, it matches all unlisted values. As the target, it leaves the
+ * value unchanged.
+ */
 const ANY = "*";
 
 interface CodeProps {

@@ -1,4 +1,4 @@
-/** The authorizations that a list lacks, and their suspension. */
+/** The authorizations that are on the ledger but missing from the import file. The import can suspend them. */
 import type { ReactElement } from "react";
 import { OperatorLink, Standing } from "../shared/operators";
 import { useText } from "../text";
@@ -10,10 +10,16 @@ import { Table } from "../ui/tables";
 import type { Absence } from "./reading";
 
 const MAX_SHOWN = 200;
-/** A longer list is folded unless the import acts on it, because it would hide the preview. */
+/**
+ * A table with more rows starts collapsed, because it would hide the preview. It starts expanded if the import will
+ * suspend authorizations.
+ */
 const FEW = 10;
 
-/** `onConfirm` states that the list is complete although it lacks so many authorizations. */
+/**
+ * Lists the missing authorizations. Calls `onConfirm` with their number when the user confirms that the file is
+ * complete.
+ */
 export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: number) => void }): ReactElement | false {
   const t = useText("importStatuses");
   const c = useText("common");

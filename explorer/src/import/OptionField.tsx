@@ -1,4 +1,4 @@
-/** The control of one option of an import. */
+/** The form control for one import option. */
 import { type ReactElement, useId } from "react";
 import { useText } from "../text";
 import { Check, Checks, Input, type Options, Select } from "../ui/fields";
@@ -6,7 +6,7 @@ import { useOptionLabel } from "./causes";
 
 export type Answer = string | number | boolean | string[] | undefined;
 
-/** The options with fixed values, and the prefix of the values' messages. */
+/** The options that have a fixed set of values, each with the prefix of the message keys for those values. */
 const CHOICES: Partial<Record<string, string>> = {
   days: "days",
   decimal: "decimal",
@@ -26,7 +26,7 @@ const ENCODINGS = [
   ...["macintosh", "cp437", "cp850", "cp852", "euc-kr", "gb18030", "shift_jis"],
 ];
 
-/** Whether `OptionField` can set the option. Each other option has a field of its own page. */
+/** Whether `OptionField` has a control for the option. For all other options, the page provides its own field. */
 export const hasControl = (option: string): boolean =>
   [...Object.keys(CHOICES), ...LISTS, ...SWITCHES, ...TEXTS, "zone"].includes(option);
 
@@ -35,7 +35,7 @@ interface Props {
   /** The values that the node offers. */
   values?: string[];
   value: Answer;
-  /** Whether the file needs the option, so that no value is not a setting. */
+  /** Whether the file requires this option. If so, the empty choice prompts for a value instead of naming a default. */
   isAsked?: boolean;
   error?: string;
   onChange: (value: Answer) => void;

@@ -22,10 +22,13 @@ const OPTIONS = [
   ...["hidden_rows", "struck_rows", "equal_rows", "empty"],
 ] as const;
 
-/** These options appear only with a value, because the node asks for them when a file needs them. */
+/** The options that are shown only after they have a value. The node prompts for them when a file needs them. */
 const ANSWERED = ["typed_dates", "typed_numbers", "harmless"] as const;
 
-/** `errors` are those of the last reading. An option that settles some of them says so until it has a value. */
+/**
+ * The form of file options. `errors` are the row errors of the last preview. An unset option that would fix some of
+ * these errors shows the first one.
+ */
 export function Options(props: Props & { kind: MappedKind; errors: RowError[]; children: ReactNode }): ReactElement {
   const { kind, errors, mapping, onChange, children } = props;
   const t = useText("import");

@@ -91,7 +91,8 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
       );
     }
     if (options.length > 0) {
-      // A cleared proposal returns with the next draft, so the user declines it with an empty constant.
+      // If the user only cleared a proposed value, the next draft would propose it again. The option "leave empty" lets
+      // the user reject it.
       const all: Options = isRequired ? options : [...options, ["", t("leaveEmpty")]];
       return <CodeSelect isClearable {...{ label, value }} options={all} onChange={set} />;
     }
@@ -170,7 +171,10 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
   );
 }
 
-/** Has a button, because the arrow keys change the value of a closed list at each press. */
+/**
+ * Adds a field to the table. The choice needs a button, because each arrow key press changes the value of a closed
+ * drop-down list.
+ */
 function AddField({ options, onAdd }: { options: Options; onAdd: (field: string) => void }): ReactElement {
   const t = useText("import");
   const [field, setField] = useState("");

@@ -1,4 +1,4 @@
-/** The rows as the node understood them, before anything is written. */
+/** The preview of an import: the rows as the node parsed them, before anything is written. */
 import { type ReactElement, type ReactNode, useMemo, useState } from "react";
 import { Changes } from "../records/Changes";
 import { get, type JsonObject, listAt, textAt } from "../records/json";
@@ -26,9 +26,9 @@ import { isEarlier, isOpen, plan } from "./writing";
 interface Props {
   kind: RowKind;
   reading: Reading;
-  /** The reason with which the statuses of the list apply. */
+  /** The reason class that is recorded with the status changes of this import. */
   statuses?: string;
-  /** The options with which the node made the reading. */
+  /** The options with which the node parsed the file. */
   answers: object;
   /** Requests the preview again, with changed options. */
   onSettle: (changes: Answers) => void;
@@ -44,7 +44,7 @@ function changeOf(row: ReadRow): string {
   return row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? row.comparison?.verdict ?? "record");
 }
 
-/** The kinds of rows that the summary counts, in its order. */
+/** The kinds of rows that the summary counts, in display order. */
 const COUNTED = [
   ...CHANGE_CODES,
   ...["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"],
@@ -63,7 +63,7 @@ const EXAMPLE = "EXAMPLE-1";
 
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
-/** The options that may settle the errors of rows. */
+/** The import options that may fix the rows' errors. */
 function Remedies(
   props: Pick<Props, "reading" | "answers" | "onSettle"> & { changes?: Answers; setChanges: (it: Answers) => void },
 ): ReactElement {
@@ -99,7 +99,7 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   const t = useText("import");
   const format = useFormat();
   const [skip, setSkip] = useState(false);
-  // An option counts only in a new preview, so the import waits for that.
+  // A changed option takes effect only in a new preview, so the import is not offered until the preview is updated.
   const [changes, setChanges] = useState<Answers>();
   const [restore, setRestore] = useState(false);
   const [isOwn, setOwn] = useState(false);
@@ -250,7 +250,9 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
   );
 }
 
-/** The errors of a row. A row that the node could read, but that contradicts the ledger, also shows whose it is. */
+/**
+ * The errors of a row. If the row was parsed but contradicts the ledger, the operator's name and number are shown too.
+ */
 function Refused({ row }: { row: ReadRow }): ReactElement {
   const t = useText("importStatuses");
   const { name, number } = row.understood ?? {};
@@ -268,7 +270,7 @@ function useAuthorizationColumns(): Understood[] {
   const c = useText("common");
   const o = useText("operators");
   const format = useFormat();
-  /** Returns the value of a field, as a list writes it, in the page's language. */
+  /** Formats a field's value from the import file in the page's language. */
   function shown(field: string, value: string): string {
     if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : c("noEnd");
     if (field === "status_since") return value && format.day(value);
@@ -285,7 +287,7 @@ function useAuthorizationColumns(): Understood[] {
   const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
   const answer = (field: "consent" | "publish"): Understood => ({
     title: t(`short.${field}`),
-    // XML has neither field.
+    // An XML file has neither `consent` nor `publish`.
     cell: (row) => (text(row, field) ? shown(field, text(row, field)) : t("unstated")),
   });
   return [

@@ -1,4 +1,7 @@
-/** The decisions that a file needs, each with the control of the option that settles it. */
+/**
+ * The questions that the user must answer before a file can be imported. Each shows the control of the option that
+ * answers it.
+ */
 import { type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
 import { type Key, useText } from "../text";
@@ -11,7 +14,7 @@ import type { Reading, Remedy, RowError } from "./reading";
 
 export interface Question {
   code?: string;
-  /** The node's reason to ask, in English. */
+  /** The node's description of the problem, in English. */
   detail: string;
   remedy: Remedy;
 }
@@ -20,12 +23,15 @@ export type Answers = Partial<Record<string, Answer>>;
 
 type Stop = Omit<Question, "remedy"> & { remedy?: Remedy | null };
 
-/** The remedies that the column step itself shows. */
+/** The options that need no question, because the column step has controls for them. */
 const SOURCES = ["fields", "defaults"];
 
 const MAX_ENTRIES = 50;
 
-/** Returns one question for each option that settles a stop. The entries of a list are gathered. */
+/**
+ * Returns one question for each option that would fix one of the problems. If the option takes a list, the values from
+ * all of its problems are merged.
+ */
 export function questionsOf(stops: (Stop | Error | null | undefined)[]): Question[] {
   const questions = new Map<string, Question>();
   for (const it of stops) {
@@ -41,17 +47,17 @@ export function questionsOf(stops: (Stop | Error | null | undefined)[]): Questio
   return [...questions.values()];
 }
 
-/** Returns the error of a row as a stop. */
+/** Converts a row's error to the input of `questionsOf`. */
 export const stopOf = ({ code, cause, field, value, reason, line, remedy }: RowError): Stop => ({
   code: cause ? `${code}.${cause}` : code,
   detail: [`line ${line}:`, field, value && JSON.stringify(value), reason].filter(Boolean).join(" "),
   remedy,
 });
 
-/** Whether a reading's problem appears as a question. */
+/** Whether a preview's problem is shown as a question. */
 export const isAsked = (problem: Reading["problem"]): boolean => questionsOf([problem]).length > 0;
 
-/** Returns answers for a form that stores its options as text. */
+/** Converts answers to strings, for a form that stores its options as text. */
 export const asTexts = (answers: Answers): Record<string, string> =>
   Object.fromEntries(Object.entries(answers).map(([option, it]) => [option, String(it ?? "")]));
 
@@ -64,7 +70,7 @@ interface Props {
   onChange: (changes: Answers) => void;
 }
 
-/** A question stays after its answer, so that the user can change the answer. */
+/** Shows the questions. An answered question stays visible, so that the user can change the answer. */
 export function Questions({ questions, answers, proposed = [], onChange }: Props): ReactElement {
   const t = useText("import");
   const causes = useText("rowErrors");

@@ -1,4 +1,7 @@
-/** Imports a list of authorizations or a table of control results: file, columns, preview, writing. */
+/**
+ * Imports authorizations or control results in four steps: choose the file, map the columns, preview the rows, and
+ * write them.
+ */
 import { useMutation } from "@tanstack/react-query";
 import { type FocusEvent, type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
@@ -23,26 +26,31 @@ import { Run } from "./Run";
 import { SavedMappings, Template } from "./Saved";
 import { StatusOption } from "./Statuses";
 
-/** The options of a list that are not in its mapping. Each turns a check off, so none carries over to another file. */
+/**
+ * The import options that are not part of the mapping. Each turns off a check, so they are reset for every new file.
+ */
 interface Switches {
   accept_irregular_rfc?: boolean;
   restore?: boolean;
   first_day?: string;
-  /** The reason with which the authorizations that the list lacks are suspended. */
+  /** The reason class for suspending the authorizations that are missing from the file. */
   suspend_missing?: string;
   expect_missing?: number;
-  /** The numbers of the undated rows that end a suspension, and of those that do not. */
+  /**
+   * The officer's decisions on rows without a date: the authorization numbers to reinstate, and those to keep
+   * suspended.
+   */
   reinstate?: string[];
   keep_suspended?: string[];
 }
 
 interface Settings extends Switches {
   mapping: Mapping;
-  /** The reason with which the statuses of the list apply. */
+  /** The reason class that is recorded with the status changes of this import. */
   statuses?: string;
 }
 
-/** A reading, with the file and the settings from which the node made it. */
+/** The node's preview, with the file and the settings that produced it. */
 interface Read extends Settings {
   file: Upload;
   reading: Reading;
@@ -59,7 +67,7 @@ const OF_REQUEST: string[] = [
 ];
 const INITIAL = { mapping: {} as Mapping };
 
-/** Divides answers into those of the request and those of the mapping. */
+/** Splits the user's answers into request options and mapping options. */
 function divide(answers: Answers): { switches: Switches; options: Mapping } {
   const part = (isSwitch: boolean): object =>
     Object.fromEntries(Object.entries(answers).filter(([key]) => OF_REQUEST.includes(key) === isSwitch));
@@ -91,14 +99,14 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   const [switches, setSwitches] = useState<Switches>({});
   const [restoresRecords, setRestoresRecords] = useState(false);
   const [file, setFile] = useState<Upload>();
-  // Counts the files and the previews. A new one resets the parts that remember the user's answers.
+  // These counters are React keys. A new file or preview remounts the components that remember the user's answers.
   const [files, setFiles] = useState(0);
   const [previews, setPreviews] = useState(0);
   const [previewed, setPreviewed] = useState<Read>();
   const [step, setStep] = useState<Step>("file");
   const [isTyping, setTyping] = useState(false);
 
-  // Only the callbacks of the latest call run, so a slow reading of an earlier file is dropped.
+  // Only the callbacks of the latest call run, so a late response for an earlier file is ignored.
   const reader = useMutation({
     gcTime: 0,
     mutationFn: ({ file, ...settings }: Omit<Read, "reading">) => read(kind, file, settings),
@@ -106,7 +114,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   const drafting = useDrafting(kind, file, mapping, step === "columns" && !reader.isPending && !isTyping);
   const { drafted } = drafting;
   const draft = drafted?.reading.draft ?? undefined;
-  // The days of authorizations are UTC.
+  // Authorizations need no time zone, because their days are always in UTC.
   const zone = kind === "authorizations" ? undefined : browserZone();
   const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, zone);
 
@@ -128,7 +136,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     setLacksReason(false);
     setTyping(false);
     setStep(chosen ? "columns" : "file");
-    // A chosen sheet would suppress the question about another workbook's sheets.
+    // Reset the sheet. Otherwise the node would not ask which sheet of the new workbook to read.
     change({ ...forAnyFile(mapping), sheet: undefined });
   }
   function preview(request: Omit<Read, "reading">): void {
@@ -143,12 +151,15 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     const lacks = statuses === "" || switches.suspend_missing === "";
     setLacksReason(lacks);
     if (!file || reader.isPending || lacks) return;
-    // Other columns may give other rows, so the user decides the rows again.
+    // A changed mapping may produce different rows, so the user's decisions on single rows are reset.
     const undecided = { ...switches, reinstate: undefined, keep_suspended: undefined };
     setSwitches(undecided);
     preview({ file, ...undecided, statuses, mapping: confirmed(shown) });
   }
-  /** Repeats a preview with further answers. A draft that has arrived since adds nothing unconfirmed. */
+  /**
+   * Repeats a preview with additional answers. It reuses that preview's mapping, so that no unconfirmed proposal of a
+   * newer draft is included.
+   */
   function settle({ file, mapping, statuses }: Read, answers: Answers): void {
     const changes = divide(answers);
     answer(answers);

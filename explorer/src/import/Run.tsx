@@ -24,17 +24,20 @@ interface Props {
 }
 
 interface State {
-  /** Rows that are not confirmed. */
+  /** The number of rows that the node has not confirmed yet. */
   open: number;
   running: boolean;
   error?: Error;
 }
 
-/** The usual text of these errors asks the user to check the ledger, which continuing does automatically. */
+/**
+ * Whether an error leaves the outcome unknown. Such errors get their own text here: the usual one asks the user to
+ * check the ledger, but a resumed import does that automatically.
+ */
 const isUnconfirmed = (error: Error): boolean =>
   error instanceof ApiError && ["unreachable", "still-pending"].includes(error.code);
 
-/** Starts the import when it appears, and stops after the current batch when it disappears. */
+/** Starts the import on mount. On unmount, the import stops after the current batch. */
 export function Run({ kind, reading, restore, readAgain, list, onRestart }: Props): ReactElement {
   const t = useText("import", "common");
   const [[tasks, total]] = useState(() => {
@@ -92,7 +95,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
       </>
     );
   }
-  // The suspension of a missing authorization is no imported row.
+  // Suspending an authorization that is missing from the file (line 0) does not count as an imported row.
   const count = (outcome: Task["outcome"]): number =>
     countRows(tasks.filter((it) => it.outcome === outcome && (it.lines[0] !== 0 || outcome === "refused")));
   const nameless = tasks.filter((it) => it.outcome === "imported" && it.errors.length > 0).length;

@@ -50,7 +50,10 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const [name, setName] = useState("");
   /** The saved version from which the page's mapping comes. Replacing any other version needs a confirmation. */
   const [base, setBase] = useState<Saved>();
-  /** The version that the last attempt found under the name. The next attempt replaces or deletes it. */
+  /**
+   * The conflicting version that the last attempt found under the same name. The next attempt replaces or deletes this
+   * version.
+   */
   const [conflict, setConflict] = useState<Saved>();
   const chosen = all.find((it) => it.name === choice);
   const origin = (it: Saved): string => t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
@@ -67,7 +70,10 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
     setDialog(next);
   }
 
-  /** Returns the new list. If the name has another version, shows that version and throws. */
+  /**
+   * Awaits a change, and returns the updated list of mappings. After a version conflict, shows the stored version and
+   * throws.
+   */
   async function send(name: string, request: Promise<Schemas["MappingsAnswer"]>): Promise<Saved[] | undefined> {
     try {
       const list = await request;

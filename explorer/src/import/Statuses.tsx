@@ -1,4 +1,4 @@
-/** The option that makes the national list the master of statuses, and the changes that it causes. */
+/** The options that let an import file change the statuses of authorizations, and the resulting changes. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useFormat, useText } from "../text";
@@ -23,7 +23,7 @@ export const CHANGE_CODES = Object.keys(CHANGES);
 export const statusTone = (code: string): Tone => CHANGES[code] ?? "neutral";
 
 interface OptionProps {
-  /** Whether the option applies the statuses of the rows, or suspends what the list lacks. */
+  /** `apply` takes the statuses from the rows. `suspend` suspends the authorizations that are missing from the file. */
   kind: "apply" | "suspend";
   /** The class of the reason; empty until the user chooses one, and undefined if the option is off. */
   value: string | undefined;
@@ -96,7 +96,9 @@ export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: strin
   );
 }
 
-/** Counts the changes of status that are on the ledger, and warns of grants that lack their suspension. */
+/**
+ * Counts the committed status changes, and warns about new authorizations that should have been suspended but were not.
+ */
 export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
   const t = useText("importStatuses");
   const format = useFormat();
@@ -104,7 +106,7 @@ export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
     tasks.filter(({ status }) => status?.isMade && codes.includes(status.code)).length;
   const counts = { suspended: count("suspend", "grant-suspended"), reinstated: count("reinstate") };
   const proposed = count("revoke");
-  // A grant without a confirmation may be on the ledger too.
+  // A new authorization may be on the ledger even if the node has not confirmed it.
   const exposed = tasks.flatMap(({ status, request, doubtful, outcome }) => {
     const mayBeGranted = request ? doubtful : status?.isGranted || outcome === "imported";
     return status?.code === "grant-suspended" && !status.isMade && mayBeGranted ? [status.number] : [];

@@ -53,7 +53,7 @@ export default function TableImport(): ReactElement {
     try {
       committed(await ok(api.POST("/v1/tables", { params: WAIT, body })));
     } catch (error) {
-      // An attempt whose response was lost, or an earlier publication of the same version.
+      // The version may already exist: it was published earlier, or the response to a previous attempt was lost.
       if (!(error instanceof ApiError && error.code === "already-published")) throw error;
       outcome = t("alreadyPublished");
     }
@@ -72,7 +72,7 @@ export default function TableImport(): ReactElement {
     setFile(chosen);
     setFiles((it) => it + 1);
     setQuestions([]);
-    // A chosen sheet would suppress the question about another workbook's sheets.
+    // Reset the sheet. Otherwise the node would not ask which sheet of the new workbook to read.
     if (file && layout.sheet) setLayout({ ...layout, sheet: "" });
   }
   /** Requests the preview. With `skip_bad`, the publisher accepts the bad rows. */

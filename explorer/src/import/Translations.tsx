@@ -20,7 +20,10 @@ interface Props {
 
 type Code = DraftField["codes"][number];
 
-/** A column has up to 1,000 values, and each may have a list of all countries. */
+/**
+ * The number of values to show at a time. A column has up to 1,000 values, and each may render a drop-down list of all
+ * countries.
+ */
 const PAGE_VALUES = 20;
 
 export function Translations({ sources, ...props }: Props & { sources: Source[] }): ReactElement | false {
@@ -47,7 +50,7 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
   const { field, rule, drafted, columns } = source;
   const codes = drafted?.codes ?? [];
   const open = codes.filter((it) => translationOf(source, it) === undefined);
-  // The values that were open at first stay in front, so that no row moves while the user works.
+  // The values that were initially untranslated stay at the top, so that no row moves while the user works.
   const [first] = useState(() => new Set(open.map((it) => it.value)));
   const [count, setCount] = useState(PAGE_VALUES);
   const sorted = codes.toSorted((a, b) => Number(first.has(b.value)) - Number(first.has(a.value)));

@@ -1,14 +1,16 @@
-/** The causes of row errors in the page's language, and the labels of the options that settle them. */
+/** The causes of row errors in the page's language, and the labels of the options that fix them. */
 import { type Key, useText } from "../text";
 import type { Reading, RowError } from "./reading";
 
-/** The errors of an identifier or a code that a spreadsheet wrote as, for example, `2.1E+11`. */
+/**
+ * The errors that occur when a spreadsheet writes an identifier or a code in scientific notation, such as `2.1E+11`.
+ */
 const CODE_ERRORS = ["bad-identifier", "check-digit", "changed-by-spreadsheet"];
 const SCIENTIFIC = /^\s*\d([.,]\d+)?E\+\d+\s*$/i;
 
 export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
 
-/** Returns the label of the field that sets an option of a remedy. */
+/** Returns a function that gives the form label of an import option. */
 export function useOptionLabel(): (option: string) => string {
   const t = useText("import");
   const statuses = useText("importStatuses");

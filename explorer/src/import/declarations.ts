@@ -10,7 +10,10 @@ const ROLES = schema.properties.operators.items.properties.role.enum;
 export function useDeclarationWords(): FieldWords {
   const t = useText("analytics");
   const words = useWords();
-  /** Returns the same field of a control result. A table names an operator by its role. */
+  /**
+   * Returns the JSON pointer of the equivalent field in a control result. A declaration table has the operator's role
+   * in place of `operators/0`.
+   */
   const pointer = (field: string): string => `/${field.replace(new RegExp(`^(${ROLES.join("|")})/`), "operators/0/")}`;
   function title(field: string): string {
     const [role = "", part] = field.split("/");

@@ -1,4 +1,4 @@
-/** Keeps the node's draft up to date while the user edits a mapping. */
+/** Keeps the draft, the mapping that the node proposes, up to date while the user edits their own mapping. */
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 import type { Mapping } from "./mapping";
@@ -11,7 +11,7 @@ interface Request {
 }
 
 interface Drafting {
-  /** The newest reading of the file, with the mapping from which the node made it. */
+  /** The newest preview of the file, with the mapping that produced it. */
   drafted?: Request & { reading: Reading };
   /** The error of the newest request. */
   error?: Error;
@@ -19,7 +19,7 @@ interface Drafting {
   isStale: boolean;
 }
 
-/** A draft takes several passes over the file, so quick changes share one request. */
+/** The debounce delay. The node reads the file several times for each draft, so quick changes share one request. */
 const DELAY_MS = 400;
 
 /** Requests one draft at a time, and only while `isWanted`. */
@@ -40,7 +40,7 @@ export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Ma
   useEffect(() => {
     if (!isDue || !file) return;
     const request = { file, mapping };
-    // Only the callbacks of the latest call run, so a slow reading of an earlier file is dropped.
+    // Only the callbacks of the latest call run, so a late response for an earlier file is ignored.
     const callbacks = {
       onSuccess(reading: Reading): void {
         setDrafted({ ...request, reading });

@@ -9,11 +9,17 @@ import type { MappedKind, ReadRow } from "./reading";
 
 export interface FieldWords {
   title: (field: string) => string;
-  /** The values for a constant or a translation. `allowed` are those that the node names, if any. */
+  /**
+   * Returns the values to offer for a field's constant or translation. `allowed` lists the values that the node
+   * accepts, if it restricts them.
+   */
   choices: (field: string, allowed?: string[]) => Options;
 }
 
-/** Returns a row's identifier, which the node writes after the code of its kind, with the kind's name. */
+/**
+ * Returns a function that formats a row's identifier (`<scheme> <identifier>`), with the scheme's name in place of its
+ * code.
+ */
 export function useIdentifier(): (row: Pick<ReadRow, "understood">) => string {
   const format = useFormat();
   return ({ understood }) => (understood?.identifier ?? "").replace(/^\S+(?= )/, format.scheme);

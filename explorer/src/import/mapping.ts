@@ -6,7 +6,7 @@ export interface Rule {
   column?: string;
   columns?: string[];
   join?: string;
-  /** For the reference of records: the columns from which the node derives it. */
+  /** The columns from which the node derives a record's reference. Only the reference field uses this. */
   digest?: string[];
   value?: string | number | boolean;
   codes?: Record<string, string>;
@@ -19,7 +19,7 @@ export interface Rule {
 }
 
 export interface Mapping {
-  /** Marks a mapping with unconfirmed proposals, which no import takes. */
+  /** Whether the mapping has unconfirmed proposals. An import refuses such a mapping. */
   draft?: boolean;
   encoding?: string;
   separator?: string;
@@ -37,11 +37,11 @@ export interface Mapping {
   empty?: string[];
   ignore?: string[];
   harmless?: string[];
-  /** A string is the heading of a column. */
+  /** The rule for each field. A plain string is short for the column with that heading. */
   fields?: Record<string, Rule | string>;
 }
 
-/** Returns the form in which the node compares headings and field names. */
+/** Normalizes a heading or field name in the same way as the node does before a comparison. */
 export const fold = (text: string): string =>
   text
     .normalize("NFD")
@@ -69,7 +69,10 @@ export const withColumns = (rule: Rule, columns: string[]): Rule =>
     ? { ...rule, value: undefined, column: undefined, columns }
     : { ...rule, value: undefined, column: columns[0], columns: undefined, join: undefined };
 
-/** A mapping file may leave out entry 0 of a list, and separate steps with dots. */
+/**
+ * Normalizes a field's path for comparison. A mapping file may omit the list index 0, and may separate the segments
+ * with dots.
+ */
 export const fieldKey = (name: string): string =>
   name
     .split(/[/.]/)
@@ -93,7 +96,7 @@ export function withRule(mapping: Mapping, field: string, rule: Rule | undefined
   return { ...mapping, fields: entries.length > 0 ? Object.fromEntries(entries) : undefined };
 }
 
-/** Removes the decisions about the rows and cells of one file, which do not hold for another. */
+/** Removes the options that apply only to the rows and cells of one particular file. */
 export const forAnyFile = (mapping: Mapping): Mapping => ({
   ...mapping,
   hidden_rows: undefined,
@@ -149,15 +152,20 @@ function check(table: unknown, tests: Record<string, Test>, path: string): void 
 
 const MAX_MAPPING_BYTES = 1 << 20;
 
-/** Reads a mapping file. The file is checked here because the form, which shows it, could not correct a wrong key. */
+/**
+ * Reads and validates a mapping file. Validation happens here because the form offers no way to correct an unknown key.
+ */
 export async function fromToml(file: File): Promise<Mapping> {
   if (file.size > MAX_MAPPING_BYTES) throw new Error("the file is larger than 1 MiB");
   const text = new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer());
-  // These answers describe one file, so a mapping file never supplies them.
+  // These two options apply to one particular data file, so they are never taken from a mapping file.
   return { ...checked((await import("smol-toml")).parse(text)), typed_dates: undefined, typed_numbers: undefined };
 }
 
-/** Returns a mapping from a file or from the node, and throws if it has an unknown key or an invalid value. */
+/**
+ * Validates a mapping from a file or from the node, and returns it. Throws if it has an unknown key or an invalid
+ * value.
+ */
 export function checked(mapping: Mapping): Mapping {
   check(mapping, MAPPING, "");
   for (const [name, source] of Object.entries(mapping.fields ?? {})) {

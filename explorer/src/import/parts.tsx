@@ -124,7 +124,10 @@ export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElemen
 
 const MAX_ERRORS_SHOWN = 5;
 
-/** The errors of a row: the column, the value and the cause, and the line if the record has several. */
+/**
+ * The errors of a row, each with its column, value and cause. The line number is shown if the record spans several
+ * lines.
+ */
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
   const t = useText("import");
   const causeOf = useCause();
@@ -177,7 +180,10 @@ interface RowsProps<T> {
   span?: Span<T>;
 }
 
-/** Rows of the file with their lines, or their positions if they share a line, one page at a time. */
+/**
+ * A paginated table of the file's rows. Each row shows its line numbers, or its position if several rows share one
+ * line.
+ */
 export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
   label,
   rows,
@@ -189,7 +195,8 @@ export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
   const [page, setPage] = useState(0);
   const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
   const lines = ({ lines, position }: T): string => {
-    const [from, to] = position ? [position, position + lines.length - 1] : [lines[0], lines.at(-1)];
+    const from = position || lines[0];
+    const to = position ? position + lines.length - 1 : lines.at(-1);
     return lines.length > 1 ? `${from}–${to}` : String(from);
   };
   const go = (name: "first" | "previous" | "next" | "last", to: number): ReactElement => {

@@ -1,4 +1,7 @@
-/** The proposals of a draft. They stay apart from the user's own mapping until the user confirms them. */
+/**
+ * The rules that the node proposes in its draft mapping. They stay separate from the user's mapping until the user
+ * confirms them.
+ */
 import type { Draft, DraftField } from "./reading";
 import { columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn, withRule } from "./mapping";
 
@@ -8,8 +11,9 @@ export const draftField = (draft: Draft | undefined, field: string): DraftField 
 export const isOpen = ({ state }: DraftField): boolean => state === "required" || state === "conditional";
 
 /**
- * Returns the user's mapping with the proposals, and with `draft` set if there are any. The draft may be older than the
- * mapping: `readWith` is the mapping from which the node made it. `zone` is proposed if the file needs one.
+ * Merges the draft's proposals into the user's mapping, and sets the flag `draft` if there are any. The draft may be
+ * older than `own`: `readWith` is the mapping from which the node created the draft. `zone` is proposed if the file
+ * needs a time zone.
  */
 export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | undefined, zone?: string): Mapping {
   if (!draft) return own;
@@ -34,15 +38,19 @@ export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | un
   return lacksZone && zone ? { ...shown, zone, draft: true } : shown;
 }
 
-/** Whether a field's source is only proposed. In a loaded draft, every source is. */
+/**
+ * Whether a field's rule is an unconfirmed proposal. If the user's own mapping is marked as a draft, all of its rules
+ * are.
+ */
 export const isProposed = (own: Mapping, shown: Mapping, field: string): boolean =>
   Boolean(ruleOf(shown, field) && (own.draft || !ruleOf(own, field)));
 
 export const confirmed = (mapping: Mapping): Mapping => ({ ...mapping, draft: undefined });
 
 /**
- * Returns the parts of a mapping whose change needs a new draft. A draft already lists the consequences of any constant
- * for its open fields, and of any translation in a column with untranslated values.
+ * Returns a key that changes only when a change of the mapping needs a new draft. The key ignores two changes that the
+ * current draft already covers: a constant for an unmapped field, and a translation in a column with untranslated
+ * values.
  */
 export function outline(mapping: Mapping, draft: Draft | undefined): string {
   const rules = Object.keys(mapping.fields ?? {}).flatMap((name) => {

@@ -1,9 +1,12 @@
-/** Has the node read a file. Reading changes nothing. */
+/** Sends a file to the node for parsing. These requests change no data. */
 import { api, ApiError, ok, type Schemas } from "../api/client";
 import type { Mapping } from "./mapping";
 
 export type Absence = Schemas["MissingAnswer"];
-/** The preview of a list of authorizations also has those that the list lacks. */
+/**
+ * The node's preview of a file. For authorizations, `absence` lists those that are on the ledger but missing from the
+ * file.
+ */
 export type Reading = Schemas["ImportPreviewAnswer"] & { absence?: Absence };
 export type ReadRow = Schemas["ImportRowAnswer"];
 export type RowError = Schemas["ImportErrorAnswer"];
@@ -11,7 +14,7 @@ export type Remedy = Schemas["RemedyAnswer"];
 export type Draft = Schemas["ImportDraftAnswer"];
 export type DraftField = Schemas["ImportDraftFieldAnswer"];
 
-/** The imports that have a mapping, and write rows. */
+/** The kinds of import that use a mapping and write their rows to the ledger. */
 export type RowKind = "authorizations" | "control-result";
 
 /** The tables that have a mapping. Declarations are scored, not written. */
@@ -24,7 +27,7 @@ export interface Upload {
 
 type Settings = Omit<Schemas["ImportForm"], "file" | "mapping"> & { mapping?: Mapping };
 
-/** The node's limit. */
+/** The largest file that the node accepts. */
 export const MAX_FILE_MIB = 32;
 
 function base64(bytes: Upload["bytes"]): Promise<string> {
@@ -40,7 +43,8 @@ export async function read(kind: MappedKind | "table" | "entries", file: Upload,
   const body = { ...settings, file: await base64(file.bytes) };
   return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
     (error: unknown) => {
-      // The hint says what to do, and pages show only the detail of a translated error.
+      // Append the hint, which says what to do, to the detail. For an error with a translation, pages do not show the
+      // hint.
       throw error instanceof ApiError && error.code === "bad-file"
         ? new ApiError(error.code, `${error.message}; ${error.hint}`, "", false, error.mistake)
         : error;
@@ -69,6 +73,6 @@ export const changedNumber = (row: ReadRow): string =>
 
 export const isBad = (row: ReadRow): boolean => row.errors.length > 0;
 
-/** Counts the file's rows. A record may be merged from several. */
+/** Counts the rows of the source file. One record may be merged from several rows. */
 export const countRows = (rows: readonly { lines: number[] }[]): number =>
   rows.reduce((sum, it) => sum + it.lines.length, 0);

@@ -26,7 +26,7 @@ export interface Source {
 
 export interface Facts {
   reading: Reading;
-  /** The mapping with which the node made the reading. */
+  /** The mapping with which the node parsed the file. */
   readWith: Mapping;
   draft?: Draft;
   /** The user's own mapping. */
@@ -35,7 +35,7 @@ export interface Facts {
   shown?: Mapping;
 }
 
-/** Whether a name in a mapping stands for this column. */
+/** Whether a column name in a mapping refers to this column. */
 export const isNamed = (column: Pick<FileColumn, "name" | "position">, name: string): boolean =>
   name === `#${column.position}` || sameColumn(name, column.name);
 
@@ -68,7 +68,8 @@ export function sourcesOf(facts: Facts, columns: FileColumn[]): Source[] {
       const matched = known?.column && !ruleOf(readWith, field) ? find(known.column) : undefined;
       const isMatched = matched && !matched.isIgnored && !used.includes(matched);
       const rule = ruleOf(shown, field) ?? (isMatched ? { column: matched.name } : undefined);
-      // The draft knows the exceptions, such as the optional fields of a JSON list.
+      // The draft takes precedence, because it accounts for exceptions such as the fields that are optional in a JSON
+      // file.
       const isRequired = drafted ? drafted.state === "required" || Boolean(known?.required) : !draft && known?.required;
       return {
         field,
@@ -86,7 +87,7 @@ export function sourcesOf(facts: Facts, columns: FileColumn[]): Source[] {
 export const translationOf = ({ rule }: Source, code: DraftField["codes"][number]): string | undefined =>
   rule?.codes && Object.hasOwn(rule.codes, code.value) ? rule.codes[code.value] : (code.translation ?? undefined);
 
-/** Whether some row may have a value that requires the field. */
+/** Whether a conditional field is required, because at least one row may meet its condition. */
 function isMet({ condition }: DraftField, sources: Source[]): boolean {
   const cause = sources.find((it) => it.field === condition?.field);
   if (!condition || !cause?.rule) return false;

@@ -12,7 +12,10 @@ interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "req
   isMade?: boolean;
   /** Whether the row's own request was committed before the row was refused. */
   isGranted?: boolean;
-  /** The cause or code of the conflict that keeps the row's terms out, but not its suspension. */
+  /**
+   * The cause or code of the row's conflict with the ledger. The conflict blocks the row's terms, but its suspension is
+   * still applied.
+   */
   conflict?: string;
 }
 
@@ -31,10 +34,10 @@ export interface Task extends Pick<ReadRow, "lines" | "position" | "errors" | "r
 const BATCH_ROWS = 200;
 /** A request has at most 4 MiB, and a character has at most three bytes. */
 const BATCH_CHARACTERS = 1_000_000;
-/** Rows that the node could not take yet, for example because of its rate limit, are sent this often. */
+/** The maximum number of attempts for rows that the node refuses temporarily, for example because of its rate limit. */
 const ATTEMPTS = 5;
 const PAUSE_MS = 1_000;
-/** An earlier attempt may have made the change. */
+/** The error codes that can mean that an earlier attempt has already made the change. */
 const PERHAPS_DONE = ["number-taken", "nothing-to-amend", "duplicate"];
 
 export const isOpen = (task: Task): boolean => Boolean(task.request ?? task.status?.request ?? task.document);
@@ -42,11 +45,14 @@ export const isOpen = (task: Task): boolean => Boolean(task.request ?? task.stat
 /** Whether the row would undo a later change. */
 export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === "earlier";
 
-/** `restore` is the user's consent to rows that repeat an earlier version. */
+/**
+ * Turns a preview into the tasks to write. `restore` says whether the user has agreed to import rows that repeat an
+ * earlier version.
+ */
 export const plan = ({ rows, absence }: Reading, restore: boolean): Task[] => [
   ...planRows(rows, restore),
   ...(absence?.authorizations ?? []).flatMap(({ number, request }): Task[] =>
-    // A line makes the task count like a row.
+    // This task has no row in the file. The placeholder line 0 makes `countRows` count it as one row.
     request ? [{ lines: [0], errors: [], outcome: "unchanged", status: { code: "suspend", request, number } }] : [],
   ),
 ];
@@ -78,7 +84,8 @@ const planRows = (rows: ReadRow[], restore: boolean): Task[] =>
   });
 
 /**
- * Closes the open requests that a new comparison finds on the ledger. The others still follow the previewed version.
+ * Reconciles the tasks with a new preview: a request whose change is already on the ledger is marked as done. The
+ * remaining requests still refer to the version of the original preview.
  */
 export function compare(tasks: Task[], { rows, problem, absence }: Reading): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
@@ -93,7 +100,7 @@ export function compare(tasks: Task[], { rows, problem, absence }: Reading): voi
       continue;
     }
     if (isBad(row) && !(task.status?.conflict && task.status.conflict === conflictOf(row))) {
-      // The grant that precedes a suspension may be on the ledger.
+      // The row grants and then suspends an authorization, and the grant may already be on the ledger.
       if (task.status && task.request && task.doubtful) task.outcome = "imported";
       refuse(task, row.errors);
       continue;
@@ -114,7 +121,10 @@ function confirmStatus(task: Task): void {
   if (task.errors.length === 0) task.outcome = task.status?.code === "revoke" ? "proposed" : "imported";
 }
 
-/** If only the name of an imported authorization is refused, the row stays imported and has an error. */
+/**
+ * Marks a task as refused. If the authorization was imported and only its name was refused, the task stays imported and
+ * gets the errors.
+ */
 function refuse(task: Task, errors: RowError[]): void {
   const isImported = task.outcome === "imported";
   const outcome = isImported && !task.status?.request ? "imported" : "refused";
@@ -145,7 +155,10 @@ async function sendBatch(
   return (await ok(api.POST("/v1/aeo/authorizations/batch", { params: WAIT, body }))).results;
 }
 
-/** Sends each change as the preview showed it. Its `follows` makes the node refuse it after a colleague's change. */
+/**
+ * Sends each status change as the preview showed it. The request's `follows` names the previewed version, so the node
+ * refuses the request if a colleague has made a change since.
+ */
 async function sendStatuses(tasks: Task[]): Promise<void> {
   for (const { status } of tasks) if (status) status.isSent = true;
   const results = await sendBatch(tasks, (it) => it.status?.request);
@@ -173,7 +186,8 @@ async function sendRequests(tasks: Task[]): Promise<void> {
 
 async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
   if (tasks.length === 0) return;
-  const [type, complete] = kind === "authorizations" ? ["aeo", undefined] : [kind, true];
+  const type = kind === "authorizations" ? "aeo" : kind;
+  const complete = kind === "authorizations" ? undefined : true;
   const params = { path: { type }, query: { ...WAIT.query, complete } };
   const body = {
     mode: "skip-bad" as const,
@@ -213,7 +227,9 @@ function* batches(tasks: Task[]): Generator<Task[]> {
   if (batch.length > 0) yield batch;
 }
 
-/** Writes the open tasks, those that change a status first, until `signal` stops it. Throws at an unconfirmed batch. */
+/**
+ * Writes the pending tasks, status changes first, until `signal` aborts. Throws if the outcome of a batch is unknown.
+ */
 export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, onProgress: () => void): Promise<void> {
   const open = tasks.filter(isOpen).toSorted((a, b) => Number(!a.status) - Number(!b.status));
   for (const batch of batches(open)) {

@@ -12,14 +12,20 @@ import css from "./proof.module.css";
 
 /** Characters in the largest QR code (version 40, level L, alphanumeric mode). */
 const CAPACITY = 4_296;
-/** Characters in each of several codes (version 30). Two in a row on A4 have modules of 0.5 mm. */
+/**
+ * The number of characters per code if a proof needs several (version 30). With two codes side by side on A4, each QR
+ * module is 0.5 mm wide.
+ */
 const PART_CAPACITY = 2_520;
 const MAX_CODES = 12;
 
 const split = (proof: Uint8Array): string[] =>
   toQrTexts(proof, toQrText(proof).length <= CAPACITY ? CAPACITY : PART_CAPACITY);
 
-/** The texts of the fewest codes that hold the proof, whole or short; none if it needs more than `MAX_CODES`. */
+/**
+ * Returns the texts of the proof's QR codes. Uses the short form of the proof if that needs fewer codes. Returns no
+ * texts if more than `MAX_CODES` are needed.
+ */
 function codesOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
   const whole = split(proof);
   const short = split(shorten(proof));
@@ -81,7 +87,8 @@ export function Extract(props: ExtractProps): ReactElement {
   const count = useMemo(() => codesOf(bytes).texts.length, [bytes]);
   useEffect(() => {
     if (count > 0) return undefined;
-    // A later download would be a newer proof, with another digest than the printed one.
+    // Save the file when the page is printed. A later download would be a newer proof, whose digest differs from the
+    // printed one.
     const save = (): void => download(file, bytes);
     addEventListener("beforeprint", save);
     return () => removeEventListener("beforeprint", save);

@@ -17,11 +17,14 @@ import { Ring } from "./Ring";
 import { forgetTrust, pinnedTrust, useTrust } from "./trust";
 import { DownloadTrust, useFingerprints } from "./TrustFile";
 
-/** Members sign a new block within a second or two. Until then a proof lacks their signatures, or the block. */
+/**
+ * The delay between attempts. Members sign a new block within a second or two. Until then, a proof may lack some
+ * signatures or end at an earlier block.
+ */
 const SIGNING_MS = 1_000;
 const ATTEMPTS = 6;
 
-/** The proof is genuine, but it does not support the page. */
+/** Thrown if the proof is genuine, but does not match the page's content. */
 class Mismatch extends Error {}
 
 interface Verified {
@@ -33,17 +36,20 @@ interface SealProps {
   /** Identifies the subject and its version, so that a change fetches a new proof. */
   queryKey: QueryKey;
   load: () => Promise<unknown>;
-  /** Loads the proof with the holder's name. Only a download does: the read is reported, and QR codes stay small. */
+  /**
+   * Loads the proof with the holder's name. Only the download uses it, because reading the name is reported to its
+   * owner and would enlarge the QR codes.
+   */
   loadNamed?: () => Promise<unknown>;
   /** Whether the proof concerns the page's subject and agrees with the page. */
   supports: (proven: Proven) => boolean;
   /** Name of the file, without its extension. */
   name: string;
-  /** What this page shows beyond the proof. */
+  /** A description of the page's content that the proof does not cover. */
   limits?: string;
   /** The limits of a proof that discloses fields of the record, and how to use such a proof. */
   disclosure?: { limits: string; usage: ReactNode };
-  /** What the proof covers, for the printed page. */
+  /** A description of the facts that the proof covers, for the printed page. */
   covers?: string;
   /** The time whose state the page shows, if the reader can choose it. */
   aboutMs?: number;
@@ -62,7 +68,7 @@ export function Seal(props: SealProps): ReactElement {
   async function verified(from: SealProps["load"]): Promise<Verified> {
     const bytes = new Uint8Array((await from()) as ArrayBuffer);
     const proven = verify(bytes, (await pinnedTrust()).trust);
-    // Replaced signers cannot vouch for the present.
+    // A proof from signers who have since been replaced says nothing about the current state.
     if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
     return { bytes, proven };
   }

@@ -1,4 +1,4 @@
-/** The fingerprint of a trust file, and the download of the one that this browser keeps current. */
+/** The fingerprint of a trust file, and the download of this browser's pinned trust file. */
 import { type Trust, trustFingerprint } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { baseUrl } from "../api/client";
@@ -8,7 +8,7 @@ import { download } from "../ui/files";
 import { Hash } from "../ui/marks";
 import { pinnedTrust } from "./trust";
 
-/** Returns items for `Facts`. */
+/** Returns the trust file's fingerprint as items for the `Facts` component. */
 export function useFingerprints(trust: Trust | undefined): [string, ReactNode][] {
   const t = useText("proof");
   const value = trust && (

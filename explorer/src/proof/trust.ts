@@ -19,7 +19,7 @@ const fetchCurrent = () => ok(api.GET("/v1/trust", { params: { query: { seals: t
 /** Adds the seals and contracts that are newer than the pinned file. A pinned seal, name or id never changes. */
 async function extended(text: string): Promise<string> {
   const { channel, contracts } = read(text);
-  // The pinned file also serves while the node is unreachable.
+  // If the node is unreachable, the pinned file is used unchanged.
   const current = await fetchCurrent().catch(() => undefined);
   if (current?.channel !== toHex(channel)) return text;
   const file = JSON.parse(text) as typeof current;
@@ -51,7 +51,7 @@ const QUERY = { queryKey: ["governance", "trust"], queryFn: load };
 export const pinnedTrust = (): Promise<Pinned> => queries.fetchQuery(QUERY);
 export const useTrust = (): UseQueryResult<Pinned> => useQuery(QUERY);
 
-/** Forgets the pinned file, so that the node's present one is pinned. */
+/** Deletes the pinned trust file and reloads the page, which pins the node's current file. */
 export function forgetTrust(): void {
   localStorage.removeItem(KEY);
   location.reload();

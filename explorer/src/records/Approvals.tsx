@@ -18,7 +18,7 @@ type Proposal = Schemas["WaitingProposal"];
 
 interface Props {
   subject: Subject;
-  /** The name of a proposal to file a record. */
+  /** The label for a proposal that files a new record. */
   filing: string;
   /** The column that summarizes a proposed document. */
   summary: Column<Proposal>;

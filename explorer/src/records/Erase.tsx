@@ -1,4 +1,7 @@
-/** A supervisor's buttons for the erasures that leave a record on the ledger: of replaced versions, and of copies. */
+/**
+ * A supervisor's buttons for erasing replaced versions, and copies of partners' records. Neither erasure withdraws the
+ * record from the ledger.
+ */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, committed, filed, ok, type Schemas, WAIT } from "../api/client";
 import { useSession } from "../api/session";
@@ -19,7 +22,7 @@ interface Props {
 
 const nameOf = ({ id, name }: Props): string => name || `${id.slice(0, 8)}…`;
 
-/** Erases the versions before `newest` of an own record. */
+/** Erases all versions before `newest` of a record that this member owns. */
 export function EraseReplaced(props: Props & { newest: number }): ReactElement {
   const t = useText("erasure", "records");
   const { type, id, newest, onErased } = props;

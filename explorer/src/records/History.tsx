@@ -1,4 +1,4 @@
-/** What happened to a record after it was filed: its versions, and the partners that hold and read it. */
+/** The history of a record: its versions, and the partners that hold and have read it. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { Link, useLocation } from "wouter";

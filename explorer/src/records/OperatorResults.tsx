@@ -1,6 +1,7 @@
 /**
- * The own control results that name an operator by any of its identifiers. A partner may share its results only for
- * training, so they appear on an operator's page only as the findings that the node permits.
+ * This member's control results that name an operator by any of its identifiers. Partners' results are not listed,
+ * because they may be shared only for training. An operator's page shows them only as findings, where the node permits
+ * it.
  */
 import type { ReactElement } from "react";
 import { Link } from "wouter";

@@ -34,7 +34,7 @@ interface Disclosure {
 }
 
 interface Props extends Shown {
-  /** What the seal does not prove. */
+  /** A description of the page's content that the seal does not prove. */
   limits: string;
   /** The pseudonym of the person who entered the record. */
   author?: string;

@@ -1,5 +1,6 @@
 /**
- * The list of the control results that this node holds. Only `subjects`, or a search in private fields, reports reads.
+ * The list of the control results that this node holds. Reads are reported to the owners only if the query sets
+ * `subjects` or searches private fields.
  */
 import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
@@ -17,7 +18,7 @@ import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
 
 const PAGE = 50;
-/** The largest page of outlines. */
+/** The API's largest page size for outlines (summaries of records). */
 const MAX_PAGE = 1000;
 
 export function ResultList({
@@ -38,7 +39,7 @@ export function ResultList({
   const outline = useOutlineWords();
   const finding = (it: Result): string =>
     it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);
-  // The categories of a withdrawn result no longer hold.
+  // The categories of a withdrawn result no longer apply.
   const categories = (it: Result): string =>
     (it.withdrawn ? [] : factsOf(it).categories).map((code) => t.code("category", code)).join(", ");
   const unknown = ["check", "unknown-identifiers", query.identifier];

@@ -1,4 +1,7 @@
-/** The scans of a control result, or the results of a scan: those that are linked, then others of the consignment. */
+/**
+ * The scans for a control result, or the control results for a scan. Linked records come first, followed by other
+ * records of the same consignment.
+ */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import { useSession } from "../api/session";
@@ -12,7 +15,7 @@ import { useWithdrawn } from "./State";
 
 interface Props {
   consignment: Consignment;
-  /** Loads the linked records. `key` changes if they do. */
+  /** The source of the linked records. `key` must change when the links change. */
   linked?: { key: string; load: () => Promise<Listed[]> };
   /** Advice for a linked record that is withdrawn. */
   ifWithdrawn?: string;

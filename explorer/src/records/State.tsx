@@ -1,4 +1,4 @@
-/** The state of this member's copy of a record, and of a partner's copy of an own record. */
+/** Status badges for copies of records: this member's copies, and partners' copies of this member's records. */
 import type { ReactElement } from "react";
 import type { Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
@@ -8,7 +8,7 @@ import css from "./records.module.css";
 type Copy = { state?: string; withdrawn?: string | null };
 type Holder = { of: Schemas["HolderAnswer"] };
 
-/** Whether the node must not hold the document, so that it will never arrive. */
+/** Whether the document was erased or has expired, and will therefore never arrive at this node. */
 export const isGone = ({ state }: Copy): boolean => state === "erased" || state === "expired";
 
 /** Returns the mark of a withdrawn record, with the reason. */

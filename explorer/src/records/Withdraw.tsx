@@ -1,4 +1,7 @@
-/** A supervisor's button that withdraws the newest version of an own record, or erases a withdrawn one. */
+/**
+ * A supervisor's button that withdraws the newest version of one of the member's records, or erases a record that is
+ * already withdrawn.
+ */
 import { type ReactElement, useState } from "react";
 import { api, filed, ok, WAIT } from "../api/client";
 import { useSession } from "../api/session";
@@ -18,7 +21,8 @@ export function Withdraw({ subject, record }: Shown): ReactElement {
   // The version that the page showed when the dialog opened.
   const [follows, setFollows] = useState<number>();
   // A withdrawn record can only be withdrawn again for erasure.
-  const [reasons, action] = record.withdrawn ? [["rights"], t("erase")] : [REASONS, t("withdraw")];
+  const reasons = record.withdrawn ? ["rights"] : REASONS;
+  const action = t(record.withdrawn ? "erase" : "withdraw");
   const draft = useDraft(`withdraw:${record.id}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { type: subject.type, id: record.id } };

@@ -1,4 +1,7 @@
-/** Finds the records that share a consignment identifier. Outlines report no read to the owners. */
+/**
+ * Finds the records that share a consignment identifier. It requests only outlines (summaries), which are not reported
+ * to the owners as reads.
+ */
 import { api, ok, type Schemas } from "../api/client";
 import { DAY_MS } from "../text";
 import { allPages } from "../ui/tables";
@@ -16,10 +19,10 @@ export interface Consignment {
   at?: string;
 }
 
-/** A record with what it has in common with the page's record. */
+/** A related record. `shared` describes what it has in common with the page's record. */
 export type Row = Result & { shared: string };
 
-/** A scan or a control result in the other's list. */
+/** A scan that is listed on a control result's page, or a control result that is listed on a scan's page. */
 export type Listed = Pick<Result, "member" | "id" | "reference" | "happened" | "withdrawn"> & {
   fileName?: string | null;
   /** The identifier that it shares with the page's record. */

@@ -4,7 +4,7 @@ import { merge } from "./merge";
 
 /** The results that require at least one irregularity. */
 const IRREGULAR = ["A4", "A5", "B1", "B3"];
-/** The field that a new entry of a list is given. It alone does not count as input. */
+/** The prefilled field of a new entry, for each list. An entry that has only this field counts as blank. */
 const PRESET: Record<string, string> = { identifiers: "scheme", lines: "line" };
 
 /** Returns a blank entry for the list with this name. */

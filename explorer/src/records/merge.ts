@@ -1,4 +1,4 @@
-/** Applies the user's edits of one version to a colleague's later version. */
+/** A three-way merge, which applies the user's edits of one version to a colleague's later version. */
 import { isEqual, isObject, type Json, type JsonObject } from "./json";
 
 type Value = Json | undefined;
@@ -8,7 +8,10 @@ const SETS = ["/controls", "/measures"];
 /** Objects whose fields only make sense together, such as an amount and its unit. */
 const isAtomic = (value: JsonObject): boolean => ["amount", "scheme", "verdict"].some((name) => name in value);
 
-/** Whether each entry of `base` is still at its position, as far as its number, its type and its content show. */
+/**
+ * Whether each entry of `base` still has the same index in `list`. An edited entry is recognized by its `line` and
+ * `type`.
+ */
 const isAligned = (base: Json[], list: Json[]): boolean =>
   base.every((entry, at) => {
     const now = list[at];
@@ -17,7 +20,9 @@ const isAligned = (base: Json[], list: Json[]): boolean =>
     return !hasMoved && isObject(entry) && isObject(now) && entry.line === now.line && entry.type === now.type;
   });
 
-/** Returns the merged document, and the pointers that both changed differently. These keep the user's value. */
+/**
+ * Returns the merged document, and the pointers of the conflicting fields. A conflicting field keeps the user's value.
+ */
 export function merge(
   base: JsonObject,
   mine: JsonObject,

@@ -1,4 +1,4 @@
-/** Puts the irregularities and the route of a control result's outline into words. */
+/** Formats the irregularities and the route in the outline (summary) of a control result. */
 import type { Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
 import { useWords } from "./words";
@@ -12,13 +12,13 @@ export interface OutlineWords {
   quantity: (of: Pick<Found, "amount" | "unit">) => string;
   unit: (code: string) => string;
   concealment: (code: string) => string;
-  /** What was found and how much, such as "Cocaine or crack, 251 kg". */
+  /** The goods that were found and their quantity, such as "Cocaine or crack, 251 kg". */
   found: (of: Outline) => string;
   /** The countries in their order; empty if the result names none. */
   route: (of: Pick<Outline, "departure" | "via" | "destination">) => string;
 }
 
-/** The irregularities that a row names. */
+/** The maximum number of irregularities that a row lists. */
 const SHOWN = 2;
 
 export function useOutlineWords(): OutlineWords {

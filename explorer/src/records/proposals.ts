@@ -4,7 +4,7 @@ import { api, ok, type Schemas } from "../api/client";
 import { type Role, useSession } from "../api/session";
 import { allPages } from "../ui/tables";
 
-/** The records of one section. */
+/** A record type, with the explorer section that shows it. */
 export interface Subject {
   type: string;
   /** The first element of the section's query keys. */
@@ -23,7 +23,8 @@ export const allPending = (type: string): Promise<Schemas["WaitingProposal"][]> 
   allPages((cursor) => pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })));
 
 /**
- * Whether a proposal has this reference. Authors may replace their own proposals, which a new entry does not intend.
+ * Whether a pending proposal has this reference. The node lets authors replace their own proposals, so forms check this
+ * to avoid replacing one by accident.
  */
 export async function isProposed(type: string, reference: string): Promise<boolean> {
   return (await allPending(type)).some((it) => it.record?.reference === reference);

@@ -1,4 +1,4 @@
-/** One version of a private record, as its page passes it to the shared parts. */
+/** The props with which a record's page passes one version of the record to the shared components. */
 import { queries, type Schemas } from "../api/client";
 import { isObject, type JsonObject } from "./json";
 import type { Subject } from "./proposals";

@@ -23,7 +23,10 @@ export const toneOf = (result: Result): Tone =>
 const ARRIVAL_MS = 2_000;
 const MAX_READS = 10;
 
-/** Reads one version, by default the newest. With `follows`, a change of this result repeats the read. */
+/**
+ * Reads one version, by default the newest. With `follows`, the query is refetched when the result changes on the
+ * ledger.
+ */
 export function useResult({ member, id }: Id, version?: number, follows = false): UseQueryResult<Result> {
   return useQuery({
     queryKey: ["controls", "result", member, id, version],

@@ -1,4 +1,4 @@
-/** What the published schema and code lists say about each field of a control result. */
+/** Looks up the rules for each field of a control result in the published schema and code lists. */
 import concealment from "../../../schemas/codes/concealment-methods.json";
 import results from "../../../schemas/codes/control-results.json";
 import controls from "../../../schemas/codes/control-types.json";

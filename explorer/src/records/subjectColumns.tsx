@@ -9,7 +9,7 @@ import css from "./records.module.css";
 import { factsOf, type Result } from "./results";
 import { useWords } from "./words";
 
-/** The HS codes, origins and operators that a cell shows. An export has all. */
+/** The maximum number of HS codes, origins or operators in a cell. An export includes all of them. */
 const SHOWN = 2;
 
 type Operator = NonNullable<Result["subject"]>["operators"][number];

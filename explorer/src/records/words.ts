@@ -26,7 +26,8 @@ export function useWords(): Words {
   const person = usePerson();
 
   function label(pointer: string): string {
-    const [name, last = ""] = [nameOf(pointer), steps(pointer).at(-1)];
+    const name = nameOf(pointer);
+    const last = steps(pointer).at(-1) ?? "";
     if (isIndex(last) && t.has(`entry.${name}`)) return t(`entry.${name}` as "entry.lines", { n: Number(last) + 1 });
     const qualified = names(pointer).slice(-2).join(".");
     return t.code("field", t.has(`field.${qualified}`) ? qualified : name);
@@ -42,7 +43,7 @@ export function useWords(): Words {
 
   function choice(prefix: string, code: string): string {
     if (prefix === "scheme" && !t.has(`scheme.${code}`)) return format.scheme(code);
-    // A code that is newer than its translation has the English text of its list.
+    // A code that has no translation yet falls back to the English text of its code list.
     const fallback = CODE_LISTS[prefix]?.find((it) => it.code === code)?.text ?? code.toUpperCase().replace("-", " ");
     const text = t.has(`${prefix}.${code}`) ? t.code(prefix, code) : fallback;
     return prefix === "control-results" ? `${code} ${text}` : text;

@@ -16,7 +16,10 @@ import { OperatorLink } from "./operators";
 type Proposal = Schemas["PendingAnswer"];
 type Decision = "approve" | "decline";
 
-/** All pending proposals of the member; with `number`, a section for that authorization if it has one. */
+/**
+ * The member's pending proposals. With `number`, shows only the proposals for that authorization, or nothing if there
+ * are none.
+ */
 export function Approvals({ number }: { number?: string }): ReactElement {
   const t = useText("operators");
   const c = useText("common");

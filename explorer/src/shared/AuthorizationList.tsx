@@ -20,7 +20,7 @@ interface Props {
   filters: Pick<Query, "member" | "standing" | "role" | "ends_within_days" | "effective" | "watched">;
   empty: string;
   sort?: Query["sort"];
-  /** The cell of a last column, which takes the place of the types and the last day. */
+  /** Renders a final column of actions, which replaces the columns for the types and the end of validity. */
   action?: (row: Row) => ReactElement;
 }
 
@@ -47,7 +47,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
         load={async (cursor, forExport, order) => {
           const query = { ...filters, ...(order as Query), cursor, limit: forExport && MAX_PAGE };
           const { authorizations, ...page } = await ok(api.GET("/v1/aeo/register", { params: { query } }));
-          // An export would lack names without saying so.
+          // Refuse an export while the node builds its index, because names would be missing without any warning.
           if (forExport && page.indexing) throw new ApiError("index-incomplete", "", "", true);
           if (!forExport) setIndexing(page.indexing);
           return { rows: authorizations, next: page.next, total: page.total, changes_ms: page.changes_ms };

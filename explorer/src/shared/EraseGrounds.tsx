@@ -1,4 +1,7 @@
-/** The supervisor's action that erases the grounds of the member's decisions on one operator. */
+/**
+ * The supervisor's action that erases the grounds (the private reasons) of the member's withholding decisions on one
+ * operator.
+ */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../api/client";
 import { refresh } from "../api/live";
@@ -12,7 +15,7 @@ interface Props {
   /** The issuer of one of the operator's authorizations. */
   member: string;
   number: string;
-  /** Whether the ledger has grounds of other decisions on the operator. */
+  /** Whether the grounds of some decisions on the operator are on the ledger, where they cannot be erased. */
   hasPermanent: boolean;
   onErased?: () => void;
 }

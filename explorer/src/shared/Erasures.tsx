@@ -1,4 +1,4 @@
-/** Own records whose erasure, or that of their replaced versions, a partner has not yet confirmed. */
+/** The erasures of this member's records, or of their replaced versions, that a partner has not yet confirmed. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../api/client";

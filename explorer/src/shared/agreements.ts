@@ -23,7 +23,10 @@ export function partyState(party: Party): PartyState {
   return party.initialled_ms && Date.now() < party.initialled_ms + INITIALS_MS ? "initialled" : "unsigned";
 }
 
-/** If the states of several pairs of parties differ, the first in this order is the agreement's state. */
+/**
+ * The states, by priority. If pairs of parties are in different states, the agreement has the state that comes first
+ * here.
+ */
 export const STATES = ["in-force", "suspended", "not-yet-valid", "unsigned", "replaced", "left", "expired"] as const;
 export type State = (typeof STATES)[number];
 
@@ -64,7 +67,10 @@ function stateBetween(agreement: Agreement, pair: Party[], all: Agreement[]): St
   return pair.some((it) => it.suspended_ms) ? "suspended" : "in-force";
 }
 
-/** Returns the state for a member, and the parties with that state. A member that is not a party sees all pairs. */
+/**
+ * Returns the agreement's state from a member's point of view, and the parties in that state. For a member that is not
+ * a party, all pairs of parties are considered.
+ */
 export function stateOf(agreement: Agreement, all: Agreement[], member: string): { state: State; parties: Party[] } {
   const own = partyOf(agreement, member);
   const pairs = pairsOf(agreement.parties)

@@ -1,5 +1,6 @@
 /**
- * The groups of fields that the agreement form offers. They cover every field; the command line accepts single ones.
+ * The groups of fields that the agreement form offers. Together they cover every field. Only the command line can
+ * select single fields.
  */
 import { steps } from "../records/json";
 
@@ -13,10 +14,13 @@ const under = (at: string, names: string): string[] => names.split(" ").map((it)
 const group = (name: string, ...fields: string[][]): Group => ({ name: `group.${name}`, fields: fields.flat() });
 const single = (field: string): Group => ({ name: `field.${field}`, fields: [field] });
 
-/** Officers write what they must not tell a partner here, so a new agreement withholds these fields. */
+/**
+ * The free-text fields. They may contain information that partners must not see, so a new agreement withholds them by
+ * default.
+ */
 export const NOTES = ["/author/remarks", "/irregularities/*/note"];
 
-/** An agreement shares this field only by an express choice, so it is in no group. */
+/** Photos are shared only if an agreement explicitly includes them, so this field is in no group. */
 export const PHOTOS = "/photos";
 
 export const GROUPS: Record<string, Group[]> = {

@@ -3,7 +3,10 @@ import { useWords } from "../records/words";
 import { useText } from "../text";
 import { GROUPS } from "./fieldGroups";
 
-/** Returns a function that names some fields of a record type. All fields of a group are named as that group. */
+/**
+ * Returns a function that gives the display names of a record type's fields. If all fields of a group are present, the
+ * group's name replaces them.
+ */
 export function useFieldNames(): (type: string, fields: string[]) => string[] {
   const t = useText("sharing");
   const words = useWords();

@@ -1,4 +1,4 @@
-/** The words for findings that several sections use. */
+/** Text descriptions of findings, which several sections share. */
 import type { Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
 import { useMembers } from "../ui/marks";
@@ -17,7 +17,10 @@ export function useControlledText(): (of: Schemas["FindingAnswer"]) => string {
     month_only && controlled_on ? format.month(controlled_on.slice(0, 7)) : format.day(controlled_on ?? controlled_ms);
 }
 
-/** Names the partners whose results may not raise alerts; undefined if there are none. */
+/**
+ * Returns a notice that names the partners whose agreements do not permit alerts from their results; undefined if there
+ * are none.
+ */
 export function useNotPermitted(of: Schemas["Unpermitted"] | undefined): string | undefined {
   const t = useText("watch");
   const format = useFormat();

@@ -24,7 +24,10 @@ const TONES: Record<string, Tone> = {
 };
 export const toneOf = ({ status }: Proposal): Tone => TONES[status] ?? "neutral";
 
-/** The status, or "cancelled" if another proposal withdrew this one. Only then does a withdrawal name a cause. */
+/**
+ * Returns the status, or "cancelled" if another proposal withdrew this one. A withdrawn proposal has a `failure` only
+ * in that case.
+ */
 export const outcomeOf = ({ status, failure }: Proposal): string =>
   status === "withdrawn" && failure ? "cancelled" : status;
 
@@ -54,11 +57,17 @@ export const ballotOf = (proposal: Proposal, member: string): Proposal["ballots"
 export const mayVote = (proposal: Proposal, member: string): boolean =>
   isPending(proposal) && proposal.electorate.includes(member) && !ballotOf(proposal, member);
 
-/** An accepted proposal still takes ballots, but does not need them. */
+/**
+ * Whether the proposal is waiting for this member's ballot. A member can still vote on an accepted proposal, but does
+ * not need to.
+ */
 export const needsBallot = (proposal: Proposal, member: string): boolean =>
   proposal.status === "open" && mayVote(proposal, member);
 
-/** Returns the first change in words, with the number of the others. The API lists members and nodes first. */
+/**
+ * Returns a function that describes a proposal's first change and counts the others. The API lists changes of members
+ * and nodes first.
+ */
 export function useSummary(): (changes: Change[]) => string {
   const t = useText("governance");
   return ([first, ...others]) => {

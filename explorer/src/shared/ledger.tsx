@@ -41,13 +41,16 @@ function subjectPath(session: Session, { kind, id, member, number, type }: Subje
   return paths[kind];
 }
 
-/** Whether only a hash names a subject. */
+/** Whether a transaction's subject has no name or number, and is identified only by a hash. */
 const isUnnamed = ({ kind, name, number }: Subject): boolean =>
   (kind === "record" || kind === "document") && !name && !number;
 
 const SUBJECT = "\uFFFC";
 
-/** Returns a predicate as the words before its subject, the subject, and the words after it. */
+/**
+ * Returns a function that describes a transaction in three parts: the text before the subject's name, the name, and the
+ * text after it.
+ */
 function useParts(): (of: Listed) => [before: string, subject: string, after: string] {
   const t = useText("subjects");
   const predicate = usePredicate();
@@ -123,7 +126,7 @@ export function startOf(day: string | undefined): number | undefined {
   return time >= 0 ? time : undefined;
 }
 
-/** Returns an endorsement policy in words. Terms without words stay as they are. */
+/** Returns a function that translates an endorsement policy for display. Terms without a translation stay unchanged. */
 export function usePolicy(): (policy: string) => string {
   const t = useText("ledger");
   const c = useText("common");

@@ -28,8 +28,8 @@ export function useHome(): { country: string; scheme: string } {
 export type Authorization = Schemas["AuthorizationRow"];
 
 /**
- * Returns the day on which a status began. An authorization that is not yet valid shows none, because a reader would
- * take the day of its recording for its first day.
+ * Returns the day on which a status began. Returns an empty string if the authorization is not yet valid, because a
+ * reader would mistake the day of recording for the first day of validity.
  */
 export function sinceDay({ standing, since_ms }: { standing: string; since_ms: number }): string {
   return standing === "not-yet-valid" ? "" : isoDay(since_ms);
@@ -40,14 +40,20 @@ export function toneOf(standing: string): Tone {
   return standing === "not-yet-valid" ? "neutral" : "ended";
 }
 
-/** Returns the status for an export, where a former member's suspension must not be lost. */
+/**
+ * Returns a function that formats the status for an export. If the issuer has left the network, the text also includes
+ * the issuer's own status, such as a suspension.
+ */
 export function useStandingText(): (of: Authorization) => string {
   const t = useText("operators");
   return ({ standing, own_standing: own }) =>
     t.code("standing", standing) + (own ? `. ${t("ownStanding", { status: t.code("standing", own) })}` : "");
 }
 
-/** With `isRefused`, the operator gets no benefits, and a valid authorization does not look like a green light. */
+/**
+ * An authorization's status badge. With `isRefused`, the operator gets no benefits, so even a valid authorization is
+ * not shown in green.
+ */
 export function Standing({ standing, isRefused }: { standing: string; isRefused?: boolean }): ReactElement {
   return (
     <Status tone={isRefused && standing === "valid" ? "neutral" : toneOf(standing)}>
@@ -56,7 +62,10 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
   );
 }
 
-/** Whether this node's member owes MRA benefits for an authorization. The question does not arise for its own. */
+/**
+ * Shows whether an authorization is eligible for this member's MRA benefits. Eligibility does not apply to the member's
+ * own authorizations.
+ */
 export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const text = useDecisionText();
@@ -80,7 +89,7 @@ export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElemen
   );
 }
 
-/** Returns a function that says why a text is not the identifier that it seems to be. */
+/** Returns a function that explains why a text that looks like an identifier is invalid. */
 export function useFlawText(): (flaw: Schemas["FlawAnswer"]) => string {
   const t = useText("listCheck");
   const format = useFormat();
@@ -108,7 +117,10 @@ export function OperatorLink({
 export const identifierText = (it: { scheme: string; value: string }): string =>
   `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;
 
-/** Returns a function that describes a span which a changed last day does not reach. */
+/**
+ * Returns a function that describes a period which keeps its earlier status although the last day of validity was
+ * changed.
+ */
 export function useKeptText(): (kept: Schemas["KeptStatusAnswer"]) => string {
   const t = useText("operators");
   const format = useFormat();

@@ -24,7 +24,7 @@ export async function changeWatchList(body: Schemas["WatchForm"]): Promise<void>
 
 export type Notices = Schemas["ChangesAnswer"];
 
-/** Each shown name and finding is a reported read. */
+/** Returns the query for the account's notices. Each returned name and finding is reported to its owner as a read. */
 export const statusChanges = (limit: number) => ({
   queryKey: ["status-changes", limit],
   queryFn: (): Promise<Notices> => ok(api.GET("/v1/aeo/changes", { params: { query: { limit } } })),
@@ -32,10 +32,15 @@ export const statusChanges = (limit: number) => ({
 });
 
 export const REREAD_MS = 2_000;
-/** A record can arrive long after its event, if its owner's node was unreachable. */
+/**
+ * The polling interval for late records. A record can arrive long after its event if its owner's node was unreachable.
+ */
 const LATE_RECORD_MS = 300_000;
 
-/** Only the counts and the arrangements. The query reads no name and no finding, so it may be repeated. */
+/**
+ * The query for only the counts and the arrangements. It reads no names or findings, so polling it causes no access
+ * reports.
+ */
 export const NOTICE_COUNTS = {
   ...statusChanges(0),
   refetchInterval({ state: { data } }: Query<Notices, Error, Notices, (string | number)[]>): number {

@@ -31,8 +31,8 @@ export function useWithholdings(filters: {
 }
 
 /**
- * Returns a function that gives a decision's reason class and reference. A printed sheet goes to outsiders, and has
- * none.
+ * Returns a function that gives a decision's reason class and reference. Both are hidden in print, because a printed
+ * page goes to outsiders.
  */
 export function useGrounds(): (of: Decision) => string {
   const t = useText("withholding", "operators");
@@ -46,7 +46,7 @@ export function useGrounds(): (of: Decision) => string {
   };
 }
 
-/** Returns a function that says who decided what, from which day, and why. */
+/** Returns a function that describes a decision: the party, the action, the effective day and the grounds. */
 export function useDecisionText(): (of: Decision) => string {
   const t = useText("withholding");
   const format = useFormat();

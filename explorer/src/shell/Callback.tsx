@@ -5,7 +5,10 @@ import { useText } from "../text";
 import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Entrance, Login } from "./Login";
 
-/** Opens the wanted page, whose address is already in place. Only a page load selects its channel. */
+/**
+ * Opens the requested page, whose URL is already in the address bar. This needs a reload, because the channel is
+ * selected when the page loads.
+ */
 const proceed = (): void => location.reload();
 
 export function Callback({ login }: { login: Promise<Error | undefined> }): ReactElement {

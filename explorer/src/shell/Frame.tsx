@@ -142,7 +142,7 @@ export function Frame(): ReactElement {
   );
 }
 
-/** Leads an admin to the node's problems. */
+/** Shows an administrator the number of the node's problems, as a link to their list. */
 function ProblemCount(): ReactElement | false {
   const t = useText("shell");
   const queryFn = async (): Promise<number> => (await ok(api.GET("/v1/problems"))).problems.length;

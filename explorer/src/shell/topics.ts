@@ -27,7 +27,7 @@ const TOPICS: Record<string, string> = {
 
 export const PATHS_WITH_HELP = ["/", ...Object.keys(TOPICS)];
 
-/** Returns the source of the most specific page for a path, or else of the index of guides. */
+/** Returns the Markdown file of the most specific help page for an explorer path. Falls back to the index of guides. */
 export function topicOf(path: string): string {
   const [, section, part] = path.split("/");
   return `docs/${TOPICS[`/${section}/${part}`] ?? TOPICS[`/${section}`] ?? "guides/README"}.md`;

@@ -44,7 +44,7 @@ export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
 }
 
 export interface Format {
-  /** A day. A record's time (RFC 3339) keeps the day that it states; Unix time in milliseconds has its UTC day. */
+  /** Formats a day. An RFC 3339 string keeps its local date. Unix time in milliseconds is shown in UTC. */
   day: (time: number | string) => string;
   /** A time with its zone: the offset that a record's time states, or else UTC. */
   time: (time: number | string) => string;
@@ -55,7 +55,7 @@ export interface Format {
   country: (code: string) => string;
   /** The name of a kind of identifier, such as "RUT (Uruguay)" for `uy-rut`. */
   scheme: (code: string) => string;
-  /** An identifier after the name of its kind. An agreement may withhold either part. */
+  /** Formats an identifier as its scheme's name followed by its value. An agreement may withhold either part. */
   identifier: (of: { scheme?: string | null; value?: string | null }) => string;
 }
 
@@ -99,7 +99,7 @@ export function useCountries(): [code: string, name: string][] {
   const known = countryLists.get(tag);
   if (known) return known;
   const names = new Intl.DisplayNames(tag, { type: "region", fallback: "none" });
-  // A withdrawn code has the name of its successor.
+  // Skip obsolete country codes, which the browser names after their successor.
   const isCurrent = (code: string): boolean => new Intl.Locale(`und-${code}`).region === code;
   const list = LETTERS.flatMap((first) => LETTERS.map((second) => first + second))
     .map((code): [string, string] => [code, names.of(code) ?? ""])

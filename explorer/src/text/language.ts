@@ -6,7 +6,9 @@ import type english from "../../locales/en.json";
 /** The messages of one language, by section and key. The English file defines which keys exist. */
 export type Messages = Omit<typeof english, "language">;
 
-/** The object `language` of a file, with the file's name without extension and the address of the file. */
+/**
+ * The `language` object of a locale file. `code` is the file's name without its extension, and `url` is its address.
+ */
 export type Language = (typeof english)["language"] & { code: string; url: string };
 
 /** `build.ts` defines this constant from the files that it finds. English is first. */

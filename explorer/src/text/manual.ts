@@ -1,6 +1,6 @@
-/** Where the manual's pages are. The explorer and the manual's build share these rules. */
+/** The paths of the manual's pages. The explorer and the manual's build share these rules. */
 
-/** Returns the path below `/manual/` of a file of the repository. */
+/** Converts a path in the repository to the path under `/manual/` at which the file is served. */
 export const servedPath = (source: string): string =>
   source
     .replace(/^docs\//, "")

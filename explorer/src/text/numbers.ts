@@ -1,10 +1,18 @@
-/** Typed numbers, by the rules of the table reader (docs/using/IMPORT.md). No value passes through floating point. */
+/**
+ * Parses the numbers that users type, with the same rules as imports (docs/using/IMPORT.md). No value passes through
+ * floating point.
+ */
 import type { Language } from "./language";
 
-/** `decimalSigns` is "." or ",". A language that uses either sign, depending on the country, has both. */
+/**
+ * `decimalSigns` is "." or ",". It contains both characters if the language's decimal separator depends on the country.
+ */
 type Notation = Pick<Language, "decimalSigns">;
 
-/** Returns the plain decimal that a text means with this decimal sign, if the other separators form valid groups. */
+/**
+ * Parses `text` with `sign` as the decimal separator, and returns a plain decimal string. Any other separators must
+ * form valid groups of thousands.
+ */
 function withSign(text: string, sign: string): string | undefined {
   const [whole = "", fraction, ...rest] = text.trim().split(sign);
   if (rest.length > 0 || (fraction === undefined ? !whole : !/^\d+$/.test(fraction))) return undefined;
@@ -13,8 +21,8 @@ function withSign(text: string, sign: string): string | undefined {
 }
 
 /**
- * Returns the plain decimals that a text can mean: none, one, or two if the text is ambiguous. If the language has
- * only one decimal sign, that sign is read as such.
+ * Returns the possible values of a text as plain decimals: none if it is invalid, and two if it is ambiguous. If the
+ * language has only one decimal separator, that interpretation takes precedence.
  */
 export function readNumber(text: string, language?: Notation): string[] {
   const sign = language?.decimalSigns;

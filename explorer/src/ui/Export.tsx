@@ -13,7 +13,10 @@ interface Props {
   name: string;
   /** Returns the headings and the rows. Codes and identifiers must be strings. */
   rows: (signal: AbortSignal, onProgress: (count: number) => void) => Cell[][] | Promise<Cell[][]>;
-  /** The result that has the rows, if they were read earlier. */
+  /**
+   * The cached result from which the rows come, if any. The export marks rows that were read while the node was cut
+   * off.
+   */
   of?: Kept;
 }
 

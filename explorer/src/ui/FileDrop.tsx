@@ -1,6 +1,6 @@
 /**
- * An area on which a file is dropped, and which opens the file chooser. `onFile` gets each file, and `onFiles` the
- * whole choice.
+ * A drop zone for files, which opens the file chooser on click. `onFile` is called for each file, and `onFiles` once
+ * with all files.
  */
 import { type ComponentProps, type ReactElement, useState } from "react";
 import css from "./drop.module.css";

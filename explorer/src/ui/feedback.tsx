@@ -48,7 +48,8 @@ export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknow
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
   const known = t.has(`error.${code}`);
   const mistake = useMistake(error);
-  // The detail of this cause names an option of the API and of the command line. The form has its own box for it.
+  // Hide the detail of `irregular-rfc`. It mentions an option of the API and the command line, for which the form has a
+  // checkbox.
   const detail = error instanceof ApiError && error.mistake.cause === "irregular-rfc" ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">

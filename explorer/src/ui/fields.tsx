@@ -76,17 +76,20 @@ export function Input(props: Props<"input">): ReactElement {
   return props.type === "number" ? <NumberInput {...props} /> : <TextInput {...props} />;
 }
 
-/** Starts a value whose text is no number yet. A draft thus keeps the text, and the node never accepts it. */
+/**
+ * The prefix of a number field's value while its text cannot be parsed. The draft can then store the text, and the node
+ * will never accept it as a number.
+ */
 export const UNREAD = "?";
 
-/** Replaces the browser's number field, which reads by the browser's language and guesses. */
+/** Replaces the browser's number field, which parses in the browser's language and guesses at ambiguous input. */
 function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props }: Props<"input">): ReactElement {
   const t = useText("numbers");
   const language = useLanguage();
   const input = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const fits = (number: string): boolean => step === "any" || !number.includes(".");
-  // A form that stores a JavaScript number returns NaN for an unread text.
+  // A form that stores the value as a JavaScript number passes back "NaN" for unparsed text.
   const current = value === "NaN" ? (typed?.value ?? "") : value;
   const unread = current.startsWith(UNREAD) ? current.slice(UNREAD.length) : undefined;
   const choices = readNumber(unread ?? "").filter(fits);
@@ -102,7 +105,7 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
     return Number(current) > Number(max) ? t("tooLarge", { max }) : "";
   }
   useLayoutEffect(() => input.current?.setCustomValidity(problem()));
-  // A text such as "62," is on its way to a number.
+  // Show no error while the user is still typing a number, as in "62,".
   const isUnfinished = typed && /^[\d.,\s]*[.,\s]$/.test(typed.text) && document.activeElement === input.current;
   return (
     <div>
@@ -148,8 +151,8 @@ function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"
 }
 
 /**
- * A filter by day or month, which takes effect once it is complete. A browser reports the year 0002 while the user
- * types 2026, and one without a control for months reports every keystroke.
+ * A filter by day or month, which takes effect only when the value is complete. Browsers report partial values: the
+ * year 0002 while the user types 2026, or every keystroke if they have no month control.
  */
 export function DayInput({
   type = "date",

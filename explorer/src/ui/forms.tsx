@@ -50,11 +50,11 @@ interface FormProps {
   submit: string;
   /** Whether the action cannot be undone. */
   danger?: boolean;
-  /** Whether another form of the view has the filled button. */
+  /** Whether another form on the page has the primary button. */
   secondary?: boolean;
   /** If this fails, the form shows the error and keeps its input. */
   onSubmit: () => Promise<unknown>;
-  /** A second way to submit the form, which then has the filled button. */
+  /** A second submit action. If present, its button is the primary one. */
   other?: { submit: string; onSubmit: () => Promise<unknown>; ref?: Ref<HTMLButtonElement> };
   onCancel?: () => void;
   /** The stored input of the form, which Cancel discards. */
@@ -63,7 +63,7 @@ interface FormProps {
   cancel?: string;
   /** Further controls after the buttons. */
   further?: ReactNode;
-  /** Whether the alerts and the buttons stay at the bottom of the window while the form is longer than that. */
+  /** Whether the alerts and the buttons stick to the bottom of the window when the form is taller than the window. */
   sticky?: boolean;
   /** Further alerts of a sticky form. */
   alerts?: ReactNode;
@@ -90,7 +90,7 @@ export function Form({
   });
   const form = useRef<HTMLFormElement>(null);
   const text = useMistake(error);
-  // The error of a field that the user has edited since.
+  // The error whose field the user has edited since the submission. The field no longer shows this error.
   const [edited, setEdited] = useState<Error | null>(null);
   const field = (error instanceof ApiError && error.mistake.field) || undefined;
   useEffect(() => {

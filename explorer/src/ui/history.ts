@@ -4,9 +4,9 @@ import { useMemo } from "react";
 import { queries } from "../api/client";
 import { isOld } from "../api/live";
 
-/** How long the rows of a list stay in memory after the user has left its page. */
+/** The time for which a list's rows stay in memory after the user has left its page. */
 const KEEP_MS = 1_800_000;
-/** How long a page may take to reach its earlier height. */
+/** The maximum time to wait for a page to load far enough to restore its scroll position. */
 const RESTORE_MS = 5_000;
 
 interface Position {
@@ -37,7 +37,10 @@ function restore(position: Position, until: number): void {
 
 const stop = (): void => cancelAnimationFrame(frame);
 
-/** Runs before the router's listeners, so the window still shows the old page. */
+/**
+ * Saves the position on the old page, and restores the new page's position after Back or Forward. This runs before the
+ * router's listeners, so the window still shows the old page.
+ */
 function move({ type }: Event): void {
   // A link to a fragment also causes `popstate`.
   if (type === "popstate" && here() === address) return;
@@ -49,7 +52,7 @@ function move({ type }: Event): void {
 }
 
 history.scrollRestoration = "manual";
-// The router dispatches the last two events.
+// `pushState` and `replaceState` are custom events that the router dispatches.
 for (const type of ["popstate", "pushState", "replaceState"]) addEventListener(type, move);
 for (const type of ["wheel", "pointerdown", "keydown"]) addEventListener(type, stop, { passive: true });
 

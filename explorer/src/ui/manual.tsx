@@ -16,7 +16,7 @@ export function ManualLink({ source, children }: { source: string; children: Rea
   );
 }
 
-/** Shows a message of the node, with a link for each page of the manual that it names by its path or its file name. */
+/** Shows a message from the node. Each path or file name of a manual page in the message becomes a link. */
 export function Hint({ children }: { children: string }): ReactNode {
   return children.split(/([\w/-]{1,80}\.md)\b/).map((part, at) => {
     const source = at % 2 === 1 && MANUAL.find((it) => `/${it}`.endsWith(`/${part}`));

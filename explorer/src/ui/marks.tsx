@@ -1,4 +1,4 @@
-/** Small values that look the same on every page. */
+/** Small display components that all pages share: statuses, verdicts, members, hashes and times. */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Kept, Schemas } from "../api/client";
@@ -37,13 +37,13 @@ export function Status({ tone, children }: { tone: Tone; children: ReactNode }):
 interface VerdictProps {
   tone: Tone;
   children: ReactNode;
-  /** A second sentence, in the colour of ink. */
+  /** A second sentence, in the normal text colour. */
   then?: ReactNode;
   /** The result that the sentence describes, if the page does not keep it current. */
   of?: Kept;
 }
 
-/** The answer of a page, as a sentence. */
+/** The main conclusion of a page, as one sentence. */
 export function Verdict({ tone, children, then, of }: VerdictProps): ReactElement {
   const c = useText("common");
   const format = useFormat();

@@ -1,4 +1,4 @@
-/** Reads a list of the API to its end. */
+/** Reads all pages of a paginated API list. */
 import { ApiError } from "../api/client";
 
 export interface Rows<T> {
@@ -26,7 +26,8 @@ export async function* pagesOf<T>(
       return read(cursor, attempt + 1);
     }
   }
-  for (let count = 0, cursor: string | undefined; count < maxPages; count++) {
+  let cursor: string | undefined;
+  for (let count = 0; count < maxPages; count++) {
     const { rows, next } = await read(cursor);
     yield rows;
     if (!next) return;

@@ -14,7 +14,10 @@ function subscribe(onChange: () => void): () => void {
   return () => stop.abort();
 }
 
-/** For a text that differs on paper. A style sheet can only hide a whole element. */
+/**
+ * Returns whether the page is being printed. Use it for text that must differ on paper, because a style sheet can only
+ * hide whole elements.
+ */
 export function usePrinting(): boolean {
   return useSyncExternalStore(subscribe, () => isBeingPrinted || PRINT.matches);
 }

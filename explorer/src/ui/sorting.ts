@@ -1,4 +1,4 @@
-/** The order of a table. The address holds it as `sort=name`, or as `sort=-name` if it is descending. */
+/** The sort order of a table. The URL stores it as `sort=name`, or as `sort=-name` if it is descending. */
 import { useLanguage } from "../text";
 import type { Cell } from "./files";
 import { useFilters } from "./state";
@@ -9,7 +9,7 @@ export interface Order {
 }
 
 export interface Sortable<T> {
-  /** The column's name in the address, which makes the column sortable. */
+  /** The column's name in the URL parameter `sort`. Setting it makes the column sortable. */
   sort?: string;
   /** The value by which the browser sorts; by default, `text`. */
   rank?: (row: T) => Cell;
@@ -28,7 +28,7 @@ export interface Sorting<T> {
   apply: (rows: readonly T[]) => readonly T[];
 }
 
-/** `initial` is the order without a choice, written as in the address. */
+/** Returns a table's sort state. `initial` is the default order, in the format of the URL parameter. */
 export function useSorting<T>(columns: (Sortable<T> | false)[], initial?: string): Sorting<T> {
   const filters = useFilters("sort");
   const { locale } = useLanguage();

@@ -15,8 +15,11 @@ export interface Draft<T> {
 }
 
 /**
- * A form's input. It survives navigation, a reload and an expired session, until the user logs out. Not for secrets.
- * The field `pinned` keeps the value that it had at the first change.
+ * Stores a form's input. The input survives navigation, a reload and an expired session, until the user logs out. Do
+ * not use it for secrets.
+ *
+ * `pinned` names a field whose initial value is stored at the user's first change, and then no longer follows
+ * `initial`.
  */
 export function useDraft<T extends object>(name: string, initial: T, pinned?: keyof T): Draft<T> {
   const { account, genesis } = useSession();

@@ -17,14 +17,17 @@ export type { Rows };
 
 export interface Column<T> extends Sortable<T> {
   title: string;
-  /** What the table shows; by default, `text`. */
+  /** Renders the cell. Without this function, the table shows `text`. */
   cell?: (row: T) => ReactNode;
   numeric?: boolean;
   /** Leaves the column out of the page. */
   exportOnly?: boolean;
 }
 
-/** A cell that takes the place of a row's columns from the index `from` on, in the rows for which it is not `false`. */
+/**
+ * A cell that spans all columns from the index `from` to the end. If `cell` returns `false`, the row has its normal
+ * cells.
+ */
 export interface Span<T> {
   from: number;
   cell: (row: T) => ReactElement | false;
@@ -117,10 +120,10 @@ const EXPORT = { rows: 100_000, pages: 10_000, pageSize: 100 };
 /** The browser sorts at most this many rows, and shows them in steps. */
 const SORT = { rows: 10_000, step: 50 };
 
-/** The number of rows that a list in the browser's order showed last, for Back. */
+/** The number of visible rows of each list that the browser sorted, so that Back can restore it. */
 const shownRows = new WeakMap<object, number>();
 
-/** Why the browser reads all rows of a list. */
+/** The reason for reading all rows of a list. */
 type Purpose = "count" | "sort" | "export";
 
 /** A number of rows; a lower bound unless it is `exact`. */
@@ -130,13 +133,19 @@ interface Count {
 }
 
 interface ListProps<T> extends TableProps<T> {
-  /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
+  /**
+   * The query key, including the filters. A key that starts with a contract's name is refetched automatically, so use
+   * one only if the rows may change while the user reads them.
+   */
   queryKey: QueryKey;
   /** `limit` is the page size when all rows are read. `order` is the initial order, or one of `nodeSorts`. */
   load: (cursor: string | undefined, limit?: number, order?: Order, purpose?: Purpose) => Promise<Rows<T>>;
-  /** Has the node count the rows. Without this or a page's `total`, the browser counts them on request. */
+  /**
+   * Requests the row count from the node. Without this function or a page's `total`, the browser counts the rows when
+   * the user asks.
+   */
   count?: () => Promise<Count>;
-  /** The node's order without a choice, such as `name` or `-recorded`. */
+  /** The node's default order, such as `name` or `-recorded`. */
   initialSort?: string;
   /** The columns by which the node sorts; `true` for all. For another column, the browser reads and sorts all rows. */
   nodeSorts?: true | string[];
@@ -245,7 +254,7 @@ interface TotalProps {
   automatic: boolean;
 }
 
-/** The number of matching rows. Until that is known, the text claims nothing about the rows that are not shown. */
+/** The number of matching rows. While the total is unknown, the text states only how many rows are shown. */
 function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactElement {
   const c = useText("common");
   const [isAsked, setAsked] = useState(automatic);
@@ -333,7 +342,7 @@ export function ExportAll<T>({ name, load, columns, arrange = (it) => it }: Expo
 
 const MAX_PAGES = 100;
 
-/** Reads a list that is short by nature to its end. */
+/** Reads all pages of a list that is expected to be short. */
 export async function allPages<T>(load: Load<T>): Promise<T[]> {
   const tooLong = `The list has more than ${MAX_PAGES} pages. Use the command line.`;
   const all: T[] = [];

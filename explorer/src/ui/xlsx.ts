@@ -55,7 +55,7 @@ const letters = (column: number): string =>
 function cell(value: Cell, line: number, column: number): string {
   const text = String(value ?? "");
   const place = `r="${letters(column)}${line}"`;
-  // A spreadsheet keeps 15 digits.
+  // Spreadsheets keep only 15 significant digits, so larger numbers are written as text.
   if (typeof value === "number" && Math.abs(value) < 1e15) return `<c ${place}><v>${text}</v></c>`;
   const style = line === 1 ? 2 : 1;
   return text && `<c ${place} s="${style}" t="inlineStr"><is><t xml:space="preserve">${escaped(text)}</t></is></c>`;
@@ -69,7 +69,10 @@ function sheet(rows: Cell[][]): string {
     <sheetData>${data.join("")}</sheetData></worksheet>`;
 }
 
-/** Returns the workbook of rows that fit. A string is always text, and never a formula. */
+/**
+ * Builds the workbook. The caller must check the rows with `fits` first. A string is always written as text, never as a
+ * formula.
+ */
 export function xlsx(rows: Cell[][]): Blob {
   const parts = Object.entries({ ...PARTS, [`xl/${SHEET}`]: sheet(rows) });
   const encode = (text: string): Uint8Array => strToU8(`<?xml version="1.0" encoding="UTF-8"?>\n${text}`);

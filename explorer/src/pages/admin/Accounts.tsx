@@ -23,7 +23,7 @@ export function Accounts(): ReactElement {
   const { account } = useSession();
   const [open, setOpen] = useState<{ user: User; action: Action }>();
   const query = useQuery(USERS);
-  // Administrators change their own password in the account's dialog, and do not lock themselves out here.
+  // Administrators cannot disable their own account here. They change their own password in the account dialog.
   function actions(user: User): Action[] {
     if (user.name === account.name) return user.sso ? [] : ["roles"];
     const toggle = user.disabled ? "enable" : "disable";
@@ -136,7 +136,7 @@ export function CreateAccount({ onClose }: { onClose: () => void }): ReactElemen
 function ChangeAccount({ user, action, onClose }: { user: User; action: Action; onClose: () => void }): ReactElement {
   const t = useText("admin");
   const password = useNewPassword();
-  // No draft: a stale one would silently restore roles that were removed meanwhile.
+  // This form stores no draft, because a stale draft would silently restore roles that were removed meanwhile.
   const [roles, setRoles] = useState(user.roles);
   async function submit(): Promise<void> {
     const params = { path: { name: user.name } };

@@ -13,14 +13,17 @@ export const USERS = {
   queryFn: async (): Promise<Schemas["UserAnswer"][]> => (await ok(api.GET("/v1/users"))).users,
 };
 
-/** Reloads the accounts, and what the shell knows about them. */
+/** Reloads the accounts, their pseudonyms and the current session. */
 export function reloadUsers(): Promise<void> {
   return queries.invalidateQueries({
     predicate: ({ queryKey }) => ["users", "pseudonyms", "session"].includes(String(queryKey[0])),
   });
 }
 
-/** The name of an account or a token. It becomes part of a URL path, so it does not start with a dot. */
+/**
+ * Input constraints for the name of an account or a token. The name becomes part of a URL path, so it must not start
+ * with a dot.
+ */
 export const NAME = { required: true, maxLength: 64, pattern: "[A-Za-z0-9_\\-][A-Za-z0-9._\\-]*" };
 
 export function useRoleNames(): (roles: string[]) => string {

@@ -12,7 +12,7 @@ import { isRiskModel, type Model, MODELS, type RiskCard, usable } from "./card";
 import { SameCases } from "./SameCases";
 import { CardWarnings, HealthWarnings, Standing } from "./Warnings";
 
-/** The node's limit. */
+/** The longest reason that the node accepts. */
 const MAX_REASON = 500;
 
 /** Activates a built-in model, or approves an external one. */
@@ -21,7 +21,8 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
   const { can } = useSession();
   const [open, setOpen] = useState(false);
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
-  // An earlier module of the contract `models` stores no reason, and must still allow an activation.
+  // An older version of the `models` contract cannot store a reason. The form then offers to activate the model without
+  // one.
   const [outdated, setOutdated] = useState(false);
   const action = model.card.external ? "approve" : "activate";
   const title = t(`${action}Named`, { name: model.card.reference });
@@ -57,7 +58,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
           <CardWarnings model={model} />
           <Standing model={model} />
           {isRiskModel(model) && <AgainstActive model={model} />}
-          {/* The dialog scrolls to its field, so the gravest warnings come last. */}
+          {/* The dialog scrolls down to the input field, so the most serious warnings come last, next to it. */}
           <HealthWarnings model={model} />
           <p>{t(`confirm.${action}`)}</p>
           {outdated ? (
@@ -78,7 +79,10 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
   );
 }
 
-/** The form does not wait for this test, so a slow or failed one never blocks an activation. */
+/**
+ * Compares a model with the active one. The form does not wait for the comparison, so a slow or failed comparison never
+ * blocks an activation.
+ */
 function AgainstActive({ model }: { model: Model<RiskCard> }): ReactNode {
   const active = usable(useQuery(MODELS).data ?? []).find((it) => it.status === "active" && it.id !== model.id);
   return active && <SameCases pair={[model, active]} brief />;

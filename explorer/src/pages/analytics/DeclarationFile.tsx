@@ -18,12 +18,15 @@ import type { SourceProps } from "./DeclarationForm";
 import { entriesOf, type Entry } from "./requests";
 import { isReadWith, type Read, type Settings, Understood } from "./Understood";
 
-/** The page holds every score with its reasons in memory. */
+/** The input is limited because the page holds all scores and their reasons in memory. */
 const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
 /** Longer text would fill the tab's storage, so it is treated as a file. */
 const MAX_DRAFT_LENGTH = 200_000;
 
-/** A CSV heading may also start with a bracket, but not with one that opens an object. */
+/**
+ * Whether a file starts like JSON: with `{`, `[{` or `[]`. A `[` alone is not enough, because a CSV heading may start
+ * with it.
+ */
 const isJson = ({ bytes }: Upload): boolean =>
   /^\s*(\{|\[\s*[{\]])/.test(new TextDecoder().decode(bytes.subarray(0, 4096)));
 
@@ -53,7 +56,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   const [last, setLast] = useState<Read>();
   const [problem, setProblem] = useState<string>();
   const [inputs, setInputs] = useState(0);
-  // The number of the latest reading. A slow reading of an earlier input is dropped.
+  // The sequence number of the latest request. A late response for an earlier input is ignored.
   const latest = useRef(0);
   const reader = useMutation({
     gcTime: 0,
@@ -89,7 +92,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
 
   async function rowsOf(file: Upload): Promise<Entry[]> {
     const isCurrent = last?.file === file && isReadWith(last, settings);
-    // The reader's own error is shown above the options that may fix it.
+    // The request's error is ignored here, because the page shows it above the options that may fix it.
     const reading = isCurrent ? last.reading : await reader.mutateAsync({ file, ...settings }).catch(() => undefined);
     if (!reading || reading.problem) throw new Error(t("fixColumns"));
     return reading.rows.map(({ lines, position, reference, document, errors }) => ({

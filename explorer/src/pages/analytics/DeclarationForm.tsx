@@ -1,4 +1,7 @@
-/** A declaration with one line (schemas/declaration/1.json), with the fields that risk models use. */
+/**
+ * The form for a declaration with one goods line (schemas/declaration/1.json). It has only the fields that risk models
+ * use.
+ */
 import type { ReactElement } from "react";
 import { useDeclarationWords } from "../../import/declarations";
 import type { Json } from "../../records/json";

@@ -1,4 +1,4 @@
-/** External models: their list, and the sections of a card. */
+/** The list of external models, and the sections of an external model's card. */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
 import { Facts, Section } from "../../ui/layout";
@@ -10,7 +10,7 @@ import { VerdictCell, WarningsCell } from "./Warnings";
 export const recordsOf = ({ external }: ExternalCard): number =>
   external.sources.reduce((sum, it) => sum + it.records, 0);
 
-/** `identity` has the first columns of every list of models. */
+/** The table of external models. `identity` holds the leading columns, which all tables of models share. */
 export function ExternalModels(props: { models: Model<ExternalCard>[]; identity: Column<Model>[] }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();

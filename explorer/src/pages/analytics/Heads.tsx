@@ -1,4 +1,4 @@
-/** The sections of a card on each threat and on the money at stake. */
+/** The sections of a model card that show the results for each threat and for the money at stake. */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";

@@ -51,7 +51,7 @@ async function load(id: string): Promise<{ newest: Version; versions: Version[] 
   return { newest, versions };
 }
 
-/** Returns what the model is, and how well it works. */
+/** Returns two sentences about a model: a description, and its main test result. */
 function useSentences(card: Card | undefined): { summary?: string; result?: string } {
   const t = useText("analytics");
   const format = useFormat();

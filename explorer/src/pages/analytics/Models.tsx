@@ -42,7 +42,7 @@ export function Models(): ReactElement {
       {(models) => (
         <>
           {models.some(isRiskModel) ? <ActiveModel active={active} /> : <HowToTrain />}
-          {/* Training is outside the branches, so that its dialog stays open when a colleague's first model arrives. */}
+          {/* `Training` is always mounted, so its dialog stays open when a colleague adds the first model. */}
           <Training models={models} />
           {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
           {models.some(isExternal) && <ExternalModels models={models.filter(isExternal)} identity={identity} />}
@@ -61,7 +61,7 @@ export function Models(): ReactElement {
   );
 }
 
-/** The content of a page that needs a model. */
+/** The placeholder for a page that needs a model while none exists. */
 export function NoModels(): ReactElement {
   const t = useText("analytics");
   return (
@@ -98,7 +98,7 @@ function ActiveModel({ active }: { active?: Model }): ReactElement {
   );
 }
 
-/** The first columns of both tables. */
+/** Returns the leading columns that all tables of models share. */
 function useIdentity(): Column<Model>[] {
   const t = useText("analytics");
   const c = useText("common");
@@ -116,7 +116,9 @@ function useIdentity(): Column<Model>[] {
   ];
 }
 
-/** The list grows by this many models, because the node checks the training data of each that is shown. */
+/**
+ * The number of models to show at a time. It is small because the node checks the training data of every shown model.
+ */
 const PAGE_MODELS = 10;
 
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {

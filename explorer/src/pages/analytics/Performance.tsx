@@ -8,7 +8,10 @@ import { type Column, Table } from "../../ui/tables";
 import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useFigures } from "./card";
 import { BudgetSelect, Interval } from "./parts";
 
-/** Random controls come first: only they stand for the declarations at a border. A later test has no `card`. */
+/**
+ * The results of an evaluation. Random controls come first, because only they are representative of all declarations at
+ * a border. `card` is absent for an evaluation that ran after the training.
+ */
 export function Performance({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
   return (
     <>
@@ -83,7 +86,7 @@ function Methods({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElemen
   );
 }
 
-/** The methods in the chart. Each has its own dashes, so that colour is not the only difference. */
+/** The line style of each charted method. The dash patterns differ, so that colour is not the only difference. */
 const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasharray?: string }> = {
   pooled: { stroke: "var(--action)", strokeWidth: 3 },
   local: { stroke: "var(--suspended)", strokeWidth: 2, strokeDasharray: "8 4" },
@@ -99,7 +102,7 @@ function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactEl
   const gain = atBudget(of.gain, budget)?.recall;
   const values = { budget: percent(budget / 100), pooled: percent(pooled), local: percent(local) };
   const steps = curves[0]?.curve.map((_, at, all) => ({ at, share: (at + 1) / all.length })) ?? [];
-  // The curves cross and all end in one point, so their labels stand in the corner that they leave free.
+  // The curves cross and end at the same point, so the legend is drawn in the empty lower right corner.
   const marks = curves.flatMap(({ method, curve }, row) => {
     const y = 0.32 - 0.08 * row;
     const points = [0, ...curve].map((recall, at) => [at / curve.length, Number(recall)]);

@@ -14,11 +14,11 @@ export const isRelative = (feature: string): boolean => feature.endsWith("_vs_me
 
 export interface Wording {
   /**
-   * A reason of a declaration's score, or of one of its threats. For a newer node's feature or threat, the node's
-   * sentence.
+   * Describes one reason for a declaration's overall score, or for its score on one threat. Falls back to the node's
+   * sentence if the feature or threat has no translation.
    */
   reason: (reason: Reason, threat?: Threat) => string;
-  /** Names fields of a declaration. */
+  /** Returns the translated names of a declaration's fields, separated by commas. */
   fields: (names: string[] | undefined) => string;
 }
 
@@ -38,7 +38,7 @@ export function useWording(): Wording {
       const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
       const finding = t.code("findingOf", threat);
       const counts = { controls, findings, kinds, finding, members: feature.startsWith("rate_own_") ? 0 : members };
-      // A rate is a multiple of the expected findings, so many findings can still be usual.
+      // `value` is the ratio of actual to expected findings, so even many findings can be no more than expected.
       const usual = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
       return t(recent ? "why.recent" : "why.rate", counts) + usual;
     }
@@ -47,7 +47,8 @@ export function useWording(): Wording {
     const unit = feature === "log_mass" ? "kg" : currency;
     return t(relative ? "why.ratio" : "why.amount", { amount: unit ? `${amount} ${unit}` : amount });
   }
-  // An export has up to a million reasons, most of them alike. The node's sentence has every figure that ours has.
+  // Sentences are cached, because an export has up to a million reasons and most are equal. The node's sentence is part
+  // of the key, since it contains every number that the translation uses.
   const known = new Map<string, string>();
   return {
     reason(reason, of) {
@@ -64,7 +65,10 @@ export function useWording(): Wording {
   };
 }
 
-/** Returns the address of the controls of a reason's operator, which is the first one with its role. */
+/**
+ * Returns the URL of the control results for the operator that a reason is about. This is the declaration's first
+ * operator with the role that the feature names.
+ */
 function controlsOf({ feature, controls }: Reason, declaration?: Json): string | undefined {
   const named = listAt(declaration, "/operators").find((it) => feature.split("_").includes(textAt(it, "/role")));
   if (!named || controls === 0) return undefined;

@@ -1,4 +1,4 @@
-/** Two risk models on the same cases, which neither was trained on. */
+/** Compares two risk models on the same cases. Neither model was trained on these cases. */
 import type { ReactElement, ReactNode } from "react";
 import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
@@ -21,7 +21,7 @@ import { ReviewNotes, VerdictMark } from "./Warnings";
 export type Pair = [Model<RiskCard>, Model<RiskCard>];
 export type Fact<T> = [label: string, cell: (of: T) => ReactNode];
 
-/** `brief` leaves only the figures of all own controls. */
+/** The comparison. With `brief`, it shows only the first table, which covers all of the member's controls. */
 export function SameCases({ pair, brief }: { pair: Pair; brief?: boolean }): ReactElement {
   const query = useReview({ model: pair[0].card.reference, against: pair[1].card.reference });
   return <Loaded query={query}>{(review) => <Results {...{ review, pair, brief }} />}</Loaded>;

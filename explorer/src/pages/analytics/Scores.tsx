@@ -25,7 +25,7 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
   const { scored, refused } = of;
   const { card } = model;
   const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
-  // Only a model of the first version of the features is not trained for missing fields.
+  // Only models with feature version 1 were not trained to handle missing fields.
   const incomplete =
     card.feature_version === 1 &&
     scored.some((it) => it.reasons.some(({ feature, value }) => typeof value !== "number" && !isRelative(feature)));
@@ -121,7 +121,8 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   const { score } = useFigures();
   const { scored } = of;
-  const [orders, threats] = useMemo(() => [ordersOf(scored), threatsOf(scored)] as const, [scored]);
+  const orders = useMemo(() => ordersOf(scored), [scored]);
+  const threats = useMemo(() => threatsOf(scored), [scored]);
   const [order, setOrder] = useState(OVERALL);
   const rows = useMemo(() => ranked(scored, order), [scored, order]);
   const unranked = rows.filter((it) => order.valueOf(it) === undefined).length;
@@ -191,7 +192,7 @@ function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }
   );
 }
 
-/** The reasons of the score by which the list is sorted, and on request those of the other scores. */
+/** The reasons for the score by which the list is sorted. The user can expand the reasons for the other scores. */
 function Explanation({ of, threat }: { of: Scored; threat: string | undefined }): ReactElement {
   const t = useText("analytics");
   const [open, setOpen] = useState(false);
@@ -292,10 +293,10 @@ function ExportScores({ of: outcome, rows }: { of: Outcome; rows: Scored[] }): R
       const problems = errors.map(({ line, position, field, reason }) =>
         [`${i(position ? "position" : "line")} ${position ?? line}`, field, reason].filter(Boolean).join(": "),
       );
-      // A cell of a spreadsheet is limited, and the download of errors has them all.
+      // A spreadsheet cell has a length limit, so the text is truncated. The separate download of errors is complete.
       return [reference, ...columns.slice(2).map(() => undefined), problems.join("; ").slice(0, MAX_PROBLEM_LENGTH)];
     });
-    // Every score has the warnings, so that they survive a filter or a copy of some rows.
+    // Every row repeats the warnings, so that they are not lost when a user filters or copies rows.
     const cautions = warnings
       .map(({ code, message }) => (t.has(`warning.${code}`) ? t.code("warning", code) : message))
       .join(" ");

@@ -44,7 +44,10 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
   const running = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
   const Source = input === "file" ? DeclarationFile : DeclarationForm;
-  /** Earlier scores must not appear beside another model, another input or its error. */
+  /**
+   * Cancels the scoring and clears its results, so that old scores never appear beside another model, another input or
+   * an error.
+   */
   function reset(): void {
     running.current?.abort();
     setScores(undefined);

@@ -1,4 +1,7 @@
-/** The test results by origin: how often each is selected, against how often it is irregular. */
+/**
+ * The test results by country of origin: how often the model selects each origin, compared with how often that origin
+ * has findings.
+ */
 import * as Plot from "@observablehq/plot";
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
@@ -30,7 +33,8 @@ export function Segments({ of }: { of: Evaluation }): ReactElement | false {
   }));
   type Row = (typeof rows)[number];
   const origins = rows.filter((it) => it.origin);
-  // Weighted by the cases, so that a single selection from a rare origin does not make the title.
+  // The excess is weighted by the number of cases, so that the chart's title does not name a rare origin with a single
+  // selection.
   const excess = ({ cases, ratio }: Row): number => cases * (ratio.selected - ratio.irregular);
   const [first] = origins.toSorted((a, b) => excess(b) - excess(a));
   const table = (

@@ -120,7 +120,7 @@ function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Po
   };
 }
 
-/** The most labels of months that fit on a phone. */
+/** The maximum number of month labels that fit on a phone. */
 const MONTH_LABELS = 3;
 
 function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement {

@@ -1,4 +1,4 @@
-/** Starts training at the node, and follows the node's job, whoever started it. */
+/** Starts a training job at the node, and shows the progress of the current job, even if another user started it. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useState } from "react";
 import { Link } from "wouter";
@@ -121,7 +121,7 @@ function Start({ onClose }: { onClose: () => void }): ReactElement {
   const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", incomplete: false });
   const { name, trees, depth, rate, incomplete } = draft.value;
   async function submit(): Promise<void> {
-    // The node has the defaults.
+    // Empty fields are omitted, so that the node applies its defaults.
     const number = (text: string): number | undefined => (text ? Number(text) : undefined);
     const body = { name, trees: number(trees), depth: number(depth), learning_rate: number(rate), incomplete };
     try {

@@ -1,4 +1,4 @@
-/** How the node understood a table of declarations, with the means to change that. */
+/** Shows how the node parsed a table of declarations, and lets the user change the mapping and the options. */
 import type { ReactElement } from "react";
 import { errorsOf } from "../../import/causes";
 import { Columns } from "../../import/Columns";
@@ -21,7 +21,7 @@ export interface Settings {
   defaults: Record<string, string>;
 }
 
-/** A reading, with the file and the settings from which the node made it. */
+/** The node's preview, with the file and the settings that produced it. */
 export interface Read extends Settings {
   file: Upload;
   reading: Reading;
@@ -31,9 +31,9 @@ export const isReadWith = (last: Read, { mapping, defaults }: Settings): boolean
   JSON.stringify([last.mapping, last.defaults]) === JSON.stringify([mapping, defaults]);
 
 interface Props {
-  /** Undefined if the node could not read the file, which a reading option may fix. */
+  /** The latest preview; undefined if the node could not parse the file. A file option may fix that. */
   last: Read | undefined;
-  /** The error of the newest reading. */
+  /** The error of the latest preview request. */
   error: Error | null;
   settings: Settings;
   onChange: (changes: Partial<Settings>) => void;
@@ -49,7 +49,8 @@ export function Understood({ last, error, settings: { mapping, defaults }, onCha
   const format = useFormat();
   const words = useDeclarationWords();
   const { problem, missing = [], unread = [], notices, fields = [] } = last?.reading ?? {};
-  // The node reads the file again only for scoring. Until then, the notes omit what the user has settled.
+  // The node parses the file again only when the user starts scoring. Until then, the page hides the problems that the
+  // user has already fixed.
   const isStale = last && !isReadWith(last, { mapping, defaults });
   function isSupplied(field: string): boolean {
     const rule = ruleOf(mapping, field) ?? {};
@@ -59,7 +60,8 @@ export function Understood({ last, error, settings: { mapping, defaults }, onCha
   const mapped = Object.keys(mapping.fields ?? {}).flatMap((it) => columnsOf(ruleOf(mapping, it) ?? {}).map(fold));
   const unused = isStale ? unread.filter((it) => !mapped.includes(fold(it))) : unread;
   const props = { kind: "declarations", mapping, onChange: (mapping: Mapping) => onChange({ mapping }) } as const;
-  // The table of columns lists the required fields, and leaves those that a default can fill to the form above it.
+  // A missing field that can have a default value gets an input in the form of defaults. The table of columns lists the
+  // other required fields.
   const asked = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
     CONSTANT.test(it),
   );

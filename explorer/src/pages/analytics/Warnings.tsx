@@ -1,4 +1,6 @@
-/** The warnings of a card, which never change, and the node's present warnings and verdict on a model. */
+/**
+ * A model's warnings: the fixed ones in its card, and the current warnings and verdict from the node's health check.
+ */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { api, ok, type Schemas } from "../../api/client";
@@ -51,15 +53,15 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
   );
 }
 
-/** The warnings of the card that the model's health does not repeat. */
+/** The card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
   const present = useHealth(model).data?.warnings ?? [];
   return <Warnings of={distinct(present, model.card.warnings).slice(present.length)} />;
 }
 
 /**
- * The node's present warnings, after those of a response (`also`). An unfinished or failed check is shown, so that it
- * is never taken for a clean one.
+ * The warnings in `also`, followed by those of the node's health check. A running or failed check is shown too, so that
+ * the user cannot mistake it for a check without warnings.
  */
 export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warning[] }): ReactElement {
   const t = useText("analytics");
@@ -78,14 +80,19 @@ export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warn
   );
 }
 
-/** The verdict since the training, unless a warning states it. */
+/**
+ * The verdict on the model's performance since its training. Renders nothing if a warning already states the verdict.
+ */
 export function Standing({ model }: { model: Model }): ReactNode {
   const { verdict = "", summary = "" } = useHealth(model).data?.since_training ?? {};
   const tone = toneOf(verdict);
   return tone !== "suspended" && <Message tone={tone} name={["standing", verdict]} message={summary} />;
 }
 
-/** The limits of a review: the models that stood in, and the warnings about its data that no card has. */
+/**
+ * The caveats of an evaluation: the models that were represented by their holdout model, and the warnings that are not
+ * already in `cards`.
+ */
 export function ReviewNotes({ of, cards }: { of: Review; cards: Warning[] }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
@@ -107,7 +114,10 @@ export function VerdictCell({ model }: { model: Model }): ReactNode {
   return data?.since_training ? <VerdictMark of={data.since_training.verdict} /> : isLoading ? "…" : "–";
 }
 
-/** A cell with the number of a model's warnings, which names the grave ones that the verdict does not. */
+/**
+ * A table cell with the number of a model's warnings. It names the serious warnings, except the one that the verdict
+ * already states.
+ */
 export function WarningsCell({ model }: { model: Model }): ReactElement {
   const t = useText("analytics");
   const { data, isLoading, error } = useHealth(model);

@@ -30,12 +30,12 @@ export interface Evaluation {
   basis: string;
   cases: number;
   findings: number;
-  /** `curve` is the recall at equal steps of the share of inspected cases, up to all of them. */
+  /** The results of each method. `curve` is the recall as the share of inspected cases rises to 100% in equal steps. */
   methods: { method: string; metrics: Metrics; curve: string[] }[];
-  /** The pooled model minus the local one. */
+  /** The metrics of the pooled model minus those of the local model. */
   gain?: Metrics;
   segments: { kind: string; origin?: string; cases: number; findings: number; selected: number; auc?: string }[];
-  /** The member's random controls of the test period. Too few of them have no `metrics`. */
+  /** The results on the member's random controls in the test period. `metrics` is absent if there were too few. */
   random?: { cases: number; findings: number; mean_score?: string; metrics?: Metrics };
   money?: Money;
 }
@@ -45,7 +45,10 @@ export interface Head {
   threat: string;
   findings: number;
   importance: RiskCard["importance"];
-  /** `single` is the result of the overall score on this threat. */
+  /**
+   * The test results for this threat. `metrics` ranks the cases by the threat's own score, and `single` by the overall
+   * score.
+   */
   evaluation?: { cases: number; findings: number; metrics: Metrics; single: Metrics };
 }
 
@@ -54,7 +57,7 @@ export interface Warning {
   message: string;
 }
 
-/** Returns `first`, and those of `more` whose codes it lacks. */
+/** Returns `first`, followed by the warnings of `more` whose codes are not in `first`. */
 export const distinct = (first: Warning[], more: Warning[]): Warning[] => [
   ...first,
   ...more.filter(({ code }) => !first.some((it) => it.code === code)),
@@ -129,7 +132,7 @@ export interface ClassifierCard extends CommonCard {
   external?: undefined;
 }
 
-/** A model that the team runs itself. */
+/** The card of a model that the member's analysts run outside the node. */
 export interface ExternalCard extends CommonCard {
   classifier?: undefined;
   external: {
@@ -141,7 +144,7 @@ export interface ExternalCard extends CommonCard {
 
 export type Card = RiskCard | ClassifierCard | ExternalCard;
 
-/** The parts of a card that a test after the training shows. An external model has only the first two. */
+/** The fields of a card that a later evaluation shows. An external model has only `reference` and `warnings`. */
 export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration">;
 
 export const riskCard = (card: Card | undefined): RiskCard | undefined =>
@@ -157,7 +160,10 @@ export const aucOf = ({ results, federation }: Classifier, method: string, label
       it.method === method && it.label === label && it.owner === (federation ? "own" : "all") && it.nature === "all",
   )?.auc;
 
-/** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. */
+/**
+ * A model's displayed status. An image classifier is never activated, so it is shown as `registered` where the ledger
+ * says `candidate`.
+ */
 export type ModelStatus = "candidate" | "registered" | "approved" | "active" | "retired" | "withdrawn";
 
 export const TONES: Record<ModelStatus, Tone> = {
@@ -210,7 +216,7 @@ export const MODELS = {
 export const BUDGET = 5;
 export const BUDGETS = [1, 2, BUDGET, 10];
 
-/** The share of inspected cases that the page's address names. */
+/** Returns the inspection budget from the URL: the share of inspected cases, in percent. */
 export function useBudget(): { budget: number; filters: Filters<"budget"> } {
   const filters = useFilters("budget");
   return { filters, budget: BUDGETS.find((it) => String(it) === filters.value.budget) ?? BUDGET };
@@ -227,7 +233,7 @@ export function recallOf(evaluation: Evaluation | undefined, method: string, per
 }
 
 export interface Figures {
-  /** A share as a whole percentage; a dash if it is unknown or has nothing to divide by. */
+  /** Formats a share as a whole percentage, or as a dash if the share is missing or not finite. */
   percent: (share: number | string | undefined) => string;
   /** A score with two significant digits, because the scores of a rare threat are all small. */
   score: (value: number | string | undefined) => string;

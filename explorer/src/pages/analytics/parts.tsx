@@ -18,7 +18,7 @@ export function Interval({ of, show }: { of: Estimate | undefined; show: (value:
   );
 }
 
-/** The agreement that allowed training. Own data has none. */
+/** A link to the agreement that allowed the training. The member's own data needs no agreement. */
 export function AgreementLink({ id }: { id?: string }): ReactNode {
   const t = useText("analytics");
   return id ? <Link href={`/sharing/agreements/${encodeURIComponent(id)}`}>{id}</Link> : t("ownData");

@@ -5,9 +5,9 @@ import type { Scored } from "./requests";
 export interface Order {
   key: string;
   threat?: string;
-  /** Amounts are ranked only within one currency. */
+  /** The currency, if this order ranks by the money at stake. Amounts in different currencies are never compared. */
   currency?: string;
-  /** The value by which a declaration is ranked; undefined if the declaration has no place in this order. */
+  /** Returns a declaration's sort value; undefined if this order does not apply to the declaration. */
   valueOf: (scored: Scored) => number | undefined;
 }
 

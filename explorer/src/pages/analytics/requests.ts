@@ -1,4 +1,4 @@
-/** Requests that need the node's rates: the wait for them, and scoring in batches. */
+/** Scores declarations in batches, and retries requests until the node has loaded its rates of findings. */
 import { api, ApiError, cutOffSince, type Kept, ok, type Schemas } from "../../api/client";
 import type { ReadRow, RowError } from "../../import/reading";
 import { type Json, textAt } from "../../records/json";
@@ -8,7 +8,9 @@ const RETRY_MS = 1_000;
 const MAX_WAIT_MS = 600_000;
 const WAITING = ["rates-loading", "evaluation-running"];
 
-/** Repeats a request while the node loads its rates, as it does after each start, or tests a model. */
+/**
+ * Retries a request while the node is busy loading its rates, which happens after each start, or evaluating a model.
+ */
 export async function whenLoaded<T>(request: () => Promise<T>, signal: AbortSignal, onWait?: () => void): Promise<T> {
   for (const deadline = Date.now() + MAX_WAIT_MS; ;) {
     try {
@@ -25,20 +27,20 @@ export async function whenLoaded<T>(request: () => Promise<T>, signal: AbortSign
 type Place = Pick<ReadRow, "lines" | "position">;
 type Answer = Schemas["ScoresAnswer"]["scores"][number];
 
-/** A declaration with its place in the input. An entry with errors is not sent to the node. */
+/** A declaration with its position in the input. An entry with errors is not sent to the node. */
 export type Entry = Place & { reference?: string | null; declaration?: Json; errors: RowError[] };
 export type Scored = Omit<Answer, "score"> & Entry & { score: number };
 
 export interface Outcome extends Kept {
   model: string;
-  /** The number of control results behind the rates. */
+  /** The number of control results from which the rates were computed. */
   results: number;
   warnings: Warning[];
   scored: Scored[];
   refused: Entry[];
 }
 
-/** Returns the entries of declarations that have no lines of a table. */
+/** Creates entries for declarations that do not come from a table. They are numbered by position. */
 export const entriesOf = (declarations: Json[]): Entry[] =>
   declarations.map((declaration, at) => ({ declaration, lines: [at + 1], position: at + 1, errors: [] }));
 
@@ -66,7 +68,7 @@ export interface Advance {
   waiting: boolean;
 }
 
-/** Scores all entries. A failed request fails the whole, because a partial ranking would look complete. */
+/** Scores all entries. Throws if any request fails, because a partial ranking would look complete. */
 export async function scoreAll(
   model: string,
   entries: Entry[],
@@ -87,12 +89,12 @@ export async function scoreAll(
       if (!(error instanceof ApiError && error.code === "too-many-items" && body.declarations.length > 1)) throw error;
     });
     if (!response) {
-      // The larger a model is, the fewer declarations the node explains in one request.
+      // Retry with half the batch size. The larger a model is, the fewer declarations the node accepts in one request.
       pending.splice(0, Infinity, ...batches(valid.slice(done), Math.ceil(batch.length / 2)));
       continue;
     }
     const { results, warnings = [], scores } = response;
-    // A warning about the input describes one batch, so a later batch must not drop it.
+    // Each response warns only about its own batch, so the warnings of all batches are merged.
     Object.assign(outcome, { results, warnings: distinct(outcome.warnings, warnings) });
     outcome.cutOffSince ??= cutOffSince;
     batch.forEach((entry, at) => {

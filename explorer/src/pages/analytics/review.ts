@@ -19,10 +19,13 @@ export interface Controls {
 
 export interface Reviewed {
   model: string;
-  /** Whether the model of the card's test stood in, because the model itself was trained on the cases. */
+  /**
+   * Whether the holdout model from the card's test was evaluated instead, because the model itself was trained on these
+   * cases.
+   */
   holdout: boolean;
   verdict: string;
-  /** The newest cases, on which the verdict rests. */
+  /** The newest cases, on which the verdict is based. */
   recent: { from: string; random: boolean; cases: number; findings: number; metrics?: Metrics };
   /** The hit rates, if they decide the verdict. */
   selections?: Record<"days" | "selected" | "hits" | "controls" | "findings", number>;
@@ -34,19 +37,19 @@ export interface Reviewed {
 
 export interface Review {
   from: string;
-  /** Absent without cases. */
+  /** The end of the period; absent if the period has no cases. */
   until?: string;
   cases: number;
   findings: number;
   models: [Reviewed, Reviewed?];
-  /** The first model minus the second; absent with too few findings. */
+  /** The first model's metrics minus the second model's; absent if there are too few findings. */
   difference?: Metrics;
   warnings: Warning[];
 }
 
 const TONES: Record<string, Tone> = { works: "valid", "too-few-cases": "neutral", pending: "neutral" };
 
-/** Returns the tone of a verdict. Those that have a warning have the warning's tone. */
+/** Returns the tone of a verdict. An unlisted verdict comes with a warning, and so has the tone of warnings. */
 export const toneOf = (verdict: string): Tone => TONES[verdict] ?? "suspended";
 
 export function useReview(query: {

@@ -95,7 +95,8 @@ function Ask(props: { of: Described; asked: Asked; onChange: (asked: Asked) => v
   const days = (["effective", "known"] as const).map((name) => {
     const own = of.asks[`${name}Ms`];
     if (own === undefined) return null;
-    // A day stands for its end, but the file's own day stands for its exact time.
+    // A chosen day means the end of that day. If the user chooses the day that the file stores, the file's exact time
+    // applies.
     const end = (day: string) => day && day !== isoDay(Number(own)) && BigInt(Date.parse(day) + DAY_MS - 1);
     const value = isoDay(Number(asked[`${name}Ms`] ?? own));
     return <DayInput key={name} label={w.t(name)} value={value} onChange={(day) => set(`${name}Ms`, end(day))} />;
@@ -146,7 +147,7 @@ function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Par
   );
 }
 
-/** A table, a page at a time. */
+/** A paginated table. */
 function Pages({ label, of: { columns, rows: all, groups = [] } }: { label: string; of: Rows }): ReactElement {
   const w = useWords();
   const [{ group, start }, setView] = useState({ group: "", start: 0 });

@@ -29,10 +29,10 @@ const MAX_TEXT = 200;
 /** The number of rows that the table adds at a time. */
 const STEP = 50;
 
-/** A new search has a new key, even for the same person. */
+/** One search. The start time `at` gives each search its own query key, even for the same person. */
 type Asked = { person: Person; at: number };
 
-/** Returns the search that the user left, after Back or Forward. */
+/** Returns the previous search if the user came to the page with Back or Forward. */
 function lastSearch(): Asked | undefined {
   const last = isReturning()
     ? queries
@@ -74,7 +74,7 @@ export function Request(): ReactElement {
   );
 }
 
-/** Appends identifiers to a parameter. */
+/** Appends identifiers to a comma-separated request parameter. */
 const withIdentifiers = (listed: string | undefined, more: string[]): string | undefined =>
   [...(listed ? [listed] : []), ...more].join(", ") || undefined;
 
@@ -113,7 +113,8 @@ function Search({ asked, onStart }: { asked: Asked; onStart: (person?: Person) =
       </Actions>
     );
   }
-  // An erasure can destroy the link to an added identifier, so the next search names those itself.
+  // An erasure can remove the record through which the node found an additional identifier, so the next search passes
+  // those identifiers explicitly.
   const afterErasure = { ...person, identifier: withIdentifiers(person.identifier, data.added.flat()) };
   return (
     <Stack>
@@ -149,7 +150,10 @@ function Added({ firms, onExclude }: { firms: string[][]; onExclude: (firm: stri
 
 type Searched = { found: Found; person: Person; onStart: (person: Person) => void };
 
-/** What the answer leaves out, unless the supervisor includes it. A choice repeats the search. */
+/**
+ * Checkboxes for the data that the answer to the person omits unless the supervisor includes it. Each change repeats
+ * the search.
+ */
 function LeftOut({ found: { mentions, ledger }, person, onStart }: Searched): ReactElement {
   const t = useText("request");
   const sharing = useText("sharing");
@@ -238,7 +242,7 @@ function Result(props: Searched & { onErased: () => void; children: ReactNode })
           <LeftOut {...props} />
           <Actions>
             {shown < mentions.length && <Button onClick={() => setShown(shown + STEP)}>{c("more")}</Button>}
-            {/* The file could not say that it is incomplete. */}
+            {/* Damaged documents prevent the export, because the file would not show that it is incomplete. */}
             {damaged === 0 && (
               <Export label={t("export")} name="access-request" rows={() => answerRows(found)} of={found} />
             )}

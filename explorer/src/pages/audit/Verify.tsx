@@ -1,4 +1,7 @@
-/** Takes a proof, an exported record or scanned text, and optionally a trust file. */
+/**
+ * The page that verifies a proof, an exported record or the text of scanned QR codes. The user can also choose a trust
+ * file.
+ */
 import { useQuery } from "@tanstack/react-query";
 import { checkFile, newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";
 import { type ReactElement, useEffect, useId, useMemo, useRef, useState } from "react";
@@ -16,10 +19,10 @@ import { useDraft } from "../../ui/state";
 import css from "./audit.module.css";
 import { Description, useWords } from "./Description";
 
-/** Of a larger trust file only the beginning is read, and refused. */
+/** The read limit for a trust file. A larger file is truncated, and is therefore refused. */
 const MAX_TRUST_BYTES = 8_000_000;
 
-/** A file has no value that a query key could compare, so each choice gets a number. */
+/** A chosen file. A query key cannot compare `File` objects, so each choice gets a serial number. */
 interface Choice {
   file: File;
   serial: number;
@@ -38,7 +41,7 @@ async function readChosenTrust(file: File): Promise<Trust | Refused> {
   }
 }
 
-/** Everything in a trust file that decides whose signatures count. */
+/** Returns a comparison key for the fields of a trust file that determine which signatures are accepted. */
 const essence = ({ channel, signers, members }: Trust): string =>
   [
     toHex(channel),
@@ -50,7 +53,7 @@ const essence = ({ channel, signers, members }: Trust): string =>
 const sealsOf = ({ seals = [] }: Trust): string =>
   seals.map((it) => `${toHex(it.seal)},${it.height},${it.timeMs};`).join("");
 
-/** An older file agrees with the pinned one although it lacks the later contracts and seals. */
+/** Whether a trust file is consistent with the pinned one. An older file may lack the later contracts and seals. */
 const agrees = (trust: Trust, pinned: Trust): boolean =>
   essence(trust) === essence(pinned) &&
   [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id) &&
@@ -137,7 +140,10 @@ export function Verify(): ReactElement {
   );
 }
 
-/** Verifies one file against one trust file, and takes the focus so that the result is seen and read out. */
+/**
+ * Verifies one file against one trust file. The result takes the focus, so that it scrolls into view and screen readers
+ * announce it.
+ */
 function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: boolean }): ReactElement {
   const w = useWords();
   const [progress, setProgress] = useState<{ done: number; total: number }>();

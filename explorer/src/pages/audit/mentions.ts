@@ -1,4 +1,4 @@
-/** The search for the documents that mention a person, and its result as the answer to a request for access. */
+/** Searches for the documents that mention a person, and builds the table that answers the person's access request. */
 import { api, cutOffSince, type Kept, ok, type Schemas } from "../../api/client";
 import type { Cell } from "../../ui/files";
 import { pagesOf } from "../../ui/paging";
@@ -9,7 +9,7 @@ export type Person = { text?: string; identifier?: string; exclude?: string; own
 export interface Found extends Kept {
   /** Sorted by record, and then newest version first. */
   mentions: Mention[];
-  /** The identifiers that the node has added, by firm. */
+  /** The additional identifiers that the node included in the search, grouped by firm. */
   added: string[][];
   mappings: Schemas["MentioningMapping"][];
   ledger: Schemas["LedgerMention"][];
@@ -21,7 +21,10 @@ export interface Found extends Kept {
   recovering: boolean;
 }
 
-/** The result is held in memory. A page may be empty, so the pages have a limit too. */
+/**
+ * The limits of a search, whose result is held in memory. The number of pages is limited too, because a page may be
+ * empty.
+ */
 export const LIMITS = { documents: 10_000, pages: 10_000 };
 
 const isRecovering = async (): Promise<boolean> => Boolean((await ok(api.GET("/v1/exchange"))).recovery);
@@ -65,7 +68,7 @@ export async function findMentions(
   return found;
 }
 
-/** Returns the headings and the rows of the answer, each once. */
+/** Returns the table for the access request: the headings, and then the rows without duplicates. */
 export function answerRows({ columns, mentions, ledger }: Found): Cell[][] {
   const rows = new Map(
     [...mentions, ...ledger].flatMap((it) => it.answer.rows).map((row) => [JSON.stringify(row), row]),

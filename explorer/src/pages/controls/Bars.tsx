@@ -12,7 +12,7 @@ const MAX_BARS = 8;
 
 export const sum = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
 
-/** Draws the first bars; the table has all. */
+/** Draws at most `MAX_BARS` bars. The chart's table lists all of them. */
 export function Bars({
   title,
   note,
@@ -23,7 +23,7 @@ export function Bars({
   title: string;
   note?: string;
   column: string;
-  /** The title of the figures; by default, results. */
+  /** The heading of the table's value column; by default, "Results". */
   measure?: string;
   bars: Bar[];
 }): ReactElement | null {

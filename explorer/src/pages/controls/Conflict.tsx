@@ -1,4 +1,4 @@
-/** What colleagues changed in a result while the user was correcting it. */
+/** The changes that colleagues made to a control result while the user was correcting it. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";

@@ -22,8 +22,8 @@ import { EntryFields } from "./EntryFields";
 import { EditorContext, type Fault, useFaultText } from "./inputs";
 
 /**
- * A new result that answers a partner's. Only the consignment's identifiers are taken over, because the rest is the
- * partner's.
+ * The form for a new result that follows up on a partner's result. Only the consignment's identifiers are copied,
+ * because the other data belongs to the partner.
  */
 export function Answer(id: Id): ReactElement {
   const start = (result: Result): JsonObject => ({
@@ -87,7 +87,7 @@ interface EntryProps {
   /** Name of the draft. */
   name: string;
   initial: JsonObject;
-  /** The version that `initial` is, in a correction. */
+  /** The version number of `initial`. Set only for a correction. */
   version?: number;
   corrects?: Id;
   /** Reads the result again, and returns the number of its newest version. */
@@ -122,7 +122,8 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
 
   function refuse(sent: JsonObject, found: Fault[]): void {
     flushSync(() => {
-      // The faults point into the document that was sent, which has no blank entries.
+      // The pointers of the validation errors refer to the sent document, which has no blank entries, so the form must
+      // show that document.
       draft.set({ ...edit, document: withRows(sent) });
       setFaults(found);
     });
@@ -136,7 +137,8 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     const sent = tidy(document);
     const refuseReference = (code: string): void => refuse(sent, [{ pointer: "/reference", code, hint: "" }]);
     if (corrects && isEqual(sent, tidy(initial))) throw new Error(t("unchanged"));
-    // The user must see the firm that the node finds for a text.
+    // An operator without a scheme is still unresolved text. The user must see which firm the node finds for it before
+    // filing.
     const isOpen = (operator: Json): boolean => Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
     if (listAt(sent, "/operators").some(isOpen)) throw new Error(t("firmOpen"));
     if (!corrects && (await isProposed(type, textAt(sent, "/reference")))) return refuseReference("proposed");

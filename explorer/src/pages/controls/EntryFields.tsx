@@ -20,7 +20,7 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
   const dismissal = document.kind === "dismissal";
   return (
     <>
-      {/* The first two fields are usually right as they are, so the keyboard starts after them. */}
+      {/* The defaults of the first two fields are usually correct, so the third field gets the focus. */}
       <Grid>
         <Item at="/kind" required />
         <Item at="/controlled" required />

@@ -14,12 +14,15 @@ type Holder = Schemas["AuthorizationRow"];
 type Found = Schemas["CheckedAnswer"] & { readsNames: boolean };
 type Identifier = { scheme: string; value: string };
 
-/** The pause in typing after which the node is asked. */
+/** The debounce delay between the last keystroke and the lookup. */
 const PAUSE_MS = 400;
 
 const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo", value: it.number };
 
-/** Returns the identifier to record. For a branch, the node returns its head office's, so the typed text stays. */
+/**
+ * Returns the identifier to record. For a branch, the node returns the head office's identifier, so the typed text is
+ * recorded instead.
+ */
 function toRecord({ evidence, read_as, authorization }: Found, text: string): Identifier | undefined {
   if (!evidence?.includes("branch")) return read_as ?? (authorization ? identifierOf(authorization) : undefined);
   const value = text.replace(/[\s./-]/g, "");
@@ -48,7 +51,7 @@ export function OperatorField({ at }: { at: string }): ReactElement {
     queryKey: ["check", "operator", scheme, value],
     enabled: /[\p{L}\d]/u.test(value),
     gcTime: 0,
-    // A form that moves between a press and a release loses the click.
+    // Keep the previous result while loading. If the layout shifted during a click, the click would be lost.
     placeholderData: keepPreviousData,
     queryFn: ({ signal }) => find(value, scheme, signal),
   });

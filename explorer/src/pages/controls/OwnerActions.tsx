@@ -1,4 +1,4 @@
-/** What the owner can do with a result: correct it, prove some of its fields, and withdraw it. */
+/** The owner's actions on a control result: correct it, prove some of its fields, and withdraw it. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";

@@ -26,7 +26,7 @@ interface Owned {
   member?: string;
 }
 
-/** Each shown photo is a reported read. */
+/** The photos on a result's page. Showing a photo counts as a read, which is reported to the owner. */
 export function Photos({ document, ...of }: Owned & { document: JsonObject }): ReactElement | false {
   const t = useText("resultFields");
   const photos = listAt(document, "/photos").filter((it) => /^[0-9a-f]{64}$/.test(textAt(it, "/sha256")));
@@ -72,7 +72,7 @@ function Photo({ photo, number, id, member }: Owned & { photo: Json; number: num
 export function PhotoFields(): ReactElement {
   const t = useText("resultEntry", "resultFields", "common");
   const editor = useEditor();
-  // The user may go on typing during an upload.
+  // The user may continue typing during an upload, so the upload must update the latest state of the editor.
   const latest = useRef(editor);
   useEffect(() => void (latest.current = editor));
   const photos = listAt(editor.document, "/photos");
@@ -110,7 +110,7 @@ export function PhotoFields(): ReactElement {
         {(control) => (
           <FileDrop
             {...control}
-            // The form cannot be filed without the photos that are on their way.
+            // Block the submission while photos are still uploading.
             ref={(input) => input?.setCustomValidity(isPending ? t("uploading") : "")}
             multiple
             accept="image/jpeg,image/png"

@@ -1,4 +1,7 @@
-/** The other results that a result prompted, and those on the same consignment or firm. */
+/**
+ * The results that are related to a control result: its follow-up controls, and results on the same consignment or
+ * firm.
+ */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
@@ -12,10 +15,16 @@ import { Section } from "../../ui/layout";
 import { Day, Member, Status } from "../../ui/marks";
 import { List } from "../../ui/tables";
 
-/** A carrier or a declarant serves many firms, and would link unrelated results. */
+/**
+ * The operator roles that relate two results. Carriers and declarants serve many firms, and would link unrelated
+ * results.
+ */
 const TRADERS = ["exporter", "importer", "seller", "buyer"];
 
-/** The newest results of each firm that the list shows. Each of a partner is a reported read. */
+/**
+ * The number of recent results to show for each firm. Each partner's result that is shown is reported to its owner as a
+ * read.
+ */
 const PER_FIRM = 10;
 
 async function find(query: { identifier?: string; prompted_by?: string; limit?: number }): Promise<Result[]> {

@@ -1,4 +1,4 @@
-/** One control result: what did the administration find? */
+/** The page of one control result. */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
 import { Changes } from "../../records/Changes";

@@ -14,7 +14,10 @@ import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./controls.module.css";
 
-/** A match of these filters discloses a private field, so the rows then show their content. */
+/**
+ * The filters on private fields. A match already discloses the field's value, so the matching rows also show their
+ * private content.
+ */
 const CODED = [
   "country",
   "departure",
@@ -64,7 +67,7 @@ export function Results(): ReactElement {
   const filters = useFilters(...FILTERS, "subjects");
   const schemes = useSchemeOptions();
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
-  // Other lists always include withdrawn results.
+  // Only a list that is filtered by findings can hide withdrawn results. Other lists always include them.
   const isOfFindings = Boolean(others.finding ?? others.category ?? others.drug ?? others.concealment);
   const query = {
     ...others,
@@ -111,7 +114,7 @@ export function Results(): ReactElement {
           <DayInput label={t("from")} {...filters.bind("from")} />
           <DayInput label={t("until")} {...filters.bind("until")} />
         </FilterBar>
-        {/* A filter in use must be visible, but clearing the last one must not close the group. */}
+        {/* Open the group if one of its filters is set. Do not close it when the user clears the last one. */}
         <details className={css.more} ref={(it) => void (it && isCoded && (it.open = true))}>
           <summary>{t("seizureFilters")}</summary>
           <div>

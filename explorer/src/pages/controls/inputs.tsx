@@ -1,4 +1,7 @@
-/** Form controls that edit the draft at a pointer. The schema decides their kind and their choices. */
+/**
+ * Form controls that each edit one field of the draft, addressed by a JSON pointer. The schema determines the type of
+ * control and its choices.
+ */
 import {
   type ComponentProps,
   createContext,
@@ -49,7 +52,7 @@ function normalize(kind: string, text: string): string {
 
 interface ItemProps {
   at: string;
-  /** Whether the field applies. A field with a value or a fault is shown regardless. */
+  /** Whether the field applies. A field with a value or a validation error is always shown. */
   when?: boolean;
   label?: string;
   hint?: string;
@@ -71,7 +74,7 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
   const value = textAt(document, at);
   const { kind = "", examples } = ruleAt(at);
   const options = words.options(at);
-  // The fault of an object, such as a missing drug, appears at the object's required fields.
+  // A validation error on a whole object, such as a missing drug, appears at the object's required fields.
   const fault = faults.find(({ pointer }) => pointer === at || (pointer === parentOf(at) && isRequired(at)));
   if (!when && !value && !fault && !focused) return null;
   const field = {
@@ -93,7 +96,7 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
     }
     if (kind === "note") return <TextArea {...field} rows={2} />;
     if (kind === "time") {
-      // The written zone stays unless the day changes.
+      // Keep the stored UTC offset unless the user changes the day.
       const zone = (local: string): string =>
         local.slice(0, 10) === value.slice(0, 10) ? value.slice(19) : zoneAt(new Date(local));
       return (
@@ -118,7 +121,9 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
   );
 }
 
-/** The usual units by name. Any other code of UN/ECE Recommendation 20 has a field of its own. */
+/**
+ * A drop-down list of the common units. The choice "other" adds a text field for any code of UN/ECE Recommendation 20.
+ */
 function UnitSelect(
   field: Pick<ComponentProps<typeof Input>, "label" | "hint" | "error" | "value" | "onChange">,
 ): ReactElement {
@@ -210,7 +215,7 @@ export function Entries({ at, children }: { at: string; children: (entry: string
   );
 }
 
-/** Fields that most results do without. They are rendered only once they are needed. */
+/** A collapsed group of rarely used fields. The fields are rendered only while the group is open. */
 export function More({
   title,
   fields,

@@ -1,4 +1,4 @@
-/** One document: was this file issued, by whom, and is it valid? */
+/** The page of one document, with its issuer and its validity. */
 import { useQuery } from "@tanstack/react-query";
 import { documentStanding, type Proven } from "precinto";
 import { type ReactElement, useState } from "react";
@@ -18,7 +18,7 @@ import { openedFile, toneOf } from "./parts";
 
 type View = Schemas["DocumentView"];
 
-/** Returns null if no member issued the file, which is an answer and not an error. */
+/** Loads a document. Returns null if no member issued it, which is a normal result and not an error. */
 async function load(document: string): Promise<View | null> {
   try {
     return (await ok(api.GET("/v1/documents/{document}", { params: { path: { document } } }))) as View;
@@ -61,10 +61,10 @@ export function Document({ digest }: { digest: string }): ReactElement {
   );
 }
 
-/** The statuses that follow from the dates alone: the issuer has not ended such a document. */
+/** The statuses in which a document can still be revoked. They depend only on its dates of validity. */
 const REVOCABLE = ["valid", "not-yet-valid", "expired"];
 
-/** `checked`: whether this browser computed the digest from a file. */
+/** The document's verdict. `checked` says whether this browser computed the digest from a file. */
 function Answer({ found, checked }: { found: View; checked: boolean }): ReactElement {
   const t = useText("documents", "common");
   const format = useFormat();
@@ -138,7 +138,10 @@ function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
   );
 }
 
-/** Whether the proof has this document as the page shows it or, for an unknown file, shows that there is none. */
+/**
+ * Whether the proof matches the document on the page. For an unknown file, the proof must show that no such document
+ * exists.
+ */
 function supports(proof: Proven, digest: string, shown: View | null): boolean {
   const listed = proof.claims
     .map((it) => (it.kind === "listing" ? it.documents : null))

@@ -88,7 +88,7 @@ export function Issued(): ReactElement {
   );
 }
 
-/** Searches on request only, because a search reads private records. */
+/** The text search. It runs only on submit, because a search reads private records. */
 function Words({ value, onChange }: { value: string; onChange: (text: string) => void }): ReactElement {
   const t = useText("documents");
   const [typed, setTyped] = useState<string>();

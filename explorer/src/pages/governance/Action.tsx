@@ -1,4 +1,4 @@
-/** One action of a new proposal: its fields, and its form in the request. */
+/** One action of a new proposal: its form fields, and its conversion to the request body. */
 import type { ReactElement, ReactNode } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import type { Governance } from "../../api/governance";
@@ -21,7 +21,7 @@ const KINDS = [
   "cancel-proposal",
 ] as const;
 
-/** An action as it is typed. `target` names the parameter, `contract.method`, node, member or proposal. */
+/** The form input for one action. `target` names the parameter, `contract.method`, node, member or proposal. */
 export interface Drafted {
   kind?: (typeof KINDS)[number];
   target?: string;

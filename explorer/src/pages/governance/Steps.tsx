@@ -49,7 +49,7 @@ function Confirmation({ of, step, onClose }: { of: Proposal; step: Step; onClose
       if (step === "withdraw") await ok(api.POST("/v1/proposals/{id}/withdraw", { params }));
       else await ok(api.POST("/v1/proposals/{id}/ballot", { params, body: { approve: step === "yes", force } }));
     } finally {
-      // After a refusal too: the proposal may have closed, or have a new warning.
+      // Refresh after an error too, because the proposal may have closed or have a new warning.
       await refresh("governance");
     }
     announce(t(step === "withdraw" ? "withdrawn" : "voted"));

@@ -12,7 +12,7 @@ export const Command = ({ children }: { children: ReactNode }): ReactElement => 
   <code className={css.command}>{children}</code>
 );
 
-/** Says why the channel takes no proposals, or only some. */
+/** Explains why the channel accepts no proposals, or only certain kinds. */
 export function Notices({ of }: { of: Governance }): ReactElement {
   const t = useText("governance");
   return (

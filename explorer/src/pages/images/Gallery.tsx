@@ -1,4 +1,7 @@
-/** One page of scans on the light table. The list reports no read to the owners; each preview does. */
+/**
+ * One page of the gallery of scans. Listing scans is not reported to their owners, but loading a preview is reported as
+ * a read.
+ */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect } from "react";
 import { Link } from "wouter";
@@ -41,7 +44,7 @@ export function Gallery(): ReactElement {
   const queryKey = ["library", "scans", filters.value];
   const query = useQuery({
     ...useListQuery(queryKey),
-    // The node checks the values, which come from the address.
+    // The filter values come from the URL, and the node validates them.
     queryFn: () =>
       ok(
         api.GET("/v1/library/scans", { params: { query: { ...(queryOf(selection) as object), cursor, limit: PAGE } } }),
@@ -92,7 +95,7 @@ export function Gallery(): ReactElement {
   );
 }
 
-/** Returns a scan's categories, or else the value of the threat filter under which the scan is listed. */
+/** Returns a scan's threat categories. A scan without any gets `none` or `unknown`, as in the threat filter. */
 const threatsOf = ({ threats, clean }: Schemas["ScanOutline"]): string[] =>
   threats.length > 0 ? threats : [clean ? "none" : "unknown"];
 
@@ -146,7 +149,8 @@ function Filters({
   });
   const { member } = useSession();
   const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON) ?? [];
-  // The report names the other classes, such as those of a partner's table. The node's first table has the last word.
+  // If several tables describe a label, the first table wins. The report adds the other labels, such as those of a
+  // partner's table.
   const described = new Map([
     ...tables.toReversed().flatMap((it) => it.labels.map((code) => [code, it.descriptions[code]] as const)),
     ...(report?.labels ?? []).map((it) => [it.label, it.description] as const),
@@ -222,7 +226,10 @@ function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Se
   );
 }
 
-/** Cursors lead only forward, so each entry of the browser's history holds the addresses of the pages before it. */
+/**
+ * The paging links. The API's cursors only go forward, so each browser history entry stores the URLs of the earlier
+ * pages.
+ */
 function Pages({
   selection,
   cursor,

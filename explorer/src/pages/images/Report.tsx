@@ -1,4 +1,4 @@
-/** The library report: the labels first, then what the library holds. No record is read. */
+/** The library report: statistics on the labels and on the scans. It reads no private record. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
@@ -61,7 +61,7 @@ export function Report(): ReactElement {
   );
 }
 
-/** A count, which leads to its scans in the gallery. */
+/** A count that links to the counted scans in the gallery. */
 function Found({ count, selection }: { count: number; selection?: Selection }): ReactNode {
   const text = useFormat().number(count);
   return (

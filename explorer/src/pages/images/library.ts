@@ -1,4 +1,4 @@
-/** What the pages of the X-ray library share. */
+/** The filters, paths and queries that the pages of the X-ray library share. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, type Schemas } from "../../api/client";
 import type { Tone } from "../../ui/marks";
@@ -9,7 +9,10 @@ export const COMMON = "common";
 export const FILTERS = ["reference", "member", "threat", "label", "scanner", "nature", "review"] as const;
 export type Selection = Partial<Record<(typeof FILTERS)[number], string>>;
 
-/** Returns the node's filters for a list. Nobody reviews their own work, so the scans that await review omit it. */
+/**
+ * Converts the gallery's filters to query parameters. Users must not review their own work, so the list of scans that
+ * await review omits those that the user has annotated.
+ */
 export const queryOf = (selection: Selection): Selection & { answered?: boolean } =>
   selection.review === "proposed" ? { ...selection, answered: false } : selection;
 

@@ -12,13 +12,16 @@ import type { Task } from "./scan/draft";
 
 type Scan = { member: string; id: string };
 
-/** The address of a scan that is opened from a list. The question mark keeps a list without filters in the address. */
+/**
+ * Returns the URL of a scan that is opened from a list. The parameter `list` starts with "?", so that it is not empty
+ * even if the list has no filters.
+ */
 export const listedPath = (scan: Scan, selection: Selection, more = {}): string =>
   `${scanPath(scan)}?${new URLSearchParams({ list: `?${new URLSearchParams(selection)}`, ...more })}`;
 
 /**
- * Returns own scans that follow a scan in the list now, without those whose change awaits approval. The position is
- * the node's `ScanKey`, which also holds after a save has taken the scan out of the list.
+ * Returns the member's scans that come after a scan in the list, except those with a change that awaits approval. The
+ * cursor has the format of the node's `ScanKey`, so it works even after a save has removed the scan from the list.
  */
 async function following({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
   const waiting = new Set((await allPending(type)).map((it) => it.id));
@@ -32,7 +35,10 @@ async function following({ member, id }: Scan, captured: string, filters: object
 export interface Queue {
   /** The address of the list. */
   path: string;
-  /** Opens the next scan, or the list at its end. `contended`: a colleague has just worked on the same scan. */
+  /**
+   * Opens the next scan, or returns to the list if none is left. `contended` says whether a colleague has just worked
+   * on the same scan.
+   */
   advance: (contended: boolean, signal: AbortSignal) => Promise<void>;
 }
 
@@ -46,14 +52,15 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));
   const selection: Selection = Object.fromEntries(filters);
   const path = galleryPath(selection);
-  // An adjudicator continues with scans that others have answered. In a list of all states, those are the contested
-  // ones.
+  // An adjudicator continues only with scans that other people have annotated. If the list has no review filter, the
+  // queue takes the contested scans.
   const query = task === "adjudicate" ? { review: "contested", ...selection, answered: false } : queryOf(selection);
   return {
     path,
     async advance(contended, signal) {
       const scans = await following(scan, captured, query);
-      // Two people who work off one review state would meet again at every scan. In other lists, each does all scans.
+      // Two people who work through the same review state would collide at every scan, so this user skips ahead. In
+      // other lists, each person handles every scan.
       const at = contended && query.review ? Math.floor(scans.length / 2) : 0;
       const next = scans[at];
       if (signal.aborted) return;

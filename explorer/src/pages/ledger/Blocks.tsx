@@ -15,7 +15,10 @@ type Summary = Schemas["BlockAnswer"];
 
 const PAGE = 50;
 
-/** The API lists blocks in ascending order. The cursor is the height below which the next page lies. */
+/**
+ * Loads a page of blocks, newest first, although the API lists them oldest first. The page contains the blocks below
+ * the height `cursor`.
+ */
 async function loadBlocks(cursor: string | undefined): Promise<Rows<Summary>> {
   const below = cursor ? Number(cursor) : Infinity;
   const from = cursor ? Math.max(1, below - PAGE) : undefined;
@@ -86,7 +89,10 @@ export function Block({ height }: { height: number }): ReactElement {
   );
 }
 
-/** A block's own items lack their author and call, so this lists the transactions at the block's time. */
+/**
+ * Lists a block's transactions. The block's response has neither their authors nor their calls, so this queries the
+ * transactions by the block's time.
+ */
 function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
   const t = useText("ledger");
   return (

@@ -66,7 +66,7 @@ export function Transactions(): ReactElement {
         exportHint={useText("operators")("namesReported")}
         initialSort="-recorded"
         load={async (cursor, limit, _, purpose) => {
-          // Reads of names are reported, so the rows that are read only to be counted or sorted have none.
+          // Reading a name is reported to its owner, so requests that only count or sort the rows omit the names.
           const names = !purpose || purpose === "export";
           const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor, limit, names } } }));
           setHeldFrom(page.history_from ?? 0);
@@ -77,7 +77,7 @@ export function Transactions(): ReactElement {
           {
             title: c("recorded"),
             sort: "recorded",
-            // The transactions of a block have one time.
+            // Sort by position in the ledger, because all transactions of a block have the same time.
             rank: (it) => `${it.height} ${it.index}`,
             text: (it) => new Date(it.time_ms).toISOString(),
             cell: (it) => <Time at={it.time_ms} />,

@@ -13,7 +13,7 @@ export function Authorizations(): ReactElement {
   const members = useMembers();
   const filters = useFilters("member", "standing", "role", "ends_within_days", "effective");
   const periods = ["30", "90", "365"].map((days) => [days, t("within", { days })] as const);
-  // Only a proof can leave the issuer unproven.
+  // The status `issuer-unproven` occurs only in proofs, so the filter does not offer it.
   const standings = t.options("standing").filter(([it]) => it !== "issuer-unproven");
   const days = filters.value.ends_within_days;
   return (

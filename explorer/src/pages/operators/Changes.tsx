@@ -55,7 +55,8 @@ export function Changes({
   const isOpen = OFFERED[authorization.standing]?.includes("amend");
   const isRenewable = isOpen || authorization.standing === "expired";
   function renew(): void {
-    // The new record is a copy, and must have a correction that was made since the page was opened.
+    // A renewal copies the private record. Refetch the record, so that the copy includes any correction made since the
+    // page was opened.
     void refresh("details-record");
     setForm("renew");
   }

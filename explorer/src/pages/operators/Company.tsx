@@ -51,13 +51,14 @@ export function useOthers(of: Authorization | undefined, day: string | undefined
     },
   });
   const present = useQuery({ ...on(), enabled: Boolean(of) });
-  // Each read of a name is reported, and most operators have no other authorization on any day.
+  // Query the chosen day only if other authorizations exist. Most operators have none, and each read of a name is
+  // reported to its owner.
   const isDated = Boolean(day && present.data?.rows.length);
   const dated = useQuery({ ...on(day), enabled: isDated });
   return isDated ? dated : present;
 }
 
-/** Names the other authorization that gives the operator what the shown one does not. */
+/** Links to another authorization of the operator that is eligible or valid, if the shown authorization is not. */
 export function BetterOne(props: { others: Other[]; isValid: boolean; isEligible: boolean }): ReactElement | null {
   const t = useText("company");
   const eligible = props.others.find((it) => it.eligible && !props.isEligible);

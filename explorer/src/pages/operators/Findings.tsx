@@ -15,7 +15,7 @@ import css from "./operators.module.css";
 
 export type FindingsQuery = UseQueryResult<Schemas["FindingsAnswer"]>;
 
-/** More findings would push the page's actions off the first screen. */
+/** The number of findings to show. More would push the page's actions off the first screen. */
 const SHOWN = 3;
 
 export function useFindings(operator: string): FindingsQuery {
@@ -27,7 +27,10 @@ export function useFindings(operator: string): FindingsQuery {
   });
 }
 
-/** `onWithhold` receives the id of an own control result. A printed sheet goes to outsiders, and omits the findings. */
+/**
+ * Lists the findings. They are not printed, because a printed page goes to outsiders. `onWithhold` receives the id of
+ * one of the member's own control results.
+ */
 export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
   const { query, onWithhold } = props;
   const { member } = useSession();
@@ -35,7 +38,8 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
   const controlled = useControlledText();
   const members = useMembers();
   const found = useFoundText();
-  const [{ findings = [], total = 0 } = {}, notPermitted] = [query.data, useNotPermitted(query.data)];
+  const { findings = [], total = 0 } = query.data ?? {};
+  const notPermitted = useNotPermitted(query.data);
   return (
     <div className={css.findings}>
       {query.error && (

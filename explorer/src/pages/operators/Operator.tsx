@@ -1,4 +1,4 @@
-/** One authorization: is this company an AEO, and is it eligible for our MRA benefits? */
+/** The page of one authorization: the operator's AEO status, and its eligibility for this member's MRA benefits. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { Proven } from "precinto";
 import { type ReactElement, useState } from "react";
@@ -162,7 +162,10 @@ export function Operator(path: Id): ReactElement {
   );
 }
 
-/** The proof of a list with this one operator. Unlike the seal's proof, it covers eligibility and withholdings. */
+/**
+ * The download of a list proof that contains only this operator. Unlike the seal's proof, a list proof covers
+ * eligibility and withholdings.
+ */
 function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
   const t = useText("operators");
   const members = useMembers();
@@ -212,7 +215,7 @@ function Answer({
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
   };
   const isEligible = arrangements.some((it) => it.due);
-  // A valid authorization without benefits must not look like a green light.
+  // A valid authorization without benefits is not shown in green, which would suggest eligibility.
   const isRefused = standing === "valid" && authorization.member !== member && !isEligible;
   const benefits = (
     <>

@@ -20,7 +20,7 @@ export function Period(props: {
   const { change, authorization, versions } = props;
   const t = useText("company", "operators", "common");
   const format = useFormat();
-  // A first day concerns the last period, which may not have begun.
+  // A change of the first day applies to the latest period, which may still be in the future.
   const last = versions.at(-1);
   const { types, roles, consent, record, valid_until } =
     change === "consent" ? authorization : (last?.terms ?? authorization);

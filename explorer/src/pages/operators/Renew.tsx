@@ -12,7 +12,7 @@ import { Certify } from "./TermsForms";
 
 type Identifier = Schemas["IdentifierAnswer"];
 
-/** Returns the identifier under which the operator is on the ledger, if it is among these. */
+/** Returns the identifier in `known` whose lookup tag is `operator`; null if there is none. */
 async function certified(operator: string, known: Identifier[]): Promise<Identifier | null> {
   if (known.length === 0) return null;
   const identifiers = known.map(({ scheme, value }) => ({ scheme, identifier: value }));

@@ -52,14 +52,14 @@ export function useVersionText(): (version: Version) => string {
       : [t.code("action", action), changeText(changes)].filter(Boolean).join(". ");
 }
 
-/** Announces the scheduled changes. With `own`, the number of the user's own authorization, they can be cancelled. */
+/** Lists the scheduled changes. To let the user cancel them, pass the authorization's number as `own`. */
 export function Schedule({ versions, own }: { versions: Version[]; own?: string }): ReactElement {
   const t = useText("operators", "common");
   const format = useFormat();
   const text = useVersionText();
   const [chosen, setChosen] = useState<Version>();
   const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
-  // Each scheduled amendment builds on the one before it.
+  // Only the last scheduled amendment can be cancelled, because each amendment builds on the one before it.
   const lastAmendment = scheduledOf(versions).findLast((it) => it.action === "amend");
   async function cancel(number: string, { version }: Version): Promise<void> {
     const body = { number, version, follows: versions.length };
@@ -98,15 +98,16 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
 
 interface ChangeDraft<T> {
   draft: Draft<T & { began: number }>;
-  /** The changes that were recorded since the user began. */
+  /** A notice with the changes that were recorded since the user began to edit. */
   notice: ReactNode;
   /**
-   * Sends a change that follows the version which the user has seen. After a conflict, that is the last of the notice.
+   * Sends the change. `write` receives the last version that the user has seen. After a conflict, this is the newest
+   * version in `notice`.
    */
   send: (write: (follows: number) => Promise<Schemas["TransactionAnswer"]>) => Promise<void>;
 }
 
-/** The input of a change, stored with the version at which the user began. */
+/** Stores the input of a change form, together with the version at which the user began to edit. */
 export function useChangeDraft<T extends object>(name: string, initial: T, versions: Version[]): ChangeDraft<T> {
   const t = useText("operators");
   const format = useFormat();

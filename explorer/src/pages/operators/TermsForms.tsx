@@ -42,7 +42,7 @@ function TermsFields({ value, set }: { value: Terms; set: (changes: Partial<Term
   );
 }
 
-/** The authorization that a new one follows, and the values with which the form starts. */
+/** The authorization that is being renewed, and the form's initial values. */
 interface Renewal {
   title: string;
   old: Schemas["StandingAnswer"];
@@ -196,7 +196,8 @@ export function Amend(props: {
   const t = useText("operators", "common");
   const changeText = useChangeText();
   const { number } = props.authorization;
-  // The draft has only what the user changed, box by box, so that it applies to a colleague's newer terms too.
+  // The draft stores only the checkboxes and fields that the user changed, so that it still applies after a colleague
+  // amends the terms.
   const initial = { ticks: {} as Record<string, boolean>, until: null as string | null, effective: "" };
   const { draft, notice, send } = useChangeDraft(`amendment:${number}`, initial, props.versions);
   const { ticks, until, effective } = draft.value;

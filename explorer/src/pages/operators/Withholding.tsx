@@ -17,7 +17,7 @@ import { useDraft, useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Findings, useFindings } from "./Findings";
 
-/** A release is the lifting of an extension. */
+/** A supervisor's decision. `release` lifts an extension, which is a withholding inherited from a linked operator. */
 type Action = "withhold" | "lift" | "release";
 
 interface Props {
@@ -25,20 +25,21 @@ interface Props {
   name: string;
   /** Whether the page shows today's status. */
   isToday: boolean;
-  /** The own withholding in force. */
+  /** This member's withholding that is in force, if any. */
   withheld?: Decision | null;
   hasArrangement: boolean;
 }
 
 /**
- * Returns the decisions that a supervisor can take. An own withholding replaces an extension, and outlasts its source.
+ * Returns the decisions that a supervisor can take. An inherited withholding can be replaced by a direct one, which
+ * stays in force after the linked operator's withholding is lifted.
  */
 function offered({ withheld, hasArrangement }: Props): Action[] {
   if (withheld) return withheld.extends ? ["release", "withhold"] : ["lift"];
   return hasArrangement ? ["withhold"] : [];
 }
 
-/** What stands beside the verdict: the findings, the open withholdings, and the supervisor's next decision. */
+/** The information beside the verdict: the findings, the withholdings in force, and the supervisor's actions. */
 export function Concerns(props: Props): ReactElement {
   const { authorization, name, isToday, withheld } = props;
   const t = useText("withholding");
@@ -53,7 +54,7 @@ export function Concerns(props: Props): ReactElement {
   const [opened, setForm] = useState<{ action: Action; result?: string }>();
   const actions = isToday && can("supervisor") ? offered(props) : [];
   const canWithhold = actions.includes("withhold");
-  // Today links to the form for one finding.
+  // The page "Today" uses this parameter to open the form for a specific finding.
   const filters = useFilters("withhold_for");
   const linked = canWithhold && !findings.isPending ? filters.value.withhold_for : undefined;
   const form = opened ?? (linked ? { action: "withhold" as const, result: linked } : undefined);
@@ -118,7 +119,7 @@ interface DecideProps extends Pick<Props, "authorization" | "name"> {
   action: Action;
   /** Id of the control result that is chosen at first. */
   result?: string;
-  /** The own findings, to which a withholding can refer. */
+  /** This member's findings, to which a withholding can refer. */
   findings: Schemas["FindingAnswer"][];
   onClose: () => void;
 }
@@ -139,7 +140,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
     const { reference, effective, result } = draft.value;
     const body = {
       ...{ member, number, class: draft.value.class, reference: reference.trim(), effective: effective || undefined },
-      // A restored draft must not store a link that the form no longer shows.
+      // A restored draft may name a result that the form no longer offers. Such a result is not sent.
       result: results.find((it) => it.id === result)?.id,
     };
     const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";

@@ -15,7 +15,10 @@ import css from "./sharing.module.css";
 type Grant = Schemas["GrantAnswer"];
 type Pair = { members: string[]; grants: Grant[] };
 
-/** Agreements are mutual, so one request covers both directions. A pair without an agreement needs none. */
+/**
+ * Loads the grants for each pair of members that has an agreement. Agreements are mutual, so one request covers both
+ * directions.
+ */
 function load(members: string[], agreements: Agreement[]): Promise<Pair[]> {
   const pairs = pairsOf(members).filter((pair) => agreements.some((it) => pair.every((id) => partyOf(it, id))));
   return Promise.all(
@@ -37,7 +40,8 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
   const { member } = useSession();
   const { name, options } = useMembers();
   const ids = options.map(([id]) => id);
-  // Access reports are events of the same contract. With the agreements in the key, only a real change refetches.
+  // The key contains the agreements, so the query is refetched only when they change. Following the contract's events
+  // would also refetch after every access report.
   const query = useQuery({
     queryKey: ["grants", agreements],
     queryFn: () => load(ids, agreements),
@@ -78,7 +82,7 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
   );
 }
 
-/** Reasons that are temporary, and so worth showing. */
+/** The temporary reasons for which a record type is not shared. The matrix shows only these reasons. */
 const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
   "agreement-suspended": "suspended",
   "not-signed": "unsigned",

@@ -7,7 +7,7 @@ import { useFormat, useText } from "../../text";
 import { Checks, Input, type Options } from "../../ui/fields";
 import css from "./sharing.module.css";
 
-/** A share as it is typed. */
+/** The form input for the sharing rule of one record type. */
 export type Rule = Omit<Schemas["ShareForm"], "type" | "chapters"> & { chapters?: string };
 
 interface Props {
@@ -23,7 +23,9 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
   const groups = GROUPS[type] ?? [];
   const withheld = rule.withheld ?? [];
   const shared = groups.filter((group) => !group.fields.every((it) => isWithheld(withheld, it)));
-  /** An earlier agreement may withhold a part of a group. */
+  /**
+   * Returns a group's label. If the replaced agreement withholds only some fields of the group, the label names them.
+   */
   function label(group: Group): string {
     const isOfAnother = (field: string): boolean => groups.some((it) => it !== group && it.fields.includes(field));
     const within = withheld.filter((it) => !isOfAnother(it) && group.fields.some((field) => covers(field, it)));
@@ -70,7 +72,7 @@ export function RuleFields(props: Props): ReactElement {
       <h2>{t.code("type", type)}</h2>
       <SharedFields {...props} />
       {type !== "document" && (
-        // A limit that the draft has must be visible, but removing the last one must not close the group.
+        // Open the section if the draft has a limit. Do not close it when the user removes the last limit.
         <details ref={(it) => void (it && limited && (it.open = true))}>
           <summary>{t("limit")}</summary>
           {type === "control-result" && (

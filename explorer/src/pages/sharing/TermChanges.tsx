@@ -1,4 +1,4 @@
-/** What a successor adds to an agreement and what it removes, as the node compares them. */
+/** The differences between an agreement and its successor, as the node computes them. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
@@ -64,7 +64,7 @@ export function TermChanges({ old, changes }: { old: string; changes: Change[] }
   );
 }
 
-/** The changes of the form's present input. Input without a purpose or a first day cannot be compared. */
+/** Compares the form's current input with the `old` agreement. The comparison needs a purpose and a first day. */
 export function ProposedChanges({ old, body }: { old: string; body: Schemas["SuccessorForm"] }): ReactElement | false {
   const enabled = body.terms.purposes.length > 0 && body.terms.valid_from !== "";
   const query = useQuery({

@@ -75,7 +75,10 @@ export function Download({ primary, ...props }: Props & { primary?: boolean }): 
   );
 }
 
-/** Returns the first rows as the node reads them, or the first lines of a text that is no table, such as a schema. */
+/**
+ * Returns the first rows as the node parses them. For a text file that is not a table, such as a schema, returns the
+ * first lines.
+ */
 async function readStart(props: Props, t: Text<"tables" | "common">): Promise<Schemas["TableRowsAnswer"] | string> {
   const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
   const isText = ["csv", "json"].includes(extensionOf(start));
@@ -91,7 +94,10 @@ async function readStart(props: Props, t: Text<"tables" | "common">): Promise<Sc
   }
 }
 
-/** Loads on request only: the node may have to ask the file's owner. */
+/**
+ * A preview of the file. It loads only when the user opens it, because the node may have to fetch the file from its
+ * owner.
+ */
 export function Preview(props: Props): ReactElement {
   const t = useText("tables", "common");
   const [open, setOpen] = useState(false);

@@ -1,4 +1,4 @@
-/** One table: which version is in force on a day? */
+/** The page of one reference table, with the version that is in force on a chosen day. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { type Proven, versionInForce } from "precinto";
 import type { ReactElement } from "react";
@@ -13,7 +13,7 @@ import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import { Download, Preview, type TableId, type Version } from "./File";
 
-/** The end of a source that says how nodes read the file. */
+/** Matches the suffix of a version's `source` field that specifies how nodes parse the file. */
 const LAYOUT = /(?:^| )layout=\{(.*)\}$/;
 
 export function Owner({ id }: { id: string }): ReactElement {
@@ -117,7 +117,7 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
   );
 }
 
-/** Whether the table's history in the proof puts this version in force on the day, or none if the page shows none. */
+/** Whether the proof and the page agree on which version, if any, is in force on the day. */
 function supports({ claims, timeMs }: Proven, { table, day, version }: InForce): boolean {
   const history = claims
     .map((it) => (it.kind === "listing" ? it.table : null))

@@ -1,4 +1,4 @@
-/** What awaits this account's decision. */
+/** The items that await this account's decision. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../api/session";
@@ -23,7 +23,7 @@ import {
 import { Review } from "./Review";
 import css from "./today.module.css";
 
-/** A sentence, and the page or the proposal to review. */
+/** An item that awaits a decision: its description, and the page or proposal to review. */
 interface Matter {
   id: string;
   text: string;
@@ -36,7 +36,8 @@ const APPROVAL_PAGES: Record<string, string> = {
 };
 
 /**
- * A change or a finding may need a decision too, so with `hasNotices` the page does not say that nothing awaits one.
+ * Lists the items. With `hasNotices`, the message that nothing awaits a decision is hidden, because a notice may need a
+ * decision too.
  */
 export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
   const t = useText("today");

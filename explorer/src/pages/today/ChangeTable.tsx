@@ -1,4 +1,4 @@
-/** What authorizations lost or gained, or are going to lose. */
+/** The table of authorizations that have lost or gained validity or benefits, or are scheduled to lose them. */
 import type { ReactElement, ReactNode } from "react";
 import type { Schemas } from "../../api/client";
 import { OperatorLink, Standing } from "../../shared/operators";
@@ -13,13 +13,16 @@ import css from "./today.module.css";
 
 type Change = Schemas["StatusChange"];
 
-/** An arrangement that has ended counts, because it may have been in force on the backdated day. */
+/**
+ * Whether an arrangement with the issuer exists. An ended arrangement counts too, because it may have been in force on
+ * the day to which a change is backdated.
+ */
 const hasArrangement = ({ decision }: Change): boolean =>
   Boolean(
     decision && !/^(own-authorization|no-arrangement|unknown-mra|.*-not-party|mra-not-.*)$/.test(decision.reason),
   );
 
-/** Returns a function that words a change, and its reason or extent. */
+/** Returns a function that describes a change, with its reason or extent as the detail. */
 function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
   const t = useText("watch");
   const o = useText("listCheck", "operators");

@@ -29,7 +29,7 @@ export function FirstSteps(): ReactElement | false {
   return !isHidden && !channel && can(...STEPS.map((it) => it.role)) && <Steps onHide={setHidden} />;
 }
 
-/** Hides itself permanently when all steps are done, so that Today stops reading their state. */
+/** The checklist. It hides itself permanently when all steps are done, so that the page stops querying their state. */
 function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement | false {
   const t = useText("firstSteps");
   const c = useText("common");

@@ -25,7 +25,10 @@ export function Holder({
   );
 }
 
-/** The present status. Unless the matter `isSettled`, the issuer's officer can suspend from here. */
+/**
+ * The authorization's current status. An officer of the issuer also gets a link to suspend it, unless `isSettled` is
+ * set.
+ */
 export function HolderStatus(props: { of: Authorization; isRefused: boolean; isSettled?: boolean }): ReactElement {
   const t = useText("watch");
   const { member, can } = useSession();

@@ -20,7 +20,10 @@ type Notice = Schemas["ResultNotice"];
 type Finding = Schemas["NoticedFinding"];
 type Named = Notice["operators"][number];
 
-/** Returns the version that describes a row: the finding that holds, unless only the replaced one can be read. */
+/**
+ * Returns the finding to show in a row: the current version if this node can read it, and otherwise the replaced
+ * version.
+ */
 const shownOf = ({ finding, before }: Notice): Finding | undefined =>
   (finding?.subject ? finding : undefined) ?? before ?? finding ?? undefined;
 

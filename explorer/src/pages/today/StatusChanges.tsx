@@ -1,6 +1,6 @@
 /**
- * The section with the changes of agreements, arrangements and status, the withholdings and partners' results, until
- * they are dismissed.
+ * The notices that the account has not dismissed: changes of agreements, arrangements and statuses, withholdings, and
+ * partners' results.
  */
 import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
@@ -21,10 +21,16 @@ import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
 
-/** Each shown name is a reported read, so the lists start short. The API returns at most 1,000 rows of each. */
+/**
+ * The successive sizes of the lists. They start small, because each shown name is reported to its owner as a read. The
+ * API returns at most 1,000 rows per list.
+ */
 const LIMITS = [10, 100, 1000];
 
-/** Changes precede `children`, so that nothing above them reads as "all clear". An empty list follows `children`. */
+/**
+ * Shows the notices above `children`, so that the page never starts with an "all clear" message while there are
+ * notices. Without notices, the section comes after `children`.
+ */
 export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
   const t = useText("watch", "common");
   const { can } = useSession();
@@ -34,7 +40,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   const notPermitted = useNotPermitted(query.data);
   const [dismiss, error] = useDismiss(() => {
     announce(t("dismissed"));
-    // The pressed button is gone.
+    // Move the focus to the section, because the pressed button no longer exists.
     top.current?.focus({ preventScroll: true });
   });
   const larger = LIMITS.find((it) => it > limit);

@@ -1,4 +1,7 @@
-/** Partners' withholdings on own AEOs, and the own withholdings that are still open, with their extensions. */
+/**
+ * Partners' withholdings on this member's operators, and this member's withholdings that are in force, with their
+ * extensions to linked operators.
+ */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
 import { OperatorLink } from "../../shared/operators";
@@ -14,7 +17,7 @@ import { type Dismiss, noticeOf } from "./notices";
 import css from "./today.module.css";
 
 interface Props {
-  /** The rows of "notices" are those of an issuer, and show only its own authorizations. */
+  /** The kind of table. With "notices", this member is the issuer, and the rows show only its own authorizations. */
   kind: "notices" | "extensions" | "open";
   rows: Withholding[];
   dismiss?: Dismiss;

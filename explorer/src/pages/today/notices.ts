@@ -5,7 +5,10 @@ import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
 import { NOTICE_COUNTS, type Notices, REREAD_MS, statusChanges } from "../../shared/watching";
 
-/** Results arrive without an event. The counts watch for them, so the names are read again only if there is news. */
+/**
+ * Loads the notices. Partners' results arrive without a ledger event, so a second query reads only the counts. The full
+ * list, whose names are reported as reads, is refetched only if the results have changed.
+ */
 export function useNotices(limit: number): UseQueryResult<Notices> {
   const query = useQuery({
     ...statusChanges(limit),
@@ -18,7 +21,7 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
     Boolean(data) && counts?.total_results !== undefined && counts.results_digest !== data?.results_digest;
   const counts = useQuery({
     ...NOTICE_COUNTS,
-    // Counts that differ may be older than the list, so only newer ones decide.
+    // The counts may differ only because they are older than the list, so refetch them before refetching the list.
     refetchInterval: ({ state }) => !query.isError && differs(state.data) && REREAD_MS,
   });
   const isOld = differs(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);
@@ -26,7 +29,7 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
   return query;
 }
 
-/** With these reasons, the question of benefits does not arise. */
+/** The reasons for which benefits do not apply at all. They are not shown as a refusal. */
 const WITHOUT_BENEFITS = ["own-authorization", "no-arrangement"];
 
 /** Whether a partner's operator gets no benefits now. */
@@ -76,7 +79,10 @@ export const ownDismissal = ({ member, id, recorded_ms }: Schemas["FindingNotice
 export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNotice"]): Schemas["DismissedAgreement"] =>
   notice;
 
-/** Names the changes that took effect after the newest block too, as they do at a node that is cut off. */
+/**
+ * Builds the request that dismisses all notices. Changes that took effect after the newest block are listed explicitly,
+ * because `until_ms` does not cover them. Such changes occur at a node that is cut off.
+ */
 export function everything(notices: Notices): Dismissal {
   const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;
   const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
@@ -84,7 +90,8 @@ export function everything(notices: Notices): Dismissal {
     until_ms: time_ms,
     withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(noticeOf),
     agreements: notices.agreements?.map(agreementDismissal),
-    // A time would also cover a result that arrived after the page's last read.
+    // If the page has all results, they are dismissed by id. Dismissing by time would also cover a result that arrived
+    // after the page's last read.
     all_results: results.length !== total_results,
     findings: [...results.map(dismissalOf), ...(notices.own_findings ?? []).map(ownDismissal)],
     changes: changes

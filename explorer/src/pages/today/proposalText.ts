@@ -1,4 +1,4 @@
-/** The sentence with which Today announces a record that awaits approval. */
+/** The sentence that describes a record awaiting approval on the page "Today". */
 import { usePerson } from "../../api/session";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useOutlineWords } from "../../records/outline";

@@ -1,11 +1,14 @@
-/** What may await a decision. A key that starts with a contract's name keeps the result current. */
+/**
+ * The queries for items that may await a decision. A query whose key starts with a contract's name is refetched after
+ * that contract's events.
+ */
 import { api, ok, type Schemas } from "../../api/client";
 import { DAY_MS, isoDay } from "../../text";
 import { allPages } from "../../ui/tables";
 
 export const SOON_DAYS = 30;
 
-/** Without names, which are private records. */
+/** The pending proposals on authorizations. The query omits the operators' names, which are private records. */
 export const AEO_PROPOSALS = {
   queryKey: ["aeo", "today"],
   queryFn: (): Promise<Schemas["PendingAnswer"][]> =>
@@ -18,7 +21,9 @@ export const AEO_PROPOSALS = {
 export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
   Boolean(valid_until && valid_until < isoDay());
 
-/** An image classifier is never activated, and only its card tells it from a risk model. */
+/**
+ * Returns the models that await activation. Image classifiers are never activated, and are recognized by their card.
+ */
 export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
     const params = { path: { type: "model" }, query: { member, cursor, external: true } };
@@ -35,7 +40,10 @@ export type RecordProposal = Schemas["WaitingProposal"] & { type: string };
 
 const PROPOSED_TYPES = ["control-result", "aeo", "document", "reference-data", "reference-table"];
 
-/** Reads one page for each type, because proposals include their documents. Others follow as these are decided. */
+/**
+ * The pending proposals of records. Only the first page of each type is read, because proposals include their
+ * documents. Later proposals appear as earlier ones are decided.
+ */
 export const RECORD_PROPOSALS = {
   queryKey: ["record-proposals", "today"],
   gcTime: 0,

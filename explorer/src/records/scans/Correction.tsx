@@ -1,4 +1,7 @@
-/** The form that corrects the facts of an own scan, and sets or removes its link to a control result. */
+/**
+ * The form that corrects the cargo details of one of the member's scans, and sets or removes the scan's link to a
+ * control result.
+ */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, filed, ok, WAIT } from "../../api/client";
@@ -20,7 +23,7 @@ import { ThreatFields, useCodes } from "./ThreatFields";
 interface Props {
   /** The id of the scan. */
   id: string;
-  /** The id of the control result to link, or null to remove the link. Without it, the link stays. */
+  /** The id of the control result to link. Null removes the link, and undefined leaves it unchanged. */
   link?: string | null;
   onClose: () => void;
 }

@@ -1,4 +1,4 @@
-/** Finds the own scan or control result that an officer wants to link. */
+/** Searches the member's scans or control results for the record that an officer wants to link. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
@@ -12,7 +12,7 @@ import { Table } from "../../ui/tables";
 import { type Listed, listedScan } from "../consignment";
 import { scansOf } from "./scans";
 
-/** The most matches that the dialog lists. */
+/** The maximum number of matches that the dialog lists. */
 const MAX_MATCHES = 10;
 
 interface Props {

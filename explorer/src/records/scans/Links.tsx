@@ -1,4 +1,4 @@
-/** The links between scans and control results, as either page lists and changes them. */
+/** Lists and changes the links between scans and control results, on the pages of both. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
@@ -14,7 +14,10 @@ import { Correction } from "./Correction";
 import { Finder } from "./Finder";
 import { scansOf, type Stored } from "./scans";
 
-/** The control results of a scan. `isEditable`: the page shows the newest version of an own scan. */
+/**
+ * The control results of a scan. `isEditable` is true if the member owns the scan and the page shows its newest
+ * version.
+ */
 export function LinkedResults({ scan, isEditable }: { scan: Stored; isEditable: boolean }): ReactElement {
   const { member } = useSession();
   const document = documentOf(scan);
@@ -64,7 +67,7 @@ interface Props {
   linked?: { key: string; load: () => Promise<Listed[]> };
   canLink: boolean;
   canUnlink: boolean;
-  /** Returns the ids of the scan and of the result, given the one that is not the page's. */
+  /** Pairs the page's record with the other record's `id`, and returns both ids. */
   pairWith: (id: string) => { scan: string; result: string };
 }
 

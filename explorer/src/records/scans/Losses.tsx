@@ -1,4 +1,7 @@
-/** What a new version of a scan drops. The form around this note cannot be sent until the user accepts that. */
+/**
+ * Warns that a new version of a scan discards its adjudication or the partners' agreement. The surrounding form cannot
+ * be submitted until the user confirms.
+ */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";

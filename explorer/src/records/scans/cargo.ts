@@ -1,9 +1,9 @@
-/** The facts about a scan's cargo that become known after the scan, as a form has them. */
+/** The form values for the details of a scan's cargo, which become known only after the scan. */
 import { get, type Json, type JsonObject, listAt, put, textAt } from "../json";
 
-/** The only threat of a scan whose cargo nobody has examined. */
+/** The placeholder in `threats` if nobody has examined the cargo. */
 export const NOT_EXAMINED = "unknown";
-/** The only threat of a scan that shows nothing irregular. */
+/** The placeholder in `threats` if the cargo had no irregularity. */
 export const NO_THREAT = "none";
 
 const IRREGULARITIES = "/goods/irregularities";
@@ -42,7 +42,10 @@ export function cargoOf(scan: JsonObject): Cargo {
   };
 }
 
-/** Adds what a control result found. Of several containers, only the user knows which one was scanned. */
+/**
+ * Returns the scan's cargo details with the findings of a control result added. If the result has several containers,
+ * none is copied, because only the user knows which one was scanned.
+ */
 export function proposedCargo(scan: JsonObject, result: JsonObject): Cargo {
   const cargo = cargoOf(scan);
   const found = (field: string): string[] => listAt(result, "/irregularities").flatMap((it) => textAt(it, field) || []);

@@ -1,4 +1,4 @@
-/** The handling of a scan's save that collides with another person's. */
+/** Handles the conflict that occurs when two people save the same scan. */
 import { ApiError } from "../../api/client";
 import { useText } from "../../text";
 import { reload } from "../record";

@@ -1,4 +1,4 @@
-/** What the sections of images and of controls both know about scans. */
+/** The types and queries for scans that the sections `images` and `controls` share. */
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import type { Subject } from "../proposals";
 
@@ -13,9 +13,9 @@ export const factsOf = (record: Stored): Facts => record.public.facts as Facts;
 /** The largest page of the library. */
 const PAGE = 100;
 
-/** Returns a page of the library, which must be complete: while the node builds its index, scans are missing. */
+/** Returns a page of scans. Throws while the node builds its index, because scans would be missing. */
 export async function scansOf(query: object): Promise<{ rows: Schemas["ScanOutline"][]; next?: string | null }> {
-  // The node checks the values, which can come from the address.
+  // The filter values can come from the URL, and the node validates them.
   const page = await ok(api.GET("/v1/library/scans", { params: { query: { limit: PAGE, ...query } } }));
   if (page.indexing) throw new ApiError("index-incomplete", "", "", true);
   return { rows: page.scans, next: page.next };

@@ -12,7 +12,7 @@ export function Agree({ record }: { record: Stored }): ReactElement {
   const t = useText("scan");
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
-    // The node agrees with the newest version that it holds, which the page may not show yet.
+    // The node endorses the newest version that it holds, so first check that the page shows that version.
     if ((await readScan(record)).record.public.commitment !== record.public.commitment) {
       await reload();
       throw new Error(t("changedMeanwhile"));

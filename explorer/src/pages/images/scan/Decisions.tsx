@@ -19,7 +19,7 @@ interface Props {
   work: Work;
 }
 
-/** Returns the annotators' shapes of the shown view, which lie beneath the final ones. */
+/** Returns the annotators' shapes in the current view, to be drawn beneath the adjudicator's final shapes. */
 export function answersBeneath(
   { scan, viewer, work }: Props,
   classes: Classes,

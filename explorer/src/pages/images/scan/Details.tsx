@@ -1,4 +1,4 @@
-/** What the record says besides its images and annotations, and what each version changed. */
+/** A scan's fields other than its images and annotations, and the description of each version's change. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { useSession } from "../../../api/session";
 import type { Version } from "../../../records/History";
@@ -14,7 +14,7 @@ import { useClasses } from "./classes";
 import type { Content, ScanData } from "./record";
 import { nameOf } from "./table";
 
-/** Returns the labels that hold in a scan whose review is complete, each with its number of objects. */
+/** Returns the accepted labels of a scan whose review is complete, each with its number of objects. */
 function useAgreedObjects(scan: ScanData): string {
   const classes = useClasses(scan);
   const { review, annotations } = scan;
@@ -51,7 +51,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
   const threats = facts.categories.map((it) => t.code("category", it)).join(", ");
   const table = labels?.table ?? content?.taxonomy;
   const { captured, device, goods } = content ?? {};
-  /** The schema requires these fields, so only their owner can have removed them. */
+  /** Shows a missing value as withheld. The schema requires these fields, so only the owner can have removed them. */
   const required = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
   const lines = (entries: NonNullable<Content["goods"]>["found"]): ReactNode =>
     entries?.length
@@ -71,7 +71,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
           [t("found"), lines(goods?.found)],
           [form("field./goods/confirmed"), goods?.confirmed && form.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
-          // A reader of control results has the link in a section of its own.
+          // Users who may read control results see the link in a separate section.
           [t("controlResult"), content?.control_result && !can(...READERS) && t("linked")],
           [t("captured"), required(captured && <Time at={captured} />)],
           [t("scanner"), required([device?.maker, device?.model].filter(Boolean).join(" "))],

@@ -1,4 +1,4 @@
-/** Draws, moves and resizes shapes with the pointer. A press that this layer does not take pans the image. */
+/** Draws, moves and resizes shapes with the pointer. If this layer does not handle a press, the pane pans the image. */
 import { type PointerEvent, type ReactElement, useState } from "react";
 import type { Classes } from "./classes";
 import type { Marks } from "./draft";
@@ -22,11 +22,13 @@ import css from "./scan.module.css";
 import type { Tools } from "./tools";
 import type { Viewer } from "./viewer";
 
-/** Distances in screen pixels: a shorter movement is a click, and a click this near to a corner hits the corner. */
-const [CLICK, NEAR] = [3, 7];
+/** A pointer movement of at most this many screen pixels counts as a click. */
+const CLICK = 3;
+/** A click within this many screen pixels of a corner hits the corner. */
+const NEAR = 7;
 
 interface Gesture {
-  /** The edited shape; absent for a new box. */
+  /** The index of the edited shape; absent for a new box. */
   at?: number;
   from: Point;
   to?: Point;
@@ -50,7 +52,10 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
   const locate = (event: PointerEvent): Point => viewer.toImage(positionIn(event.currentTarget, event));
   const live = gesture?.to && gesture.shapeAt(gesture.to, gesture.from);
 
-  /** Takes a press of the main button. Shift and the middle button pan. */
+  /**
+   * Wraps a handler so that it consumes a press of the main button. With Shift or the middle button, the press pans
+   * instead.
+   */
   const taking = (action: (event: PointerEvent) => void) => (event: PointerEvent) => {
     if (event.button !== 0 || event.shiftKey) return;
     event.stopPropagation();
@@ -77,7 +82,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
   function draw(event: PointerEvent): void {
     if (tool === "box") return begin(event, undefined, (to, from) => boxAround([snap(from, view), snap(to, view)]));
     const point = snap(locate(event), view);
-    // The second click of a double click is near the last corner.
+    // A click near the first or last corner closes the polygon. This includes the second click of a double click.
     if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= NEAR))
       return tools.closePolygon();
     marks.select(undefined);

@@ -1,6 +1,6 @@
 /**
- * The editor of an own scan. An annotator sees no other shapes, so that annotators work independently. An adjudicator
- * sees every answer, and saves the final shapes.
+ * The annotation editor for the member's own scans. Annotators see only their own shapes, so that they work
+ * independently. An adjudicator sees the shapes of all annotators, and saves the final ones.
  */
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useRef } from "react";
@@ -71,7 +71,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       event.preventDefault();
       // A key that is held down or pressed twice must not save the following scans unseen.
       if (event.repeat || (viewer.pixels && !viewer.pixels.data)) return;
-      // An answer without shapes has its own shortcut, so that habit does not record it.
+      // Saving without any shape needs a different shortcut, so that the user cannot do it by habit.
       if (event.shiftKey === isEmpty) nextButton.current?.click();
       else announce(t(isEmpty ? "nextKeysNothing" : "nextKeys"));
       return;
@@ -84,7 +84,8 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     action?.();
   }
   useEffect(() => {
-    // The next scan of a list opens with the focus on its title. A click beside the editor leaves it on the body.
+    // Shortcuts must also work while the focus is outside the editor: on the title after the next scan opens, or on the
+    // body after a click elsewhere.
     function pressOutside(event: KeyboardEvent): void {
       if ((event.target as Element).matches(event.ctrlKey || event.metaKey ? "h1, body" : "h1")) press(event);
     }
@@ -104,15 +105,15 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       ? api.POST("/v1/library/scans/{id}/adjudication", { params, body: { ...body, reason } })
       : api.PUT("/v1/library/scans/{id}/annotations", { params, body });
     const { outcome } = await ok(request).then(filed).catch(conflict);
-    // A supervisor may still decline a proposal.
+    // Keep the draft of a proposed change, because a supervisor may still decline it.
     if (outcome !== "proposed") work.clear();
     return outcome;
   }
   async function saveAndNext(): Promise<void> {
     const outcome = t.code("outcome", await save());
-    // The notice appears over the next scan.
+    // The notice names the saved scan, because it appears while the next scan is shown.
     announce(t("outcomeOf", { reference: scan.content?.reference ?? "", outcome }));
-    // If the editor stays, it must show the saved version.
+    // If the next scan cannot be opened, reload this one so that the editor shows the saved version.
     await advance.mutateAsync().catch(reload);
   }
   function discard(): void {

@@ -1,4 +1,4 @@
-/** The light table: one or two panes with the same view, and the controls that they share. */
+/** The light table, which is the X-ray image viewer: one or two panes with the same view, and their shared controls. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { ApiError, baseUrl } from "../../../api/client";
 import { useSession } from "../../../api/session";
@@ -19,7 +19,7 @@ interface Props {
   viewer: Viewer;
   /** `shapes` are SVG elements in the pane's coordinates. */
   panes: { title?: ReactNode; shapes: ReactNode }[];
-  /** The editor's controls. With them, the first pane takes the keyboard focus. */
+  /** The editor's controls. If they are present, the first pane takes the keyboard focus. */
   tools?: ReactNode;
 }
 
@@ -115,7 +115,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
   const t = useText("scan", "images");
   const format = useFormat();
   const { levels, adjust } = viewer;
-  // Inverting keeps the same values visible, so it mirrors the brightness.
+  // Inverting keeps the same range of values visible, so the direction of the brightness slider is reversed.
   const brighter = levels.invert ? 200 : -200;
   return (
     <>

@@ -10,20 +10,21 @@ export interface Labelled {
   shape: Shape;
   kind: Kind;
   colour: string;
-  /** What identifies the shape in the page's list. */
+  /** The number or title that identifies the shape in the page's list. */
   number: number | string;
   /** Absent if the owner withholds it. */
   label?: string;
 }
 
-/** The size of a label's characters, which have a fixed width. */
-const [CHARACTER, LINE] = [7.2, 18];
-/** The most characters of a label on the image. A description can be a whole sentence. */
+/** The width of one character in the labels' monospace font, in screen pixels. */
+const CHARACTER = 7.2;
+const LINE = 18;
+/** The maximum length of a label on the image. A label's description can be a whole sentence. */
 const MAX_LABEL = 32;
 
 const shortened = (text: string): string => (text.length > MAX_LABEL ? `${text.slice(0, MAX_LABEL - 1)}…` : text);
 
-/** A class's colour, which always stands beside the class's name. */
+/** A sample of a class's colour. It always appears beside the class's name. */
 export function Swatch({ colour }: { colour: string }): ReactElement {
   return <i className={css.swatch} style={{ background: colour }} />;
 }
@@ -44,8 +45,8 @@ const intersect = (a: Bounds, b: Bounds): boolean =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 
 /**
- * Labels never cover each other. Where there is no room, a label shrinks to its number or is left out until the user
- * zooms in. Shapes that need attention come first, then the smaller shapes, which are usually the threats.
+ * Draws the labels without overlap. A label that does not fit shrinks to its number, or is omitted until the user zooms
+ * in. Shapes that need attention are labelled first, then the smaller shapes, which are usually the threats.
  */
 export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] }): ReactElement[] {
   const { pane, toPane } = viewer;
@@ -74,7 +75,7 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] })
   ));
 }
 
-/** Of the shapes with the same number, only one has a label. */
+/** Keeps one shape for each number, so that an object gets only one label. */
 export const distinct = (items: Labelled[]): Labelled[] => [...new Map(items.map((it) => [it.number, it])).values()];
 
 /** Draws shapes that cannot be edited. */

@@ -7,7 +7,7 @@ import type { Viewer } from "./viewer";
 
 export const ZOOM_STEP = 1.5;
 const PAN_STEP = 48;
-/** From this many screen pixels for one stored pixel, the pane shows square pixels instead of smoothing them. */
+/** The scale (screen pixels per stored pixel) at which the pane stops smoothing and shows square pixels. */
 const SHARP_SCALE = 4;
 
 /** Returns the position of a pointer event in the pane that contains `element`. */

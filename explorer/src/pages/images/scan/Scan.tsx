@@ -1,4 +1,4 @@
-/** One scan: what does it show, and how far can its annotations be relied on? */
+/** The page of one scan: its images, its annotations and the state of their review. */
 import { type ReactElement, useState } from "react";
 import { useSession } from "../../../api/session";
 import { EraseCopy } from "../../../records/Erase";
@@ -23,7 +23,7 @@ import { useViewer } from "./viewer";
 const MODES = ["compare", "annotate", "adjudicate"] as const;
 type Mode = (typeof MODES)[number];
 
-/** An adjudicator is a third person, so this many others must have answered. */
+/** The number of other people who must have annotated a scan before the user can adjudicate it. */
 const OTHERS_FOR_ADJUDICATION = 2;
 
 export default function Scan({ member, id }: Id): ReactElement {
@@ -43,7 +43,7 @@ export default function Scan({ member, id }: Id): ReactElement {
   const edits = current && member === session.member && session.can(...SCANS.authors);
   const allowed = {
     compare: first && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
-    // The adjudicator's shapes are the decision, which only another decision changes.
+    // The adjudicator cannot annotate: their shapes are the final decision, which only a new adjudication can change.
     annotate: edits && !scan.annotations.some((it) => it.author === pseudonym && isFinal(scan, it)),
     adjudicate: edits && othersOf(scan, pseudonym) >= OTHERS_FOR_ADJUDICATION,
   };
@@ -117,7 +117,7 @@ function Images({ scan, version, views, mode, setMode, edits }: ImagesProps): Re
   const { pseudonym } = useSession().account;
   const [proposed, setProposed] = useState(false);
   const [revealed, setRevealed] = useState(false);
-  // A possible second annotator learns the first one's answer only on request.
+  // A user who could become the second annotator sees the first annotator's shapes only on request.
   const blind = edits && scan.review?.state === "proposed" && !revealed && !hasAnswered(scan, pseudonym);
   const needsThird = edits && scan.review?.state === "contested" && othersOf(scan, pseudonym) < OTHERS_FOR_ADJUDICATION;
   async function onSaved(outcome: string): Promise<void> {

@@ -2,7 +2,7 @@
 import { useLabelTables } from "../library";
 import type { ScanData } from "./record";
 
-/** Bright colours, which stand out on a shape's dark underline. The first ones differ most. */
+/** Bright colours that contrast with the dark line beneath each outline. The most distinct colours come first. */
 const COLOURS = [
   ...["#4fe0f0", "#ffb938", "#ff7ad9", "#7dee6a", "#ff6b5e", "#a99bff"],
   ...["#fff066", "#5aa9ff", "#2fc9a0", "#d9a57a", "#ffd3dd", "#b9c94a"],
@@ -11,7 +11,10 @@ const COLOURS = [
 const UNLABELLED = "#ffffff";
 
 export interface Classes {
-  /** The label's description, or its code if the description is missing. An ambiguous description has both. */
+  /**
+   * Returns the label's description, or its code if it has none. If several labels share the description, the code is
+   * appended.
+   */
   name: (code: string) => string;
   /** The label's description with its code. */
   fullName: (code: string) => string;

@@ -1,14 +1,20 @@
-/** An adjudicator's decision: the shapes with which it starts, and the objects that are still open. */
+/** The state of an adjudication: the initial shapes, and the objects that are still undecided. */
 import type { Drafted, Work } from "./draft";
 import { type Numbered, objectsOf } from "./matched";
 import type { Annotation, ScanData } from "./record";
 
-/** The key changes when an annotator joins or leaves the object, so that an earlier decision on it lapses. */
+/**
+ * Identifies an object by its annotations. Adding or removing an annotation changes the key, which discards an earlier
+ * decision on the object.
+ */
 export const keyOf = ({ annotations }: Numbered): string => annotations.toSorted().join(" ");
 
 export const copyOf = ({ id, image, label, shape }: Annotation): Drafted => ({ image, label, shape, source: id });
 
-/** The proposal has the shapes that hold. Every other object is open, unless an adjudicator has rejected it. */
+/**
+ * Returns the initial state of an adjudication, with the shapes that are already accepted. All other objects are
+ * undecided, unless an earlier adjudication rejected them.
+ */
 export function proposalFor(scan: ScanData): { marks: Drafted[]; decided: string[] } {
   const objects = objectsOf(scan);
   return {
@@ -20,7 +26,7 @@ export function proposalFor(scan: ScanData): { marks: Drafted[]; decided: string
 export const isFrom = ({ annotations }: Numbered, { source }: Drafted): boolean =>
   source !== undefined && annotations.includes(source);
 
-/** Returns the final shape that the adjudicator took from an object. */
+/** Returns the final shape that the adjudicator chose for an object, if any. */
 export const keptOf = (object: Numbered, { marks }: Work): Drafted | undefined =>
   marks.all.find((it) => isFrom(object, it));
 

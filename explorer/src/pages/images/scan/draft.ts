@@ -10,7 +10,10 @@ const MAX_UNDO = 200;
 /** An annotator saves one answer. An adjudicator saves the scan's final shapes. */
 export type Task = "annotate" | "adjudicate";
 
-/** What a code stands for in one table. The node pools two labels if their codes and meanings are equal. */
+/**
+ * The meaning of a label code in one table. The node treats two labels as one class if their codes and meanings are
+ * equal.
+ */
 export interface Sense {
   meaning?: string;
   description?: string;
@@ -20,7 +23,7 @@ export interface Sense {
 export interface Drafted extends Mark {
   /** The id of the annotation from which an adjudicator took the shape. */
   source?: string;
-  /** What the label stood for when the user chose it; absent for a label that comes from the stored scan. */
+  /** The label's meaning at the time when the user chose it; absent for a label that comes from the stored scan. */
   sense?: Sense;
 }
 
@@ -45,7 +48,7 @@ interface Bound<T> {
 
 export interface Work {
   marks: Marks;
-  /** The label table to which the user moves the scan; empty if the scan stays with its table. */
+  /** The label table that the user has chosen for the scan; empty if the scan keeps its current table. */
   table: Bound<string>;
   /** The keys of the objects on which the adjudicator has decided. */
   decided: Bound<string[]>;
@@ -62,7 +65,8 @@ export function useWork(scan: ScanData, task: Task): Work {
   const own: Drafted[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
   const start = task === "adjudicate" ? proposalFor(scan) : { marks: own, decided: [] };
   const initial = { ...start, table: "", reason: "" };
-  // An object that appears after the first change is not in the draft's shapes, so it must not count as decided.
+  // `decided` is fixed at the user's first change. An object that appears later is not among the draft's shapes, so it
+  // must not count as decided.
   const draft = useDraft(`${task}:${scan.record.id}`, initial, "decided");
   return {
     marks: useMarks(draft.bind("marks"), start.marks),

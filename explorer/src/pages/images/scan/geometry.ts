@@ -1,4 +1,4 @@
-/** Boxes and polygons, in the pixels of the record. The record writes decimals as text. */
+/** Boxes and polygons, in image pixels. The record stores their coordinates as decimal strings. */
 
 export type Point = { x: number; y: number };
 export type Size = { width: number; height: number };
@@ -79,7 +79,7 @@ export function problemOf(shape: Shape, image: Size): "outside" | "flat" | undef
 
 export const cornersText = ({ polygon = [] }: Shape): string => polygon.map(({ x, y }) => `${x},${y}`).join(" ");
 
-/** Reads what `cornersText` writes. */
+/** Parses the format of `cornersText`. */
 export function parseCorners(text: string): Shape | undefined {
   const pairs = text
     .trim()

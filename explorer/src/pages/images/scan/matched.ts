@@ -1,14 +1,14 @@
-/** The objects of a scan: the annotations that the node matched across annotators, and what holds for each. */
+/** The objects in a scan. An object is a group of annotations that the node has matched across annotators. */
 import type { Annotation, ScanData, ScanObject } from "./record";
 
 export interface Numbered extends ScanObject {
   number: number;
   marks: Annotation[];
-  /** The annotations that hold. A record may state several, with different labels. */
+  /** The accepted annotations. A record may accept several, with different labels. */
   holding: Annotation[];
 }
 
-/** Without the node's comparison, every annotation is an object of its own. */
+/** Returns the scan's objects. If the node has not matched the annotations, each annotation is a separate object. */
 export function objectsOf({ review, annotations }: ScanData): Numbered[] {
   const byId = new Map(annotations.map((it) => [it.id, it]));
   const find = (ids: string[]): Annotation[] => ids.flatMap((id) => byId.get(id) ?? []);
@@ -24,9 +24,12 @@ export function objectsOf({ review, annotations }: ScanData): Numbered[] {
   }));
 }
 
-/** Returns the annotations that hold, or all annotations of an object that is not settled. */
+/** Returns the accepted annotations of an object, or all of its annotations while the object is undecided. */
 export const standing = ({ marks, settled, holding }: Numbered): Annotation[] => (settled ? holding : marks);
 
-/** Whether the object is settled against this annotation. Another annotator's matching shape is not overruled. */
+/**
+ * Whether the decision on the object rejects this annotation. An annotation with the same label as an accepted one is
+ * overruled only if it is explicitly rejected.
+ */
 export const isOverruled = ({ settled, holding }: Numbered, { review, label }: Annotation): boolean =>
   settled && (review === "rejected" || !holding.some((it) => it.label === label));

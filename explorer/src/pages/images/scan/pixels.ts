@@ -1,6 +1,6 @@
 /** The grey values of a view, and their mapping to the screen. A browser's own decoder would reduce them to 8 bits. */
-// fast-png 8 inflates with fflate, which loses data in runs of more than 128 KiB of literals. Noisy scans have such
-// runs.
+// Do not upgrade to fast-png 8. It inflates with fflate, which loses data in runs of more than 128 KiB of literals, and
+// noisy scans have such runs.
 import { decode, type DecodedPng } from "fast-png";
 import { api, ok } from "../../../api/client";
 import { type } from "../../../records/scans/scans";
@@ -52,7 +52,8 @@ function histogram({ data, width, channels, depth }: DecodedPng, area: Bounds): 
   const counts = new Uint32Array(2 ** depth);
   for (let row = area.y; row < area.y + area.height; row++) {
     const start = (row * width + area.x) * channels;
-    for (let at = start, end = start + area.width * channels; at < end; at++) {
+    const end = start + area.width * channels;
+    for (let at = start; at < end; at++) {
       const value = data[at] ?? 0;
       counts[value] = (counts[value] ?? 0) + 1;
     }
@@ -72,17 +73,19 @@ function extremes(counts: Uint32Array): [low: number, high: number] {
 }
 
 /**
- * The recorded bit depth decides black and white, unless the values contradict it. The node's thumbnails do the same.
+ * Returns the values to show as black and white. They follow from the recorded bit depth, unless the pixels contradict
+ * it. The node's thumbnails use the same rule.
  */
 function rangeOf(png: DecodedPng, recorded = 0): Pick<Pixels, "low" | "high" | "exceedsDepth"> {
   if (png.depth < 16) return { low: 0, high: 255, exceedsDepth: false };
   const counts = histogram(png, { x: 0, y: 0, width: png.width, height: png.height });
-  // Saturated pixels agree with every depth.
+  // Ignore saturated pixels, because they are possible at every bit depth.
   counts[0] = counts[WHITE] = 0;
   const fits = ({ low, high }: { low: number; high: number }): boolean =>
     sum(counts) - sum(counts.subarray(low, high + 1)) <= OUTLIERS * png.data.length;
   const lower = (bits: number) => ({ low: 0, high: 2 ** bits - 1 });
-  // The node inverts a TIFF file in which zero is white within 16 bits.
+  // If zero means white in a TIFF file, the node inverts the values over all 16 bits. They are then at the top of the
+  // range.
   const stated =
     recorded > 0 && recorded < 16 ? [lower(recorded), { low: WHITE + 1 - 2 ** recorded, high: WHITE }] : [];
   // Many records state the 16 bits of the file, although the detector has 12.
@@ -90,7 +93,7 @@ function rangeOf(png: DecodedPng, recorded = 0): Pick<Pixels, "low" | "high" | "
   return { ...range, exceedsDepth: stated.length > 0 && !stated.includes(range) };
 }
 
-/** Returns the preview's pixel at a point of the record. */
+/** Converts a point in the original image to a pixel of the preview, which may be smaller. */
 const locate = (pixels: Pixels, image: Size, { x, y }: Point): Point => ({
   x: clamp(Math.floor((x * pixels.width) / image.width), 0, pixels.width - 1),
   y: clamp(Math.floor((y * pixels.height) / image.height), 0, pixels.height - 1),
@@ -103,7 +106,7 @@ export function valuesAt(pixels: Pixels, image: Size, point: Point): number[] {
   return [...pixels.data.subarray(at, at + pixels.channels)];
 }
 
-/** Returns the levels that spread the values between two corners from black to white. */
+/** Returns the levels that stretch the values in a rectangle over the full range from black to white. */
 export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRight: Point): Omit<Levels, "invert"> {
   const from = locate(pixels, image, topLeft);
   const to = locate(pixels, image, bottomRight);
@@ -117,7 +120,7 @@ export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRig
   };
 }
 
-/** Returns the lowest and highest values that the screen tells apart. */
+/** Returns the display window. Values outside this range appear as pure black or white. */
 export function windowOf({ low, high }: Pixels, { centre, contrast }: Levels): [from: number, to: number] {
   const middle = low + centre * (high - low);
   const half = (high - low) / 2 ** (contrast / 10 + 1);
@@ -133,7 +136,8 @@ export function paint(canvas: HTMLCanvasElement, pixels: Pixels, levels: Levels)
   const image = new ImageData(pixels.width, pixels.height);
   const rgba = image.data;
   const next = channels < 3 ? 0 : 1;
-  for (let source = 0, target = 0; source < data.length; source += channels, target += 4) {
+  let target = 0;
+  for (let source = 0; source < data.length; source += channels, target += 4) {
     rgba[target] = lookup[data[source] ?? 0] ?? 0;
     rgba[target + 1] = lookup[data[source + next] ?? 0] ?? 0;
     rgba[target + 2] = lookup[data[source + 2 * next] ?? 0] ?? 0;

@@ -11,7 +11,7 @@ export type Review = Schemas["ScanReview"];
 export type ScanObject = Schemas["ScanObject"];
 export type Taxonomy = { table: string; version: string };
 
-/** The start of the ids of an adjudicator's shapes. */
+/** The id prefix of an adjudicator's shapes. */
 export const FINAL = "final:";
 
 /** One image file of a scan. */
@@ -70,14 +70,17 @@ export interface ScanData {
   authors: string[];
 }
 
-/** Whether an annotation is one of the adjudicator's final shapes. After a dropped decision, those are an answer. */
+/**
+ * Whether an annotation is one of the adjudicator's final shapes. If the adjudication was dropped, those shapes count
+ * as ordinary annotations.
+ */
 export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotation): boolean =>
   Boolean(content?.adjudication) && id?.startsWith(FINAL);
 
 export const hasAnswered = ({ authors }: ScanData, pseudonym?: string | null): boolean =>
   authors.some((it) => it === pseudonym);
 
-/** Returns the number of people besides this one who have answered. */
+/** Returns the number of the scan's annotators, without the person with this pseudonym. */
 export const othersOf = (scan: ScanData, pseudonym?: string | null): number =>
   (scan.review?.annotators ?? 0) - Number(scan.review?.authors.some((it) => it === pseudonym) ?? false);
 
@@ -99,7 +102,7 @@ export async function readScan({ member, id }: Id, version?: number): Promise<Sc
   return { record, content, review, labels, annotations, authors: [...new Set([...answered, ...drawers])] };
 }
 
-/** Each read is reported to the owner, so ledger events do not repeat it. */
+/** Loads a scan. Each read is reported to the owner, so ledger events do not refetch this query. */
 export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
   return useQuery({
     queryKey: [SCANS.section, "scan", id.member, id.id, version],
@@ -110,14 +113,17 @@ export function useScan(id: Id, version?: number): UseQueryResult<ScanData> {
 
 export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: [SCANS.section] });
 
-/** Returns the name of an own account, or a number for an annotator whose pseudonym is not resolved. */
+/**
+ * Returns a function that names an annotator: by account name if the pseudonym can be resolved, and otherwise by a
+ * number.
+ */
 export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined) => string {
   const t = useText("scan");
   const person = usePerson();
   return (it) => (it ? (person(it) ?? t("annotatorNo", { number: authors.indexOf(it) + 1 })) : t("unnamed"));
 }
 
-/** Returns who drew an annotation: an annotator, or the adjudicator. */
+/** Returns a function that names the annotator or adjudicator who drew an annotation. */
 export function useDrawer(scan: ScanData): (annotation: Annotation) => string {
   const t = useText("scan");
   const person = usePerson();

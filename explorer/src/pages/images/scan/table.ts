@@ -10,20 +10,20 @@ import type { ScanData, Taxonomy } from "./record";
 type LabelTable = Schemas["LabelTable"];
 
 export interface TableChoice {
-  /** The own and common tables, and the one that the scan has. */
+  /** The member's tables, the common tables, and the scan's current table. */
   offered: (Taxonomy & { owner?: string })[];
-  /** The table that the scan has. */
+  /** The table that the stored scan uses. */
   current?: Taxonomy;
   chosen?: Taxonomy;
   choose: (name: string) => void;
   /** The codes of the chosen table; absent if the node lacks its file. */
   labels?: string[];
   classes: Classes;
-  /** Returns a code of the chosen table as the label of a shape. */
+  /** Creates a shape's label from a code of the chosen table. */
   labelled: (code: string) => Label;
-  /** Returns both senses of a label that stands for something else in the chosen table than when it was given. */
+  /** Returns the old and the new meaning of a label if the chosen table changes its meaning. */
   shiftOf: (label: Label) => { before: Sense; now: Sense } | undefined;
-  /** Returns the label's code, or an empty one while the chosen table gives it another meaning. */
+  /** Returns the label's code, or an empty string if the chosen table changes its meaning. */
   labelOf: (label: Label) => string;
 }
 
@@ -37,7 +37,10 @@ function senseIn(table: Pick<LabelTable, "meanings" | "descriptions"> | undefine
 
 export const nameOf = (it: Taxonomy): string => `${it.table} ${it.version}`;
 
-/** Returns the newest version of the only common table or, without a common one, of the only own table. */
+/**
+ * Returns the default table, in its newest version. The candidates are the common tables, or the member's tables if
+ * there are no common ones. With several candidates, there is no default.
+ */
 function defaultOf(tables: LabelTable[]): LabelTable | undefined {
   const common = tables.filter((it) => it.owner === COMMON);
   const candidates = common.length > 0 ? common : tables;
@@ -47,7 +50,8 @@ function defaultOf(tables: LabelTable[]): LabelTable | undefined {
 export function useTableChoice(scan: ScanData, tables: LabelTable[], work: Work): TableChoice {
   const { member } = useSession();
   const stored = useClasses(scan);
-  // The choice for a scan without a table holds for the next such scans too. A move concerns one scan.
+  // The table chosen for a scan that has none is remembered for the next such scans. Changing an existing table affects
+  // only that scan.
   const usual = useDraft("label-table", { table: "" });
   const current = scan.labels?.table ?? scan.content?.taxonomy;
   const usable = tables.filter((it) => it.owner === member || it.owner === COMMON);
@@ -60,7 +64,7 @@ export function useTableChoice(scan: ScanData, tables: LabelTable[], work: Work)
   const shiftOf: TableChoice["shiftOf"] = ({ label, sense }) => {
     const before = sense ?? senseIn(moves ? scan.labels : undefined, label);
     const now = senseIn(held, label);
-    // The node refuses a code that the table lacks.
+    // A code that is missing from the table needs no check here, because the node refuses it.
     return before.meaning && now.meaning && before.meaning !== now.meaning ? { before, now } : undefined;
   };
   return {

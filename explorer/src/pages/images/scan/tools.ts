@@ -15,7 +15,7 @@ const DIGITS_MS = 700;
 export interface Tools {
   tool: Tool;
   pickTool: (tool: Tool) => void;
-  /** The label of the selected shape, or else of the next one. */
+  /** The label of the selected shape. If none is selected, the label for the next new shape. */
   label?: string;
   pickLabel: (label: string) => void;
   /** The corners of the polygon that is being drawn. */
@@ -34,7 +34,7 @@ export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, label
   const [picked, setPicked] = useState<Label>({ label: "" });
   const [open, setOpen] = useState({ image: 0, corners: [] as Point[] });
   const digits = useRef({ number: 0, time: 0 });
-  // The user may have chosen another table since.
+  // The user may have switched to another table after picking the label.
   const label = labels?.includes(picked.label) ? labelOf(picked) : "";
   const corners = open.image === viewer.index ? open.corners : [];
   const setCorners = (corners: Point[]): void => setOpen({ image: viewer.index, corners });

@@ -8,9 +8,12 @@ import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Levels, levelsFor, loadPixels, NEUTRAL, type Pixels } from "./pixels";
 import type { Id, View } from "./record";
 
-/** The most screen pixels for one pixel of the record. */
+/** The maximum scale, in screen pixels per image pixel. */
 const MAX_SCALE = 32;
-/** The centre of the pane as a fraction of the image, and the zoom as a multiple of the scale that fits. */
+/**
+ * The camera that shows the whole image. `x` and `y` locate the pane's centre as fractions of the image's size. At
+ * `zoom` 1, the image just fits the pane.
+ */
 const WHOLE = { x: 0.5, y: 0.5, zoom: 1 };
 
 export interface Viewer {
@@ -68,7 +71,9 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
 
   const fitting = Math.min(pane.width / view.width, pane.height / view.height);
   const limit = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitting));
-  /** Keeps the image in the pane: centred while it is smaller, and without a gap at the edge otherwise. */
+  /**
+   * Clamps the camera. An image that is smaller than the pane is centred, and a larger one leaves no gap at the edges.
+   */
   function bounded({ x, y, zoom: wanted }: typeof WHOLE): typeof WHOLE {
     const zoom = limit(wanted);
     const within = (centre: number, side: keyof Size): number => {
@@ -77,7 +82,10 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
     };
     return { x: within(x, "width"), y: within(y, "height"), zoom };
   }
-  /** Applies a zoom around a point, then a shift. Several events may arrive before the next render. */
+  /**
+   * Zooms around a point, and then pans. It uses an updater function, because several events may arrive before the next
+   * render.
+   */
   const move = (factor: number, around: Point, by: Point): void =>
     setCamera((stored) => {
       const before = bounded(stored);

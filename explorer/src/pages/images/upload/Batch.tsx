@@ -1,4 +1,7 @@
-/** The form that files many scans with the same facts, one for each file. A file's failure does not stop the others. */
+/**
+ * The form for a batch upload. Each file becomes one scan, and all scans get the same metadata. If one file fails, the
+ * others continue.
+ */
 import { memo, type ReactElement, useCallback, useEffect, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
 import { ApiError, queries } from "../../../api/client";
@@ -53,7 +56,7 @@ export default function Batch(): ReactElement {
     [],
   );
   const remove = useCallback((key: number): void => setItems((all) => all.filter((it) => it.key !== key)), []);
-  /** A choice of files replaces the finished ones, and is refused whole if it exceeds the limit. */
+  /** Adds files to the list, and removes the finished ones. If the list would exceed the limit, no file is added. */
   function add(files: File[]): void {
     if (isRunning || files.length === 0) return;
     const kept = items.filter((it) => !isDone(it));
@@ -76,7 +79,7 @@ export default function Batch(): ReactElement {
     for (const [at, item] of open.entries()) {
       const report = (state: State): void => change(item.key, { state });
       const state = await file(item, report).catch((error: Error): State => {
-        // The files wait for a new login.
+        // If the session has expired, stop the batch. The remaining files wait until the user logs in again.
         if (error instanceof ApiError && error.code === "unauthorized") running.current?.abort();
         return signal.aborted ? WAITING : { is: "failed", error };
       });
@@ -102,7 +105,7 @@ export default function Batch(): ReactElement {
       <Form
         submit={open > 0 ? t("fileScans", { count: open }) : t("fileAll")}
         onSubmit={() => submit().finally(finish)}
-        // The facts stay for the next batch, so the draft is not input that was never submitted.
+        // The draft is kept on purpose for the next batch, so the form must not describe it as unsubmitted input.
         draft={{ ...draft, isRestored: false }}
         cancel={open === 0 && items.length > 0 ? c("close") : undefined}
         onCancel={() => navigate("/images")}

@@ -7,7 +7,7 @@ import { isWithin } from "../../../records/json";
 import { type Text, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
 
-/** `href` leads to the scan or proposal that has the reference already. */
+/** A validation error. For a duplicate reference, `href` links to the existing scan or proposal. */
 export type Fault = Schemas["FaultAnswer"] & { href?: string };
 
 export interface Faults {

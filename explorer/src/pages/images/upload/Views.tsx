@@ -67,7 +67,7 @@ export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement
         error={[...refused, errorAt("/images")].filter(Boolean).join(" ")}
       >
         {(control) => (
-          // Each choice of files starts without the refusals of the one before.
+          // Choosing new files clears the errors of the previous choice.
           <div onChangeCapture={() => setRefused([])} onDropCapture={() => setRefused([])}>
             <FileDrop {...control} multiple onFile={add} ref={(input) => input?.setCustomValidity(problem)}>
               <span>{t("drop")}</span>
@@ -143,8 +143,8 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
 }
 
 /**
- * Asks how many bits of a 16-bit file the scanner uses. The file's header does not say so, and a default would be wrong
- * unnoticed.
+ * Asks how many bits of a 16-bit file the scanner uses. The file's header does not state this. There is no default,
+ * because nobody would notice a wrong one.
  */
 export function UsedDepth(props: {
   required?: boolean;

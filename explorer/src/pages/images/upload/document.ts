@@ -26,7 +26,7 @@ export type Field = keyof typeof BLANK;
 /** The characters of a reference, as the content of a character class. */
 export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
 
-/** The node's limit. */
+/** The largest file that the node accepts. */
 export const MAX_FILE_GIB = 16;
 
 /** `threats` has the values of `ThreatFields`. */

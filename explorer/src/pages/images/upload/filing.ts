@@ -1,4 +1,7 @@
-/** Files the scans of a batch, one file each. A file that is in the library or proposed is never filed again. */
+/**
+ * Uploads and records the scans of a batch, one scan per file. An image that is already in the library, or awaits
+ * approval, is skipped.
+ */
 import { api, ApiError, filed, ok } from "../../../api/client";
 import { digestOf, upload } from "../../../api/files";
 import { localTime } from "../../../records/draft";
@@ -38,10 +41,13 @@ export interface Item {
 }
 
 const APPROVALS = "/images/approvals";
-/** The search for an image reads the gallery's pages of 100 scans. */
+/** The page limit of the search for a duplicate image. Each page has 100 scans. */
 const MAX_SEARCHED_PAGES = 1_000;
 
-/** The prefix and the file's name, without its extension and its accents. Other characters become hyphens. */
+/**
+ * Returns the typed reference, or else builds one from the prefix and the file's name. The extension and accents are
+ * removed, and characters that are not allowed become hyphens.
+ */
 export function referenceOf({ file, typed }: Item, prefix: string): string {
   const name = file.name
     .replace(/(?<=.)\.[^.]*$/, "")
@@ -69,7 +75,10 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
   const proposals = (await allPending(type)).filter((it) => !it.withdrawal).map((it) => (it.record ?? {}) as Content);
   let covers: Map<string, Found> | undefined;
 
-  /** The own scans by the digest of their cover, which for a scan of a batch is its only image. */
+  /**
+   * Reads the member's scans, keyed by the digest of their cover image. In a scan from a batch, the cover is the only
+   * image.
+   */
   async function readCovers(): Promise<Map<string, Found>> {
     const all = new Map<string, Found>();
     const limits = { maxPages: MAX_SEARCHED_PAGES, tooLong: tooLarge, signal };

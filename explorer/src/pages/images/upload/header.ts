@@ -1,7 +1,7 @@
 /** Reads the format, size and bit depth of an image file. */
 import { decode } from "tiff";
 
-/** The fields of an image in a record, as the form holds them. The user types those that are empty. */
+/** The properties of an image, as form values. The user must type those that could not be read from the file. */
 export interface Header {
   format: string;
   width: string;
@@ -23,17 +23,20 @@ function header(format: string, ...figures: [width: number, height: number, dept
   return { format, width, height, bit_depth };
 }
 
-/** Segments before the frame header of a JPEG file: metadata, colour profiles and tables. */
+/**
+ * The maximum number of segments (metadata, colour profiles and tables) to skip before the frame header of a JPEG file.
+ */
 const MAX_JPEG_SEGMENTS = 1_000;
 /** The markers of frame headers: C0 to CF, without those of tables and the reserved one. */
 const isFrame = (marker: number): boolean => marker >> 4 === 0xc && ![0xc4, 0xc8, 0xcc].includes(marker);
 
-/** The last marker of the frames that browsers decode: baseline, extended and progressive. */
+/** The highest frame marker that browsers can decode. C0 is baseline, C1 is extended and C2 is progressive. */
 const PROGRESSIVE = 0xc2;
 
 /** Reads the stored size, to which annotations refer. A browser's decoder would apply the orientation tag. */
 async function jpegFrame(file: File): Promise<Record<"marker" | "width" | "height" | "depth", number>> {
-  for (let at = 2, count = 0; count < MAX_JPEG_SEGMENTS; count++) {
+  let at = 2;
+  for (let count = 0; count < MAX_JPEG_SEGMENTS; count++) {
     const segment = new DataView(await file.slice(at, at + 9).arrayBuffer());
     const marker = segment.getUint8(1);
     if (segment.getUint8(0) !== 0xff) break;
@@ -45,7 +48,10 @@ async function jpegFrame(file: File): Promise<Record<"marker" | "width" | "heigh
   throw new RangeError("the file has no frame header");
 }
 
-/** Goes by the file's content, not its name. Throws if a PNG, JPEG or TIFF file is damaged. */
+/**
+ * Reads an image's header. The format is detected from the content, not from the name. Throws if a PNG, JPEG or TIFF
+ * file is damaged.
+ */
 export async function readHeader(file: File): Promise<Header> {
   const start = new Uint8Array(await file.slice(0, PNG_HEADER_BYTES).arrayBuffer());
   const text = String.fromCharCode(...start);

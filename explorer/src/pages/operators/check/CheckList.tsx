@@ -25,11 +25,14 @@ const OPTIONS = { sheet: "", encoding: "", separator: "" };
 const withoutBlanks = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).filter(([, it]) => it));
 
-/** The notices about unread sheets and columns, and about the role, appear with the results that they concern. */
+/**
+ * Whether a notice is shown with the results instead of in the form. These notices are about unread sheets, unclear
+ * columns and the role.
+ */
 const isOfSheets = ({ code }: { code: string }): boolean =>
   ["other-sheets", "unclear-columns", "other-role"].includes(code);
 
-/** Returns the column of each part that the node read. */
+/** Returns each part of an entry (identifier, number, name or country) with the column from which the node read it. */
 const partsOf = (reading?: Reading): [string, string][] =>
   reading?.fields.flatMap(({ name, column }): [string, string][] =>
     name !== "entry" && column ? [[name, column]] : [],
@@ -50,7 +53,7 @@ export function CheckList(): ReactElement {
   const otherSheets = reading?.notices?.filter(isOfSheets) ?? [];
   const parties = (reading?.parties?.length ?? 0) > 1 ? (reading?.parties ?? []) : [];
   const party = parties.find((it) => it.column === column) ?? parties.find((it) => it.chosen);
-  // A slow reading of an earlier input is dropped.
+  // Counts the edits, so that a late response for an earlier input is ignored.
   const edits = useRef(0);
 
   /** Changes the input, and removes the results of the earlier input. */
@@ -75,7 +78,8 @@ export function CheckList(): ReactElement {
   function bind(name: keyof typeof draft.value): { value: string; onChange: (value: string) => void } {
     function onChange(value: string): void {
       if (value.length > MAX_DRAFT_LENGTH) return choose(pasted(value));
-      // A role that names another party chooses that party, and an accepted identifier may not fit another scheme.
+      // If the new role belongs to another party in the file, reset the columns so that the node reads that party. A
+      // new scheme clears the decisions, because an accepted identifier may not fit it.
       const isOtherParty = name === "role" && parties.some((it) => it.role === value && it !== party);
       keep(isOtherParty ? { reading: undefined, column: undefined, parts: undefined } : {});
       if (name === "scheme") kept.decisions.clear();
@@ -95,7 +99,7 @@ export function CheckList(): ReactElement {
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
     const first = await readColumn({ column, parts });
-    // The columns may have been chosen for another text.
+    // The user may have chosen the columns for an earlier input. If they do not fit, let the node detect the columns.
     const isFitting = !first.problem || !(column ?? parts);
     const { rows, ...how } = isFitting ? first : await readColumn({});
     if (edit !== edits.current) return;

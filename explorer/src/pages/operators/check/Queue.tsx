@@ -1,4 +1,7 @@
-/** The unconfirmed rows, one firm at a time. One key accepts a candidate or rejects all. */
+/**
+ * The review queue for rows with an unconfirmed match, one firm at a time. A single key press accepts a candidate or
+ * rejects all candidates.
+ */
 import { useMutation } from "@tanstack/react-query";
 import { type KeyboardEvent, type ReactElement, useEffect, useRef, useState } from "react";
 import { ApiError } from "../../../api/client";
@@ -13,7 +16,7 @@ import css from "./check.module.css";
 import { type Checked, decide, type Decision, type Row } from "./checking";
 import { Company, useReason, Values } from "./parts";
 
-/** The keys of the candidates. A row has at most ten. */
+/** The keyboard shortcuts of the candidates. A row has at most ten candidates. */
 const KEYS = "1234567890";
 
 interface Props {
@@ -21,7 +24,7 @@ interface Props {
   /** The first row of each group that is still unconfirmed. */
   open: Row[];
   row: Row;
-  /** Shows the first unconfirmed row from a position on, or closes the queue. */
+  /** Shows the first unconfirmed row at or after `position`. Undefined closes the queue. */
   onMove: (position: number | undefined) => void;
 }
 
@@ -58,7 +61,7 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
     onMove(open.at((at + step) % open.length)?.position);
   }
   function onKeyDown(event: KeyboardEvent): void {
-    // A held key must not decide the following rows unseen.
+    // Ignore key repeats, so that holding a key cannot decide rows that the user has not seen.
     if (event.repeat || event.ctrlKey || event.metaKey || event.altKey) return;
     const others: Partial<Record<string, () => void>> = {
       x: () => run("reject"),

@@ -1,4 +1,7 @@
-/** The check of a list. Its entries stay in the page's memory and in request bodies, and never go into an address. */
+/**
+ * The check of a list of operators. The entries stay in the page's memory and in request bodies, and never appear in a
+ * URL.
+ */
 import { api, cutOffSince, type Kept, ok, queries, type Schemas } from "../../../api/client";
 import type { Upload } from "../../../import/reading";
 import type { Authorization } from "../../../shared/operators";
@@ -21,7 +24,7 @@ export interface Entry {
 interface Decided {
   /** The `group` that these rows had before the decision. */
   group: string;
-  /** What names the candidate that the user accepted. */
+  /** The values that identify the candidate that the user accepted. */
   picked?: Parts;
   /** Whether the node remembers that candidate for later checks. */
   isRemembered?: boolean;
@@ -43,13 +46,15 @@ export const kept: {
   file?: Upload;
   /** The reason why the chosen file was refused. */
   problem?: "tooLarge" | "unreadable";
-  /** How the node read the input, without the rows. */
+  /** The node's preview of the input, without the rows. */
   reading?: Schemas["ImportPreviewAnswer"];
   column?: string;
-  /** The columns that the user chose for the parts; an empty text reads none. */
+  /** The column that the user chose for each of `PARTS`. An empty string means that the part is not read. */
   parts?: Record<string, string>;
   request?: Request;
-  /** The decisions by the values of their rows, so that they outlast a change of the role or the day. */
+  /**
+   * The user's decisions, keyed by the row's values, so that they still apply after a change of the role or the day.
+   */
   decisions: Map<string, Decided>;
 } = { decisions: new Map() };
 
@@ -57,7 +62,10 @@ const keyOf = ({ parts }: Entry): string => JSON.stringify(parts);
 
 export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid"] as const;
 export type Outcome = (typeof OUTCOMES)[number];
-/** The rows of one `group` have one spelling, or else the same values, and get one decision. */
+/**
+ * A checked row. Rows with the same normalized spelling, or else with equal values, share a `group` and are decided
+ * together.
+ */
 export type Row = Schemas["CheckRow"] & Entry & Decided & { position: number; outcome: Outcome };
 /** `findings` says whether the rows have the counts of findings; absent if none were requested. */
 type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
@@ -76,7 +84,10 @@ function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, deci
   return { ...result, line, parts, cells, group: spelling ?? keyOf(entry), ...decided, position, outcome };
 }
 
-/** A check that fails with the findings is repeated without them, because eligibility does not depend on them. */
+/**
+ * Sends a check. If a request with findings fails, it is repeated without them, because eligibility does not depend on
+ * findings.
+ */
 async function send(question: Question & { known?: string }, rows: Parts[], withFindings = false): Promise<Answer> {
   const post = (findings?: true): Promise<Answer> =>
     ok(api.POST("/v1/aeo/check", { params: { query: { findings } }, body: { ...question, rows } }));
@@ -87,7 +98,10 @@ async function send(question: Question & { known?: string }, rows: Parts[], with
 
 const sent = (entry: Entry): Parts => kept.decisions.get(keyOf(entry))?.picked ?? entry.parts;
 
-/** Returns the question with the times of its results. */
+/**
+ * Returns the query of a check with its exact effective and recorded times, so that a repetition sees the same ledger
+ * state.
+ */
 const repeated = ({ question, effective_ms, known_ms }: Checked) => ({
   ...question,
   date: String(effective_ms),
@@ -104,7 +118,10 @@ async function check({ entries, question, withFindings }: Request): Promise<Chec
   return { ...answer, rows, question, changes_ms, cutOffSince: answer.cut_off?.since_ms ?? cutOffSince };
 }
 
-/** The results of `kept.request`. Each check reports reads of names, so only the user repeats it. */
+/**
+ * The query for the results of `checkState.request`. It is never refetched automatically, because every check reports
+ * the names that it reads to their owners.
+ */
 export const CHECKED = {
   queryKey: ["list-check"],
   queryFn: (): Promise<Checked> => check(kept.request as Request),
@@ -118,8 +135,8 @@ export const CHECKED = {
 export type Decision = { candidate: Authorization; country?: string; remember: boolean } | "reject" | "undo";
 
 /**
- * Applies a decision to a row's group, and checks only that row again. Returns `false` if no entry names only the
- * candidate.
+ * Applies a decision to all rows of a group, and checks only one of them again. Returns `false` if neither the
+ * candidate's identifier nor its number identifies it uniquely.
  */
 export async function decide(checked: Checked, row: Row, decision: Decision): Promise<boolean> {
   const { request } = kept;
@@ -158,13 +175,16 @@ export async function decide(checked: Checked, row: Row, decision: Decision): Pr
   return true;
 }
 
-/** Returns the proof of the results at their own times; undefined if the node no longer gives these results. */
+/**
+ * Returns a proof of the results as of the time of the check; undefined if the node would now give different results.
+ */
 export async function proofOf(checked: Checked): Promise<ListProof | undefined> {
   const { rows } = checked;
   const then = repeated(checked);
   const body = { ...then, rows: rows.map(sent) };
   const proof = await listProof(body);
-  // The times fix the ledger, but a private record can arrive or go in the meantime.
+  // The ledger state at those times cannot change, but a private record may have arrived or been erased since. Check
+  // again the rows that may depend on one.
   const unfixed = rows.filter(
     (it) => (it.match !== "identifier" && it.match !== "number") || sent(it).name || it.evidence?.includes("name"),
   );

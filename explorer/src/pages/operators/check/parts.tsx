@@ -9,7 +9,10 @@ import { Status } from "../../../ui/marks";
 import css from "./check.module.css";
 import { type Checked, PARTS, type Row } from "./checking";
 
-/** A cell of a file can have megabytes. The node checks no entry of this length. */
+/**
+ * The length at which a cell's text is truncated. A cell can contain megabytes, but the node checks only entries
+ * shorter than this.
+ */
 const MAX_SHOWN_LENGTH = 601;
 
 export const shortened = (text: string): string =>
@@ -38,7 +41,10 @@ export function Company({ of }: { of: Authorization }): ReactElement {
   );
 }
 
-/** The count of serious findings on a row's firm. A row without a count must not look like one with none. */
+/**
+ * The number of serious findings on a row's firm. A row whose findings were not counted must look different from a row
+ * with zero findings.
+ */
 export function Findings({
   of: { findings, read_as, authorization },
   notPermitted,
@@ -70,7 +76,7 @@ export function useReason({ names, unnamed }: Checked): (row: Row) => string {
   };
 }
 
-/** Returns a function that says on what a row's result rests. */
+/** Returns a function that describes the evidence for a row's match. */
 export function useEvidence(): (row: Row) => string {
   const t = useText("listCheck");
   const format = useFormat();
