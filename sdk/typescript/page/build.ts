@@ -1,10 +1,10 @@
-/** Builds the verifying page: one HTML file that needs nothing else, dist/verify.html. */
+/** Builds the verification page as one self-contained HTML file, dist/verify.html. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { buildSync } from "esbuild";
 
-/** From where this file is when it is compiled. */
+/** The package's root directory, relative to the compiled file in `dist/page`. */
 const PACKAGE = new URL("../../", import.meta.url);
 
 const LOCALES = new URL("src/locales/", PACKAGE);
@@ -27,7 +27,7 @@ function bundled(entry: string): string {
   return outputFiles.map((it) => it.text.trim()).join("\n");
 }
 
-/** What the browser lets an inline script or style by. */
+/** Returns the hash source with which the Content Security Policy allows an inline script or style. */
 function source(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
@@ -43,7 +43,7 @@ const policy = [
   "require-trusted-types-for 'script'",
 ].join("; ");
 
-/** Elements of page/index.html, and what takes their place. */
+/** Elements of page/index.html, each with its replacement. */
 const replacements = {
   '<meta charset="utf-8" />': `<meta charset="utf-8" /><meta http-equiv="Content-Security-Policy" content="${policy}" />`,
   '<link rel="stylesheet" href="style.css" />': `<style>${style}</style>`,

@@ -38,7 +38,11 @@ export function limits(w: Words, texts: string[]): HTMLElement[] {
   return texts.length > 0 ? [element("h3", w.t("limits")), element("ul", ...items)] : [];
 }
 
-/** @param fingerprints those of the file and the network */
+/**
+ * Renders the description of a file.
+ *
+ * @param fingerprints the fingerprints of the file and of the network
+ */
 export function description(
   w: Words,
   describe: (asked: Asked) => Description,
@@ -80,7 +84,7 @@ function section(w: Words, it: Section): HTMLElement {
   );
 }
 
-/** A table, a page at a time. */
+/** Renders a paginated table. */
 function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElement[] {
   const choices = [{ label: w.t("list.all"), rows: all }, ...groups];
   const options = choices.map((it) => new Option(`${it.label} (${w.count(it.rows.length)})`));
@@ -118,7 +122,7 @@ function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElemen
   ];
 }
 
-/** Asks another question than the file's. */
+/** Renders the form in which the reader changes the times or the scope of the file's query. */
 function form(w: Words, { asks, asksScope }: Description, ask: (asked: Asked) => void): HTMLElement {
   const asked = new Map<keyof Asked, unknown>();
   function set(name: keyof Asked, value: unknown): void {
@@ -129,7 +133,7 @@ function form(w: Words, { asks, asksScope }: Description, ask: (asked: Asked) =>
   const times = (["effective", "known"] as const).flatMap((name) => {
     const own = asks[`${name}Ms`];
     if (own === undefined) return [];
-    // Minutes are enough to ask, but the file's own minute stands for its exact time.
+    // The input has a precision of minutes. The minute that the file stores means the file's exact time.
     const minute = Number(own - (own % 60_000n));
     const input = Object.assign(document.createElement("input"), { type: "datetime-local" });
     input.valueAsNumber = minute;

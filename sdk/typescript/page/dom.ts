@@ -1,6 +1,6 @@
 type Child = Node | string;
 
-/** An element: `p.lead` is a paragraph of class `lead`. No text in it is ever read as HTML. */
+/** Creates an element from a selector such as `p.lead`. Text children are never parsed as HTML. */
 export function element(selector: string, ...children: Child[]): HTMLElement {
   const [name, ...classes] = selector.split(".");
   const made = document.createElement(name as string);

@@ -28,14 +28,15 @@ interface Handle extends FileSystemFileHandle {
 }
 
 /**
- * Adds the files below a dropped directory to `found`, and stops once there are too many. The item is readable only
- * during its event.
+ * Adds the files in a dropped directory to `found`, and stops after more than `MAX_FILES`. Call it during
+ * the drop event, because `item` is not readable afterwards.
  */
 export async function addDirectory(
   item: DataTransferItem & { getAsFileSystemHandle?: () => Promise<Handle> },
   found: Chosen[],
 ): Promise<void> {
-  // Chromium cannot read a directory's entries in a page that was opened from a disk, but it can read its handles.
+  // Chromium cannot read a directory's entries in a page that was opened from a disk, but it can read its
+  // handles.
   if (item.getAsFileSystemHandle) await walkHandle(await item.getAsFileSystemHandle(), "", found);
   else await walk(item.webkitGetAsEntry() as FileSystemDirectoryEntry, found);
 }
@@ -74,7 +75,7 @@ async function digestOf(file: File): Promise<string> {
   return toHex(hash.digest());
 }
 
-/** Checks the files one at a time. Each read lets the page draw and take input. */
+/** Checks the files one at a time. Each read yields to the event loop, so the page stays responsive. */
 export async function checkAll(
   chosen: Chosen[],
   trust: Trust,
@@ -88,7 +89,7 @@ export async function checkAll(
     const parts: Item["parts"] = [];
     const onPart = (proven: Proven, rows: Row[]): void => void parts.push({ proven, rows });
     const checked = await checkFile(file, trust, { signal, onProgress, onPart });
-    // `checked` has the cause if the file is unreadable.
+    // A read error can be ignored here, because `checked` already reports it.
     items.push({ path, checked, parts, digest: await digestOf(file).catch(() => "") });
     signal.throwIfAborted();
     onProgress(0, 1);

@@ -1,4 +1,4 @@
-/** The verifying page: as soon as it has a trust file and other files, it says what they prove. */
+/** The verification page. It verifies the chosen files as soon as it also has a trust file. */
 import { equal, tagged } from "../src/bytes.js";
 import { code, facts as factsOf, inert } from "../src/describe/model.js";
 import {
@@ -34,7 +34,7 @@ const directoryInput = required("#directory", HTMLInputElement);
 const scanned = required("#scanned", HTMLTextAreaElement);
 const result = required("#result", HTMLElement);
 
-/** Of a larger trust file only the beginning is read, and refused. */
+/** The read limit for a trust file. A larger file is truncated, and is therefore refused. */
 const MAX_TRUST_BYTES = 8 * 1024 * 1024;
 
 /** The content of each area as a function, so that a change of language needs no second verification. */
@@ -74,7 +74,7 @@ const read = async (file: File): Promise<Uint8Array> =>
   new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer());
 
 async function check(signal: AbortSignal): Promise<void> {
-  for (const area of [trustState, result]) show(area, () => []); // they were about other files
+  for (const area of [trustState, result]) show(area, () => []); // Clear the previous results.
   const given = [...(trustInput.files ?? [])].slice(0, 4);
   const isNames = (file: File): boolean => file.name.endsWith(".precinto");
   const trustFiles = await Promise.all(given.filter((it) => !isNames(it)).map(read));
@@ -119,7 +119,10 @@ async function check(signal: AbortSignal): Promise<void> {
   else all();
 }
 
-/** Reads the trust file, and shows its members, or why it is refused. A genesis or a proof beside it adds the names. */
+/**
+ * Reads the trust file, and shows its members or the reason for its refusal. If the user also chose a
+ * genesis or a proof of the members, that file supplies the members' names.
+ */
 function loadTrust(
   files: Uint8Array[],
   proofs: Uint8Array[],
@@ -166,7 +169,7 @@ function put(files: File[], input: HTMLInputElement): void {
   input.files = transfer.files;
 }
 
-/** Makes these the files to check, and clears the inputs other than `source`. */
+/** Sets the files to check, and clears the inputs other than `source`. */
 function choose(files: Chosen[], source?: HTMLInputElement): void {
   chosen = files;
   if (source !== directoryInput) directoryInput.value = "";
@@ -174,14 +177,15 @@ function choose(files: Chosen[], source?: HTMLInputElement): void {
 }
 
 /**
- * Takes dropped files and directories. The sender of the proofs may have added a trust file, so one inside a
- * directory never counts, and one among many files does not replace the reader's own.
+ * Handles dropped files and directories. The sender of the proofs may have included their own trust file. A
+ * trust file inside a directory is therefore never used, and a drop of more than two items does not replace
+ * the reader's trust file.
  */
 async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
   const mayTrust = items.length <= 2 || !trustInput.files?.length;
   const found = [] as Chosen[];
   const trustFiles = [] as File[];
-  // The items are readable only until the event ends, so all of them start at once.
+  // The items are readable only during the event, so all reads start immediately.
   await Promise.all(
     items.map(async (item) => {
       if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, found);

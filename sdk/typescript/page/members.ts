@@ -1,4 +1,7 @@
-/** The names of the network and its members. A JSON trust file has none, and an id need not begin with a country. */
+/**
+ * Reads the names of the network and its members. A JSON trust file has no names, and a member's id does
+ * not always start with its country code.
+ */
 import { Reader } from "../src/cbor.js";
 import type { Proven } from "../src/index.js";
 import { unlessRefused } from "../src/refused.js";

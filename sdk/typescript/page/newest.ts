@@ -44,7 +44,10 @@ export class Newest {
     this.#timeMs = bundles.at(-1)?.proven.timeMs ?? 0n;
   }
 
-  /** Returns a proof with the newest records under these prefixes, and the file of each listing. */
+  /**
+   * Returns a copy of `own` with the newest records under these prefixes, and the file from which each
+   * listing comes.
+   */
   refreshed(own: Proven, prefixes: Uint8Array[]): { proven: Proven; files: Map<ProvenListing, string> } {
     const aliases = prefixes.flatMap((it) => this.#listing(it)?.listing.aliases?.found ?? []);
     const targets = aliases.map((it) => operatorKey(this.trust, "h", it.operator));
@@ -59,7 +62,8 @@ export class Newest {
   }
 
   /**
-   * Returns all records under a prefix, and the newest file that lists any part of it; null if no file lists all of it.
+   * Merges the records under a prefix from all files, and names the newest file that contributes. Returns
+   * null if no single file covers the whole prefix.
    */
   #listing(prefix: Uint8Array): { listing: ProvenListing; file: string } | null {
     const key = toHex(prefix);
@@ -74,7 +78,7 @@ export class Newest {
       records = records.filter((it) => !toHex(it.key).startsWith(listed.key));
       records = records.concat(listed.records.filter((it) => toHex(it.key).startsWith(key)));
     }
-    // `applyRemovals` writes into the entries, which the files still show.
+    // Copy the entries: `applyRemovals` modifies them, and the page still shows the originals.
     const copies = records.map((it) => ({
       ...it,
       entries: it.entries?.map((entry) => ({ ...entry })) ?? null,
@@ -88,7 +92,7 @@ export class Newest {
     return merged;
   }
 
-  /** Returns the position of the first key that is greater. */
+  /** Returns the index of the first key that is greater than `key`. */
   #after(key: string): number {
     let low = 0;
     let high = this.#keys.length;

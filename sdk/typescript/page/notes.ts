@@ -1,4 +1,7 @@
-/** The rule for overtaken files: each question is asked again with the newest signed data of all files. */
+/**
+ * Finds the files that newer data has superseded ("overtaken"). Each file's query is evaluated again with
+ * the newest signed data of all files.
+ */
 import { toHex } from "../src/bytes.js";
 import { oneLine, sectionsOf } from "../src/describe/index.js";
 import { rowAnswer } from "../src/describe/list.js";
@@ -18,10 +21,13 @@ import { stateKey } from "../src/state.js";
 import type { Item } from "./files.js";
 import { listingsOf, Newest, operatorKey } from "./newest.js";
 
-/** For each question of a file, or each entry of a list: the note on its changed answer, or else null. */
+/**
+ * The notes of each file: one for its query, or one for each entry of its list. A note describes the
+ * changed result, and is null if the result is unchanged.
+ */
 export type Notes = Map<Item, (string | null)[]>;
 
-/** Identifies the content of a listing. A record log only grows. */
+/** Returns a comparison key for a listing. A record log is append-only, so its length is enough. */
 const contentOf = ({ records }: ProvenListing): string =>
   records.map((it) => `${toHex(it.key)} ${it.value ? toHex(it.value) : it.entries?.length}`).join();
 
@@ -50,7 +56,8 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
       }
       if (!list) {
         const ask = (it: Proven): string => answerLine(w, own, it, exported, trust);
-        // The proof of a status omits the aliases of an identifier that has none.
+        // A status proof has no listing of aliases if the identifier had none, but a newer file may have
+        // some.
         const subject = own.question?.subject;
         const aliases = subject && "tag" in subject ? [operatorKey(trust, "i", subject.tag)] : [];
         return note(ask(own), [...listingsOf(own).map((it) => it.prefix), ...aliases], ask);
@@ -69,7 +76,7 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
   return new Map(items.map((it) => [it, notes(it)]));
 }
 
-/** Answers the question of the proof `own` from the listings of `data`. */
+/** Evaluates the query of the proof `own` against the listings of `data`. */
 function answerLine(
   w: Words,
   own: Proven,
@@ -92,10 +99,13 @@ function answerLine(
   return joined([...fates, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
 }
 
-/** What needs the reader's attention, the most urgent first. */
+/** The results that need the reader's attention, the most urgent first. */
 const FINDINGS = ["refused", "other-network", "not-checked", "overtaken"] as const;
 
-/** Returns the files of each finding that occurs, and then the other files. Each group is sorted by path. */
+/**
+ * Groups the files that need attention by result, and returns the other files separately. Each group is
+ * sorted by path.
+ */
 export function grouped(
   items: Item[],
   notes: Notes,

@@ -1,4 +1,6 @@
-/** The working paper: who checked which files, when, against which network, and with which results. */
+/**
+ * The printable audit report on several files: the checker's name, the time, the network and the results.
+ */
 import { inert, joined } from "../src/describe/model.js";
 import { type Cell, describe, type Description, type Fact, type Trust, type Words } from "../src/index.js";
 import type { ProvenHead } from "../src/list.js";
@@ -24,7 +26,7 @@ const LIMITS = [
   "limit.true",
   "report.limit.complete",
 ] as const;
-/** How many of the files that need attention the head names. The table begins with all of them. */
+/** The maximum number of flagged files that the summary names. The table lists all of them first. */
 const MOST_NAMED = 20;
 const ROWS_AT_ONCE = 100;
 
@@ -97,7 +99,7 @@ export function summary(w: Words, item: Item, notes: Notes): string {
     : joined(all, " ");
 }
 
-/** Yields a row for each file, and after a list a row for each entry. */
+/** Yields a table row for each file. A list proof is followed by a row for each of its entries. */
 function* rows(
   w: Words,
   items: Item[],
@@ -120,7 +122,7 @@ function* rows(
   }
 }
 
-/** Adds the rows in steps, so that the page takes input meanwhile. Printing adds all that remain. */
+/** Builds the table in batches, so that the page stays responsive. Printing adds all remaining rows. */
 function table(w: Words, remaining: Generator<HTMLElement>): HTMLElement {
   const made = element(
     "table",

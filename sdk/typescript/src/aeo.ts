@@ -1,4 +1,4 @@
-/** Contract aeo: an operator's recorded authorizations, and their status at any time. */
+/** The `aeo` contract: an operator's recorded authorizations, and their status at any time. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
@@ -7,11 +7,14 @@ import { Refused } from "./refused.js";
 import { parseKey } from "./state.js";
 
 export const DAY_MS = 86_400_000n;
-/** The first component of keys of histories. */
+/** The first key component of an authorization's history. */
 const HISTORY = "h";
-/** The last component of the key of a party's withholdings, in the place of an authorization's number. */
+/** The last key component of a party's withholdings. A history has the authorization's number there. */
 const WITHHELD = "withheld";
-/** The last component of the key of the mark that an alias joins an operator with a withheld one. */
+/**
+ * The last key component of the marker that says that an alias links this operator to an operator whose
+ * benefits are withheld.
+ */
 const JOINED = "joined";
 export const TYPES = ["AEOC", "AEOS"] as const;
 export const SUPPLY_CHAIN_ROLES = [
@@ -54,11 +57,11 @@ export interface Terms {
   /** AEOC: customs simplifications; AEOS: security and safety. */
   types: (typeof TYPES)[number][];
   roles: (typeof SUPPLY_CHAIN_ROLES)[number][];
-  /** The last day, in days since 1970-01-01; null: until it is ended. */
+  /** The last day of validity, in days since 1970-01-01; null if there is no end date. */
   validUntil: number | null;
   /** Whether the holder consents to benefits abroad. */
   consent: boolean;
-  /** The operator's identifier where the member publishes it, as scheme and identifier. */
+  /** The operator's identifier; null unless the member publishes it. */
   identifier: [scheme: string, identifier: string] | null;
 }
 
@@ -69,14 +72,17 @@ export interface Transition {
   /** The time of the block that recorded it. */
   recordedMs: bigint;
   reason: (typeof REASONS)[number] | null;
-  /** The member's own reference: a file, a decision. */
+  /** The member's own reference, such as the number of a case file or a decision. */
   reference: string;
   /** The transaction that recorded it. */
   transaction: string;
   /** The authorization's status and terms afterwards. */
   status: Status;
   terms: Terms;
-  /** The first day of the period to which the terms belong, in days since 1970-01-01; default: that of the grant. */
+  /**
+   * The first day of the period to which the terms belong, in days since 1970-01-01; default: that of the
+   * grant.
+   */
   validFrom?: number;
 }
 
@@ -87,11 +93,17 @@ export interface Standing {
   terms: Terms;
   /** When these terms took effect. */
   termsMs: bigint;
-  /** The first day of the period with these terms, in days since 1970-01-01. A renewal or a correction changes it. */
+  /**
+   * The first day of the period with these terms, in days since 1970-01-01. A renewal or a correction
+   * changes it.
+   */
   validFrom: number;
 }
 
-/** A party's decision on one operator's benefits at its own border. The status stays the issuer's. */
+/**
+ * A party's decision to withhold or restore an operator's benefits at that party's border. It does not
+ * change the authorization's status, which only the issuer controls.
+ */
 export interface Withholding {
   /** Lookup tag of the operator's identifier, in hex. */
   operator: string;
@@ -105,10 +117,16 @@ export interface Withholding {
   result: string | null;
 }
 
-/** The reference of an extension begins so, and that of its lifting together with its source. */
+/**
+ * The reference prefix of automatic decisions: the extension of a withholding to a linked operator, and the
+ * lifting of that extension when the original withholding is lifted.
+ */
 const AUTOMATIC = "not-published/from/";
 
-/** Whether a supervisor of the party had lifted an extension to an authorization's holder by itself. */
+/**
+ * Whether, by `knownMs`, a supervisor of the party had manually lifted a withholding that was automatically
+ * extended to the authorization's holder.
+ */
 export function isReleased(of: Authorization, party: string, knownMs: bigint): boolean {
   const log = (of.withholdings ?? []).filter((it) => it.party === party && it.recordedMs <= knownMs);
   return log.some((it, at) => {
@@ -119,10 +137,15 @@ export function isReleased(of: Authorization, party: string, knownMs: bigint): b
 }
 
 /**
- * Returns the withholding in force under the holder's tag, else the first in `governing`, else the latest lifting.
- * Under each tag, the party's last decision counts that was recorded and effective by the two times.
+ * Returns the party's decision that applies to an authorization. For each lookup tag, only the last
+ * decision that was recorded by `knownMs` and effective by `effectiveMs` counts. The order of precedence
+ * is:
  *
- * @param governing the decisions under each governing tag, by ascending tag
+ * 1. a withholding under the holder's own tag
+ * 2. the first withholding in `governing`
+ * 3. the latest lifting
+ *
+ * @param governing the decisions under each tag that applies to the authorization, by ascending tag
  */
 export function decidingWithholding(
   of: Authorization,
@@ -153,15 +176,18 @@ export class Authorization {
     /** The member that granted it. */
     readonly member: string,
     readonly number: string,
-    /** The first day of the grant, in days since 1970-01-01. `standing` has the first day that counts. */
+    /**
+     * The first day as originally granted, in days since 1970-01-01. `standing` returns the first day after
+     * renewals and corrections.
+     */
     readonly validFrom: number,
     /** In the order of recording; never empty. */
     readonly history: readonly Transition[],
   ) {}
 
   /**
-   * How it stood at `effectiveMs` by what had been recorded at `knownMs`; null if nothing had been. A bundle
-   * cannot know what was recorded after its own time (`Proven.timeMs`).
+   * Returns the status at `effectiveMs`, according to the entries recorded by `knownMs`; null if there were
+   * none. A bundle contains nothing that was recorded after its own time (`Proven.timeMs`).
    */
   standing(effectiveMs: bigint, knownMs: bigint): Standing | null {
     const stood = this.#recorded(effectiveMs, knownMs);
@@ -172,7 +198,7 @@ export class Authorization {
       : stood;
   }
 
-  /** The status according to the history alone. */
+  /** Returns the status from the history, without considering whether the issuer has left the network. */
   #recorded(effectiveMs: bigint, knownMs: bigint): Standing | null {
     const known = this.history.filter(({ recordedMs }) => recordedMs <= knownMs);
     const grant = known[0];
@@ -202,7 +228,10 @@ export class Authorization {
   }
 }
 
-/** Returns the start of an expiry. A last day counts only from the effective time of its terms. */
+/**
+ * Returns the time at which the authorization expired. An amended end date has no effect before the
+ * amendment's effective time.
+ */
 function expiredSince(newestFirst: Transition[]): bigint {
   let sinceMs = 2n ** 64n;
   for (const { action, effectiveMs, terms } of newestFirst) {
@@ -224,7 +253,7 @@ export interface Authorizations {
   found: Authorization[];
   /** Set if the listing has decisions to withhold or to lift: by operator and party, oldest first. */
   withholdings?: Withholding[];
-  /** Set if an alias joins a listed operator with a withheld one. */
+  /** Set if an alias links a listed operator to an operator whose benefits are withheld. */
   joined?: true;
 }
 
@@ -309,7 +338,7 @@ function readTransition({ payload, timeMs, transaction }: LogEntry): Transition 
     const effectiveMs = reader.u64();
     const reason = reader.nullable(() => reader.oneOf(REASONS));
     const reference = reader.text();
-    reader.nullable(() => readPerson(reader)); // who proposed it
+    reader.nullable(() => readPerson(reader)); // proposer
     readPerson(reader);
     const state = readState(reader);
     // A correction of the first day has an eighth element, which earlier verifiers refuse.

@@ -1,4 +1,4 @@
-/** Contract aeo: mutual recognition arrangements (MRAs), and the aliases of an identifier. */
+/** The `aeo` contract: mutual recognition arrangements (MRAs), and the aliases of an identifier. */
 import { SUPPLY_CHAIN_ROLES, type Terms, TYPES } from "./aeo.js";
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
@@ -12,7 +12,7 @@ export interface Arrangement extends Pick<Terms, "types" | "roles" | "validUntil
   parties: string[];
   needsConsent: boolean;
   validFrom: number;
-  /** Pairs of parties that start later. */
+  /** The pairs of parties between which the arrangement starts later than `validFrom`. */
   activations: { a: string; b: string; from: number }[];
   /** SHA-256 of the legal text, in hex. */
   text: string | null;
@@ -31,7 +31,7 @@ export interface ListedArrangement {
 export interface Alias {
   operator: string;
   member: string;
-  /** When the declaration was in force, in recorded time. */
+  /** The periods in which the declaration was in force, measured by the times of recording. */
   periods: { fromMs: bigint; untilMs: bigint | null; mode: (typeof MODES)[number] }[];
 }
 
@@ -41,7 +41,7 @@ export interface Aliases {
   found: Alias[];
 }
 
-/** Returns the second component of a prefix that has exactly two, the first being `kind`. */
+/** Returns `x` if the prefix is `[kind, x]` in the `aeo` contract. */
 function subject(aeo: number | undefined, prefix: Uint8Array, kind: string): Uint8Array | undefined {
   const key = parseKey(prefix);
   if (!key || key.contract !== aeo || key.components.length !== 2) return undefined;
@@ -120,7 +120,7 @@ function readAlias(reader: Reader): Alias {
   reader.bytes(32); // alias tag
   const operator = toHex(reader.bytes(32));
   const member = reader.text();
-  reader.oneOf(MODES); // as last declared
+  reader.oneOf(MODES); // latest mode
   reader.nullable(() => reader.list(() => reader.text())); // published identifier
   const periods = structures(reader, 3, () => ({
     fromMs: reader.u64(),

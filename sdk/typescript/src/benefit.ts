@@ -93,8 +93,8 @@ const closest = <T extends { reason: BenefitReason }>(items: T[]): T | undefined
   [...items].sort((a, b) => REASONS.indexOf(b.reason) - REASONS.indexOf(a.reason))[0];
 
 /**
- * Decides the question for each arrangement and identifier of a proof. The result is empty if the proof is about
- * none that match. Results that depend on an unproven membership are omitted.
+ * Decides eligibility for each arrangement and identifier in a proof that matches `question`. Returns an
+ * empty list if none matches. Results that depend on an unproven membership are omitted.
  */
 export function benefits({ claims, timeMs, removals }: Proven, question: BenefitQuestion = {}): Benefit[] {
   const knownMs = question.knownMs ?? timeMs;
@@ -115,7 +115,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
       const declared = aliases.get(tag) ?? [];
       const needed = declared.filter((it) => mra.parties.includes(it.member)).map((it) => it.operator);
       const isListed = aliases.has(tag) && [tag, ...needed].every((it) => histories.has(it));
-      // An omitted listing may hold the withholding.
+      // If an alias links to a withheld operator, an incomplete proof cannot show eligibility: an omitted
+      // listing may contain the withholding.
       const mayBeDue = isListed || !isJoined;
       const all = decide(mra, asked, inputs, tag).filter((it) => it.reason !== "due" || mayBeDue);
       const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
@@ -131,7 +132,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
 }
 
 /**
- * The listings of all histories and withholdings of one operator, and of all aliases of one identifier, by lookup tag.
+ * Indexes listings by lookup tag. Only complete listings are used: all histories and withholdings of an
+ * operator, and all aliases of an identifier.
  */
 export function inputsOf(listings: ProvenListing[]): {
   histories: Map<string, Authorization[]>;
@@ -151,7 +153,10 @@ export function inputsOf(listings: ProvenListing[]): {
   return { histories, aliases, withholdings };
 }
 
-/** The authorizations to which a tag leads `party`, or any member if that is null. */
+/**
+ * Returns the authorizations that a lookup tag resolves to, directly or through the aliases that apply to
+ * `party`. If `party` is null, the aliases of any member apply.
+ */
 function reached(
   { histories, aliases }: Inputs,
   tag: string,
@@ -167,8 +172,10 @@ function reached(
 }
 
 /**
- * The decisions under the tags that govern an authorization, by ascending tag. An alias is no escape from a
- * withholding, so the `others` to which the asked tags lead count too, unless the holder was ever released.
+ * Returns the withholding decisions that apply to an authorization, grouped by ascending lookup tag. An
+ * operator must not avoid a withholding through an alias, so this includes the decisions on `others`, the
+ * authorizations that the queried `tags` resolve to. The exception is a holder that a supervisor has
+ * released (`isReleased`).
  */
 export function governingAmong(
   { withholdings }: Inputs,
@@ -182,7 +189,7 @@ export function governingAmong(
     .map((it) => withholdings.get(it) ?? []);
 }
 
-/** The decisions that govern an authorization in the question about a benefit. */
+/** Returns the withholding decisions that apply to an authorization in a query about one benefit. */
 export function governingOf(
   inputs: Inputs,
   of: Authorization,
@@ -193,7 +200,7 @@ export function governingOf(
   return governingAmong(inputs, of, { party, knownMs: times.knownMs, tags: [tag] }, issued);
 }
 
-/** Whether an alias leads `party`, or any member if that is null, to an authorization. */
+/** Whether an alias resolves to the authorization `to` for `party`. A null `party` means any member. */
 export function leads(alias: Alias, party: string | null, to: Authorization, knownMs: bigint): boolean {
   const period = alias.periods.find(
     (it) => it.fromMs <= knownMs && (it.untilMs === null || knownMs < it.untilMs),
@@ -257,8 +264,9 @@ export function evaluate(
 }
 
 /**
- * Returns the time since which a result applies to the question. If the arrangement lacks a type or role that came
- * from the authorization, the refusal is no older than the terms: earlier terms may have been eligible.
+ * Returns the time since which a result has applied. If the query omits the type or role, the
+ * authorization's terms supply it. A refusal of that type or role then starts no earlier than those terms,
+ * because earlier terms may have been eligible.
  */
 function sinceFor(
   asked: Asked,
@@ -279,7 +287,7 @@ function afterWithholding([reason, sinceMs]: Reasoned, decision: Withholding | u
   return action === "withhold" ? ["withheld", effectiveMs] : ["due", latest(sinceMs ?? 0n, effectiveMs)];
 }
 
-/** Returns since when the arrangement applies between two members, or why it does not. */
+/** Returns the start time of the arrangement between two members, or the reason why it is not in force. */
 function inForce(mra: Arrangement, pair: Pair, asked: Asked): bigint | Reasoned {
   if (!mra.parties.includes(pair[0])) return ["member-not-party", null];
   if (!mra.parties.includes(pair[1])) return ["partner-not-party", null];
@@ -311,7 +319,8 @@ function judge(
   if (!mra.roles.includes(role)) return ["role-not-recognized", start];
   if (stood === null) return ["unknown-operator", null];
   const { standing, sinceMs, terms, termsMs } = stood;
-  // Never reported: a removal ends the arrangement first, and `benefits` omits the results of unproven issuers.
+  // This result never reaches a caller: a member's removal ends the arrangement first, and `benefits` omits
+  // the results of unproven issuers.
   if (standing === "issuer-left" || standing === "issuer-unproven") return ["unknown-operator", null];
   if (standing === "not-yet-valid") return [standing, null];
   if (standing !== "valid" && standing !== "suspended") return [standing, sinceMs];

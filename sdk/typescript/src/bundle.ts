@@ -22,8 +22,8 @@ import type { Pin, Trust } from "./trust.js";
 const LARGEST = 4 * 1024 * 1024;
 const ANSWERS = ["precinto/answer/1", "precinto/answer/2"];
 /**
- * The tag of the hash for each label. A later version has the same body, and only keeps earlier verifiers from unknown
- * entries.
+ * The hash's domain separation tag for each file label. All versions have the same body format. A later
+ * version exists only so that older verifiers refuse files with entries that they do not understand.
  */
 const TAGS = new Map([
   ["precinto/proof/1", "precinto/proof"],
@@ -35,31 +35,37 @@ const TAGS = new Map([
 
 /** The verified content of a bundle. It proves nothing about the time after `timeMs`. */
 export interface Proven {
-  /** The time of the newest block that it speaks of, and its height. */
+  /** The time and the height of the newest block that the bundle covers. */
   timeMs: bigint;
   height: bigint;
   /** Number of recoveries. Transactions acknowledged just before a recovery may be missing. */
   epoch: bigint;
-  /** Who signed the log up to that block: one signer for each member. */
+  /** The signers of the log up to that block, at most one for each member. */
   signedBy: Cosigner[];
   /** The signer set in force at that block. */
   signers: SignerSet;
-  /** Set if the trust file shows that these signers were replaced later. Retired keys could backdate a proof. */
+  /**
+   * Set if the trust file shows that these signers were replaced later. Retired keys could backdate a
+   * proof.
+   */
   signersReplaced: Replacement | null;
   /** The issuers and parties that have left the network, or may have. */
   removals: ReadonlyMap<string, Removal>;
   claims: (ProvenTransaction | ProvenListing)[];
-  /** Fields of a private record, and the version that they are of; null if none are shown. */
+  /** The disclosed fields of a private record, with the record's version; null if none are disclosed. */
   disclosed: Disclosed | null;
-  /** What the officer asked, which no member signed; null if the file stores no question. */
+  /** The officer's query, which no member signed; null if the file stores none. */
   question: Question | null;
   /** The answer to `question`. */
   answer: Answer | null;
-  /** The holders of authorizations, as far as their issuers' details are disclosed. */
+  /** The holders of the authorizations whose details the issuer has disclosed. */
   holders: Holder[];
   /** Root of the log. */
   root: Uint8Array;
-  /** With this in `Trust`, no older bundle is taken for the present. Its `size` is the log's. */
+  /**
+   * The pin for the next verification. Set it as `Trust.pin` to refuse bundles older than this one. Its
+   * `size` is the size of the log.
+   */
   pin: Pin;
 }
 
@@ -81,8 +87,9 @@ interface Bundle {
 /**
  * Verifies a `.precinto` file. The whole file is refused unless all of its claims are proven.
  *
- * @param options `lookupKey` is the channel's, which only members have. It ties the question to an unpublished
- * identifier
+ * `options.lookupKey` is the channel's lookup key, which only members have. With it, the verifier can check
+ * that the query's lookup tag belongs to an unpublished identifier.
+ *
  * @throws {Refused} with the reason
  */
 export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Uint8Array } = {}): Proven {
@@ -159,7 +166,7 @@ export function shorten(file: Uint8Array): Uint8Array {
   return encode([label, body, tagged(tag, body)]);
 }
 
-/** The version, among those that are listed, that fields are of. */
+/** Returns the listed record version to which the disclosed fields belong. */
 function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"]): RecordVersion {
   const listed = claims.flatMap((claim) =>
     claim.kind === "listing"
@@ -209,7 +216,10 @@ export function readBundle(reader: Reader): Bundle {
   return { seals, head, claims, disclosure };
 }
 
-/** The order of claims: transactions by index, then listings by prefix, none within another. */
+/**
+ * Whether `a` comes before `b` in canonical order: transactions by index, then listings by prefix. No
+ * listing's prefix may start with that of another.
+ */
 function isBefore(a: Claim, b: Claim): boolean {
   if ("outcome" in a) return !("outcome" in b) || a.index < b.index;
   return !("outcome" in b) && compare(a.prefix, b.prefix) < 0 && !startsWith(b.prefix, a.prefix);

@@ -3,7 +3,7 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils";
 
 export { bytesToHex as toHex, sha256, utf8ToBytes as utf8 };
 
-/** Concatenates `parts`, which may be more numerous than the arguments that a call allows. */
+/** Concatenates `parts`. It takes an array, because the number of arguments in a call is limited. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;

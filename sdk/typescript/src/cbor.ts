@@ -1,9 +1,9 @@
 /**
  * Deterministic CBOR (RFC 8949 section 4.2.1), limited to the subset that the formats use.
  *
- * The caller states which type comes next, and the reader refuses anything else, so only the canonical form is
- * accepted. The reader never recurses on input, and never allocates for a length that the input declares. Deep
- * nesting and huge lengths therefore fail like any other invalid input.
+ * The caller states which type comes next, and the reader refuses anything else, so only the canonical form
+ * is accepted. The reader never recurses on input, and never allocates for a length that the input
+ * declares. Deep nesting and huge lengths therefore fail like any other invalid input.
  */
 import { concat, startsWith, uint, utf8 } from "./bytes.js";
 import { type Reason, Refused } from "./refused.js";
@@ -35,7 +35,7 @@ export class Reader {
     this.#reason = reason;
   }
 
-  /** Refuses what is read. */
+  /** Refuses the input, with the current offset in the error message. */
   fail(problem: string): never {
     throw new Refused(this.#reason, `${this.#what}, byte ${this.#at}: ${problem}`);
   }
@@ -63,28 +63,28 @@ export class Reader {
 
   #length(major: number): number {
     const length = this.#argument(major);
-    // Even one byte for each is more than there is.
+    // Each element takes at least one byte, so the length cannot exceed the remaining input.
     if (length > BigInt(this.#bytes.length - this.#at)) this.fail("unexpected end of data");
     return Number(length);
   }
 
-  /** An unsigned integer of at most `most`. */
+  /** Reads an unsigned integer of at most `max`. */
   u64(most = 0xffff_ffff_ffff_ffffn): bigint {
     const value = this.#argument(UNSIGNED);
     return value <= most ? value : this.fail(`a number of at most ${most} is expected`);
   }
 
-  /** The same, as far as a `number` is exact. */
+  /** Reads an unsigned integer as a `number`. `max` must be a safe integer. */
   number(most = 0xffff_ffff): number {
     return Number(this.u64(BigInt(most)));
   }
 
-  /** The name that an enumeration gives to a number. */
+  /** Reads an enumeration's index, and returns its name from `names`. */
   oneOf<T extends string>(names: readonly T[]): T {
     return names[this.number(names.length - 1)] as T;
   }
 
-  /** A byte string, of `length` if given. It shares memory with what is read. */
+  /** Reads a byte string, and checks its `length` if specified. The result shares memory with the input. */
   bytes(length?: number): Uint8Array {
     const bytes = this.#take(this.#length(BYTES));
     if (length !== undefined && bytes.length !== length) this.fail(`${length} bytes are expected`);
@@ -105,12 +105,15 @@ export class Reader {
     return this.#skip(TRUE) || this.fail("true or false is expected");
   }
 
-  /** Null, or what `read` reads. */
+  /** Reads a null, or else calls `read`. */
   nullable<T>(read: () => T): T | null {
     return this.#skip(NULL) ? null : read();
   }
 
-  /** The field `index` of an array of `length`: null if it is null, or left out at the end. */
+  /**
+   * Reads the optional field at `index` of an array with `length` elements. Returns null if the field is
+   * null or the array ends before it.
+   */
   optional<T>(index: number, length: number, read: () => T): T | null {
     if (index >= length) return null;
     const value = this.nullable(read);
@@ -124,21 +127,27 @@ export class Reader {
     return found;
   }
 
-  /** The beginning of an array of `least` to `most` elements, which the caller reads; their number. */
+  /**
+   * Reads the header of an array with `min` to `max` elements, and returns its length. The caller reads the
+   * elements.
+   */
   array(least: number, most = least): number {
     const length = this.#length(ARRAY);
     if (length < least || length > most) this.fail(`an array of ${least} to ${most} items is expected`);
     return length;
   }
 
-  /** An array of any length, each element read by `read`. */
+  /** Reads an array of any length, and calls `read` for each element. */
   list<T>(read: () => T): T[] {
     const items: T[] = [];
     for (let left = this.#length(ARRAY); left > 0; left -= 1) items.push(read());
     return items;
   }
 
-  /** `[number, [fields]]`; `variants` are, by number, how many fields there are and what reads them. */
+  /**
+   * Reads an enum that is encoded as `[index, [fields]]`. `variants[index]` has the number of fields and
+   * the function that reads them.
+   */
   variant<T>(...variants: [fields: number, read: () => T][]): T {
     this.array(2);
     const [fields, read] = variants[this.number(variants.length - 1)] as [number, () => T];
@@ -146,7 +155,7 @@ export class Reader {
     return read();
   }
 
-  /** A text, an integer that a `number` carries exactly, true, false, null, or an empty array or map. */
+  /** Reads a string, a safe integer, a boolean, null, an empty array or an empty map. */
   scalar(): Scalar {
     const initial = this.#bytes[this.#at] ?? this.fail("unexpected end of data");
     if (initial >> 5 === TEXT) return this.text();
@@ -160,7 +169,7 @@ export class Reader {
     return this.nullable(() => this.bool());
   }
 
-  /** Passes over one item, whatever it holds. */
+  /** Skips one item, including any nested items. */
   skip(): void {
     for (let left = 1; left > 0; left -= 1) {
       const major = (this.#bytes[this.#at] ?? this.fail("unexpected end of data")) >> 5;
@@ -170,20 +179,22 @@ export class Reader {
     }
   }
 
-  /** Exactly these bytes. */
+  /** Reads exactly these bytes, and refuses any others. */
   literal(bytes: Uint8Array, what: string): void {
     if (!startsWith(this.#bytes.subarray(this.#at), bytes)) this.fail(`${what} is expected`);
     this.#at += bytes.length;
   }
 
-  /** What `read` reads, and the bytes it read: its canonical encoding. */
+  /**
+   * Calls `read`, and returns its value with the consumed bytes, which are the value's canonical encoding.
+   */
   encoded<T>(read: () => T): [T, Uint8Array] {
     const start = this.#at;
     const value = read();
     return [value, this.#bytes.subarray(start, this.#at)];
   }
 
-  /** Refuses bytes that follow. */
+  /** Refuses the input if any bytes remain. */
   end(): void {
     if (this.#at !== this.#bytes.length) this.fail("unexpected trailing bytes");
   }

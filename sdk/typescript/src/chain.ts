@@ -1,4 +1,7 @@
-/** The chain of signer sets: from the genesis, through the seals of a trust file or of a bundle. */
+/**
+ * Verifies the chain of signer sets, which starts at the genesis and continues through the seals of a trust
+ * file or a bundle.
+ */
 import { equal } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { checkChannel, checkHead, type Cosigner, type Head, readHead, requireMembers } from "./head.js";
@@ -9,11 +12,11 @@ import type { Trust } from "./trust.js";
 
 const NEXT_SIGNER_SET = stateKey(GOVERNANCE, "next-signer-set");
 
-/** A change of the signer set that the members in force signed. */
+/** A change of the signer set, signed by the previous set. */
 export interface Seal {
   head: Head;
   next: SignerSet;
-  /** The new set, as the state has it. */
+  /** The new set, encoded as it is stored in the state. */
   value: Uint8Array;
   proof: Path;
   encoded: Uint8Array;
@@ -74,7 +77,10 @@ function merge(carried: Seal[], trust: Trust): Seal[] {
   return carried.length > trusted.length ? carried : trusted;
 }
 
-/** Checks that the signer set in force at the head's block signed the head. `carried` are the bundle's seals. */
+/**
+ * Checks that the signer set in force at the head's block signed the head. `carried` are the bundle's
+ * seals.
+ */
 export function checkSigners(
   head: Head,
   carried: Seal[],

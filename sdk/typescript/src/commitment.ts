@@ -14,19 +14,18 @@ export const RECORD_TYPES = [
   "document",
   "model",
 ] as const;
-/** The type of a record. */
 export type RecordType = (typeof RECORD_TYPES)[number];
 
 /** Selected fields of a record (selective disclosure). */
 export interface Disclosure {
   recordType: RecordType;
-  /** Hash of the JSON Schema under which its owner says it is valid. */
+  /** The hash of the JSON Schema that the owner declares for the record. */
   schema: Uint8Array;
-  /** The record has at most so many fields, and more than half as many. */
+  /** An upper bound on the record's number of fields. The actual number is more than half of this bound. */
   mostFields: number;
-  /** By JSON pointer. */
+  /** The disclosed values, by JSON pointer. */
   fields: Map<string, Scalar>;
-  /** Of the record that has these fields. */
+  /** The commitment of the record to which these fields belong. */
   commitment: Uint8Array;
 }
 
@@ -38,7 +37,8 @@ interface Shown {
 }
 
 /**
- * Computes a record's commitment. It equals the ledger's commitment if the document is complete and unchanged.
+ * Computes a record's commitment. It equals the ledger's commitment if the document is complete and
+ * unchanged.
  *
  * @throws {RefusedDocument} if the document cannot be committed to
  */
@@ -103,7 +103,7 @@ function readShown(reader: Reader): Shown {
   return { index, pointer, value, leaf: fieldLeaf(salt, pointer, value) };
 }
 
-/** Indices and pointers ascend, and no field is within another. */
+/** Checks that the indices and pointers ascend, and that no field is nested in another. */
 function checkOrder(shown: Shown[], leaves: number, reader: Reader): void {
   const last = shown.at(-1);
   if (last === undefined || last.index >= leaves) reader.fail("fields of the record are expected");
@@ -118,7 +118,10 @@ function checkOrder(shown: Shown[], leaves: number, reader: Reader): void {
   });
 }
 
-/** The root of the tree; null if there are not exactly the hashes that it needs. */
+/**
+ * Computes the Merkle root from the disclosed fields and the sibling `hashes`; null if there are too few or
+ * too many hashes.
+ */
 function rootFrom(shown: Shown[], leaves: number, hashes: Uint8Array[]): Uint8Array | null {
   let level = shown.map(({ index, leaf }) => ({ index, hash: leafHash(leaf) }));
   let used = 0;

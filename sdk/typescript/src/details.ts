@@ -62,12 +62,16 @@ export function holderOf(holders: Holder[], of: { member: string; number: string
   return holders.find((it) => it.issuer === of.member && it.number === of.number) ?? null;
 }
 
-/** Whether an entry spells a disclosed identifier, which its issuer may have written with separators. */
+/** Whether an entry is a spelling of a disclosed identifier. Separators in the identifier are ignored. */
 export function spellsDisclosed(entry: string, [scheme, value]: Identifier): boolean {
   return spells(entry, scheme, textOf(value).replace(/[ .-]/g, ""));
 }
 
-/** @throws {Refused} if the lookup key gives the identifier another tag */
+/**
+ * Checks that `tag` is the identifier's lookup tag under `key`.
+ *
+ * @throws {Refused} if the tags differ
+ */
 export function checkTag(key: Uint8Array, tag: string, [scheme, identifier]: Identifier): void {
   const name = utf8(scheme);
   const text = concat([utf8("precinto/lookup-tag"), uint(name.length, 4), name, utf8(identifier)]);

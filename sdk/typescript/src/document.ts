@@ -13,7 +13,7 @@ const MAX_PROBLEMS = 100;
 const HALF_CHARACTER = /\p{Surrogate}/u;
 const POINTER = /^(\/([^~/]|~[01])*)*$/;
 
-/** The reason why a field of a document cannot be committed to. */
+/** The reason why a document's field cannot be included in a commitment. */
 export type Unfit =
   | "not-json"
   | "half-character"
@@ -27,9 +27,9 @@ export type Unfit =
   | "many-fields"
   | "large";
 
-/** A document that cannot be committed to, with everything that is wrong in it. */
+/** The error for a document whose commitment cannot be computed. It lists the document's problems. */
 export class RefusedDocument extends Refused {
-  /** JSON pointers (empty: the whole document), and what is wrong there. */
+  /** Each problem with its JSON pointer. The empty pointer means the whole document. */
   readonly problems: readonly [pointer: string, unfit: Unfit][];
 
   constructor(problems: [string, Unfit][]) {
@@ -50,7 +50,7 @@ export function unfitField(pointer: string, value: Scalar): Unfit | null {
 }
 
 /**
- * The fields of a JSON document by their JSON pointers, in the order in which they are committed to.
+ * Returns a JSON document's fields by JSON pointer, in the order of the commitment's leaves.
  *
  * @throws {RefusedDocument}
  */
@@ -76,7 +76,7 @@ export function readFields(document: string): Map<string, Scalar> {
   );
 }
 
-/** The tokens of a text that is JSON. */
+/** Splits valid JSON into tokens, without commas and colons. */
 function* tokens(json: string): Generator<string> {
   const isAt = (characters: string): boolean => at < json.length && characters.includes(json.charAt(at));
   let at = 0;
@@ -97,16 +97,16 @@ function* tokens(json: string): Generator<string> {
 
 /** A list or object that is not closed yet. */
 interface Open {
-  /** Null if nothing in it counts. */
+  /** The container's JSON pointer; null if its content is skipped after an error. */
   pointer: string | null;
-  /** Of an object: those that were there. */
+  /** The keys seen so far in an object; null for a list. */
   names: Set<string> | null;
-  /** Of an object: whose value comes next. */
+  /** The key of an object's next value; null if that key has not been read yet. */
   name: string | null;
   length: number;
 }
 
-/** The way through a document, without recursion: it may be nested however deep. */
+/** Collects a document's fields from its tokens. It uses no recursion, so deep nesting is safe. */
 class Walk {
   readonly fields = new Map<string, Scalar>();
   readonly problems: [string, Unfit][] = [];
@@ -136,7 +136,7 @@ class Walk {
     }
   }
 
-  /** The pointer of the next value in a list or object; null if it does not count. */
+  /** Returns the pointer of a container's next value; null if the value is skipped because of an error. */
   #place(within: Open): string | null {
     const { pointer, names, name } = within;
     within.name = null;

@@ -9,11 +9,11 @@ type Point = InstanceType<typeof Point>;
 const ORDER = Point.Fn.ORDER;
 
 /**
- * Whether `signature` of `message` by `key` is valid by the ledger's one rule: S, key and R canonical, key and R
- * not of small order, and [S]B = R + [k]A without the cofactor.
+ * Verifies a signature with the ledger's strict rule: S, the key A and R are canonical, A and R are not of
+ * small order, and [S]B = R + [k]A holds without the cofactor.
  *
- * `ed25519.verify` of @noble/curves has another rule, with any option: it multiplies both sides by the cofactor
- * and takes an R of small order.
+ * `ed25519.verify` of @noble/curves cannot be used. With any options, it multiplies both sides by the
+ * cofactor and accepts an R of small order.
  */
 export function isSigned(message: Uint8Array, signature: Uint8Array, key: Uint8Array): boolean {
   if (signature.length !== 64) return false;

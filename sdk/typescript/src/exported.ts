@@ -1,4 +1,7 @@
-/** Exported records: the document must be, field by field, what its owner notarized (docs/assurance/FORMATS.md). */
+/**
+ * Verifies exported records. Every field must match the record that the owner notarized
+ * (docs/assurance/FORMATS.md).
+ */
 import { type Proven, verify } from "./bundle.js";
 import { equal, fromHex } from "./bytes.js";
 import type { Scalar } from "./cbor.js";
@@ -33,7 +36,7 @@ export interface Difference {
 export interface Exported {
   type: RecordType;
   version: RecordVersion;
-  /** By JSON pointer. */
+  /** The record's values, by JSON pointer. */
   fields: Map<string, Scalar>;
 }
 
@@ -48,7 +51,10 @@ function refuse(problem: string): never {
   throw new Refused("damaged", problem);
 }
 
-/** The source text of each member of a JSON object. `JSON.parse` would hide repeated names and round numbers. */
+/**
+ * The source text of each member of a JSON object. `JSON.parse` would hide repeated names and round
+ * numbers.
+ */
 function members(json: string): Map<string, string> {
   try {
     JSON.parse(json);
@@ -77,9 +83,11 @@ function members(json: string): Map<string, string> {
 }
 
 /**
- * Verifies the text of a file from `precinto record export`. The trust file must name the record's contract.
+ * Verifies the text of a file from `precinto record export`. The trust file must name the record's
+ * contract.
  *
- * @throws {Refused} unless the document is complete and unchanged; an `AlteredRecord` lists the changed fields
+ * @throws {Refused} unless the document is complete and unchanged; an `AlteredRecord` lists the changed
+ * fields
  */
 export function verifyExported(json: string, trust: Trust): { proven: Proven; exported: Exported } {
   const file = members(json);
@@ -106,7 +114,8 @@ export function verifyExported(json: string, trust: Trust): { proven: Proven; ex
         "use a current trust file from a node that you trust (GET /v1/trust)",
     );
   }
-  // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
+  // Search only the contract of this record type. An owner could otherwise hide a withdrawal by notarizing
+  // the same commitment in another contract.
   const version = listedVersions(proven, type, trust).find(
     (it) => it.member === member && it.id === id && it.number === number,
   );
@@ -118,7 +127,7 @@ export function verifyExported(json: string, trust: Trust): { proven: Proven; ex
     .map((pointer) => ({ pointer, notarized: notarized.get(pointer), found: fields.get(pointer) }))
     .filter((it) => JSON.stringify(it.notarized) !== JSON.stringify(it.found));
   if (altered.length > 0) throw new AlteredRecord(altered);
-  // Only the commitment of exactly these fields shows that none is left out.
+  // A disclosure can omit fields. Recomputing the commitment proves that the document is complete.
   if (!equal(commitmentOf(source("record"), secret, type, version.schema), version.commitment))
     throw new Refused("unproven", "fields are left out, or the secret does not belong to this version");
   return { proven, exported: { type, version, fields } };

@@ -1,14 +1,16 @@
 import { fromHex } from "./bytes.js";
 import { Refused } from "./refused.js";
 
-/** Typed access to a JSON object's fields. A value of another type is refused, and the error names its path. */
+/**
+ * Typed access to a JSON object's fields. A value of another type is refused, and the error names its path.
+ */
 export class Fields {
   readonly #fields: Record<string, unknown>;
   readonly #where: string;
 
   /**
-   * @param where the object is, as it goes before the name of a field
-   * @param known names of all fields that there may be; any if null
+   * @param where the object's path, which precedes a field's name in error messages
+   * @param known the allowed field names; null allows any name
    */
   constructor(value: unknown, where: string, known: readonly string[] | null) {
     this.#where = where;
@@ -29,7 +31,7 @@ export class Fields {
     return Object.keys(this.#fields);
   }
 
-  /** Whether there is a field other than null. */
+  /** Whether the field is present and not null. */
   has(name: string): boolean {
     return (this.#fields[name] ?? null) !== null;
   }
@@ -39,14 +41,14 @@ export class Fields {
     return typeof value === "string" ? value : this.#fail(name, "a string is expected");
   }
 
-  /** A whole number that JSON carries exactly. */
+  /** Reads a non-negative safe integer. */
   number(name: string): bigint {
     const value = this.#fields[name];
     if (Number.isSafeInteger(value) && (value as number) >= 0) return BigInt(value as number);
     return this.#fail(name, "a non-negative integer is expected");
   }
 
-  /** 32 bytes in hex. */
+  /** Reads 32 bytes in hex. */
   hash(name: string): Uint8Array {
     return fromHex(this.#fields[name], 32) ?? this.#fail(name, "64 hexadecimal digits are expected");
   }
@@ -60,7 +62,7 @@ export class Fields {
     }
   }
 
-  /** A list of objects, each with no other fields than `known`. */
+  /** Reads a list of objects, which may have only the fields in `known`. */
   objects(name: string, known: readonly string[]): Fields[] {
     return this.list(name).map((it, at) => new Fields(it, `${this.#where}${name}[${at}].`, known));
   }

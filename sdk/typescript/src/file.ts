@@ -6,10 +6,16 @@ import { unscanned } from "./qr.js";
 import { BrokenScan, NeedsSeals, Refused } from "./refused.js";
 import type { Trust } from "./trust.js";
 
-/** A proof has at most 4 MiB. An exported record also holds its document twice. A list proof has its own limit. */
+/**
+ * The size limit for all files except list proofs. A proof has at most 4 MiB, and an exported record also
+ * contains its document twice.
+ */
 export const MAX_MEGABYTES = 20;
 
-/** Each kind of file, by its beginning in Latin-1. The first match applies. */
+/**
+ * The pattern for each kind of file. It is matched against the first bytes, decoded as Latin-1. The first
+ * match applies.
+ */
 const KINDS = [
   ["proof", /^..precinto\/(proof\/[123]|answer\/[12])(?!\d)|^\s*PRECINTO:/s],
   ["list", /^..precinto\/list\/[12](?!\d)/s],
@@ -36,7 +42,8 @@ export type Checked = { kind: FileKind } & (
 );
 
 /**
- * Verifies a proof, a list proof, an exported record or the scanned text of QR codes. Any content has a result.
+ * Verifies a proof, a list proof, an exported record or the scanned text of QR codes. Invalid content is
+ * reported in the result, and never throws.
  *
  * @throws the reason of `options.signal` after an abort
  */
@@ -64,7 +71,8 @@ export async function checkFile(
       return { kind, result: "verified", ...verifyExported(text, trust) };
     }
     const proof = unscanned(bytes);
-    // A file with the name of a proof is a damaged proof. macOS stores a file's attributes under the prefix "._".
+    // An unrecognized `.precinto` file is treated as a damaged proof, unless its name starts with "._".
+    // macOS uses that prefix for metadata files.
     if (kind === "unknown" && proof === bytes && !/^(?!\._).*\.precinto$/is.test(file.name ?? "")) {
       return { kind, result: "not-checked", cause: "unknown" };
     }

@@ -6,8 +6,8 @@ import type { SignerSet } from "./signers.js";
 import { GOVERNANCE, parseKey } from "./state.js";
 
 /**
- * The time at which a member was removed from the network. "unproven": the member is not in the signer set, and
- * the bundle lacks the listing that would show whether it was removed.
+ * The time at which a member was removed from the network. "unproven": the member is not in the signer set,
+ * and the bundle lacks the listing that would show whether it was removed.
  */
 export type Removal = bigint | "unproven";
 

@@ -1,4 +1,6 @@
-/** Heads: the newest block that a bundle covers, and the members' signatures of the log up to that block. */
+/**
+ * Heads: the newest block that a bundle covers, and the members' signatures of the log up to that block.
+ */
 import { equal, toBase64, toHex, utf8 } from "./bytes.js";
 import type { Reader } from "./cbor.js";
 import { isSigned } from "./ed25519.js";
@@ -52,7 +54,10 @@ export function checkChannel({ block }: Head, { channel }: Trust): void {
   }
 }
 
-/** Checks that `wanted` members of `signers`, the set in force, signed the log that ends with the head's block. */
+/**
+ * Checks that at least `required` members of `signers`, the set in force, signed the log that ends with the
+ * head's block.
+ */
 export function checkHead(
   head: Head,
   signers: SignerSet,
@@ -68,7 +73,7 @@ export function checkHead(
   const root = rootFromPath(block.encoded, { index: size - 1n, path: head.path }, size);
   if (root === null) throw new Refused("unproven", `block ${block.height} is not the last leaf of the log`);
 
-  // First who signed, which bounds how many signatures there are to verify.
+  // Check the list of signers first, because that limits the number of signatures to verify.
   const signedBy = cosigners(head, signers);
   requireMembers(head, wanted);
   const checkpoint = { channel: trust.channel, epoch: block.epoch, size, root };
@@ -81,7 +86,7 @@ export function checkHead(
   return { root, signedBy: signedBy.map(({ node, member }) => ({ node, member })) };
 }
 
-/** Whose signatures a head has: in order, and of different members. */
+/** Returns the signers of a head, and checks that they are in order and belong to different members. */
 function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
   const refuse = (problem: string): never => {
     throw new Refused("signatures", problem);
@@ -96,9 +101,12 @@ function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
   return found;
 }
 
-/** Refuses a head with fewer signatures. `checkHead` ensures that they are valid, and of different members. */
+/**
+ * Refuses a head with fewer than `required` signatures. `checkHead` ensures that the signatures are valid
+ * and come from different members.
+ */
 export function requireMembers({ block, cosignatures: { length } }: Head, wanted: number): void {
-  // Not `<`: if what is wanted is no number, it is not met.
+  // The test uses `>=` so that the head is refused if `required` is NaN.
   if (length >= wanted) return;
   throw new Refused(
     "signatures",

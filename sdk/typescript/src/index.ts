@@ -1,8 +1,8 @@
 /**
  * An independent offline verifier of Precinto's proof bundles, written from docs/assurance/FORMATS.md.
  *
- * `readTrust` reads the trust anchor, and `verify` checks a bundle and returns the proven content. For bad input,
- * both throw only `Refused`. 64-bit numbers are `bigint`, and times are Unix time in milliseconds.
+ * `readTrust` reads the trust anchor, and `verify` checks a bundle and returns the proven content. For bad
+ * input, both throw only `Refused`. 64-bit numbers are `bigint`, and times are Unix time in milliseconds.
  */
 export type {
   Action,

@@ -1,4 +1,7 @@
-/** Contract documents: certificates, carnets and titles that members issue, identified by their files. */
+/**
+ * The `documents` contract: certificates, carnets and titles that members issue. Each is identified by the
+ * digest of its file.
+ */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
@@ -51,7 +54,10 @@ export interface Documents {
   found: IssuedDocument[];
 }
 
-/** Returns the status of a document at a time after its last change, or at the time passed to `documentAt`. */
+/**
+ * Returns a document's status at `timeMs`. That time must be after the document's last change, or be the
+ * time for which `documentAt` returned the document.
+ */
 export function documentStanding(document: IssuedDocument, timeMs: bigint): DocumentStanding {
   const { status, validFrom, validUntil, issuerLeft } = document;
   if (status !== "valid") return status;
@@ -62,9 +68,9 @@ export function documentStanding(document: IssuedDocument, timeMs: bigint): Docu
 }
 
 /**
- * Returns a document as it was at `effectiveMs`, from the entries of its history; null if it was not recorded
- * by `knownMs`. The first entry applies even before its recording, and every other entry from its recording.
- * A document revoked for error or fraud was never valid.
+ * Returns a document as it was at `effectiveMs`; null if it was not recorded by `knownMs`. The first entry
+ * of the history also applies to earlier times. Every other entry applies from the time of its recording,
+ * except that a document revoked for error or fraud was never valid.
  *
  * @throws {Refused} if an entry is not a change of a document
  */

@@ -37,11 +37,11 @@ export interface OutcomeLeaf {
   encoded: Uint8Array;
   height: bigint;
   transaction: Uint8Array;
-  /** Key id. */
+  /** The id of the author's key. */
   author: Uint8Array;
   member: string;
   roles: Role[];
-  /** Why it was rejected; null if it was committed. */
+  /** The reason why the transaction was rejected; null if it was committed. */
   rejected: string | null;
 }
 
@@ -50,7 +50,7 @@ export function readBlockLeaf(reader: Reader): BlockLeaf {
     const channel = reader.bytes(32);
     const epoch = reader.u64();
     const height = reader.u64();
-    reader.bytes(32); // previous
+    reader.bytes(32); // hash of the previous block
     reader.bytes(32); // content hash
     const timeMs = reader.u64();
     reader.u64(); // term

@@ -21,28 +21,33 @@ const VERSIONS = [
 const HASHED_AT_ONCE = 1024 * 1024;
 const PAUSE_AFTER_MS = 50;
 
-/** What a proof shows about the ledger and its signers, apart from any content. */
+/** The facts about the ledger and its signers that every proof has, without the proof's content. */
 export type ProvenHead = Omit<Proven, "claims" | "disclosed" | "question" | "answer" | "holders">;
 
 /**
- * What a list proof proves. The time, height, signers and pin are those of its earliest part; `knownMs` is the
- * least of all parts, and `epoch` the greatest.
+ * The verified content of a list proof. The time, height, signers and pin come from the earliest part.
+ * `knownMs` is the minimum over all parts, and `epoch` is the maximum.
  */
 export interface ProvenList extends ListQuestion, ProvenHead {
   rows: ProvenRow[];
 }
 
 export interface ListOptions {
-  /** The channel's lookup key, which only members have. It ties entries to unpublished identifiers too. */
+  /**
+   * The channel's lookup key, which only members have. With it, entries can also be matched to unpublished
+   * identifiers.
+   */
   lookupKey?: Uint8Array;
   /** Called after each part of the file. */
   onProgress?: (done: number, total: number) => void;
-  /** Called with each verified part, for a report that asks its rows again. */
+  /**
+   * Called with each verified part, so that a report can evaluate the part's rows again with newer data.
+   */
   onPart?: (proven: Proven, rows: Row[]) => void;
   signal?: AbortSignal;
 }
 
-/** Whether a file, or its first 32 bytes, is for `verifyList` instead of `verify`. */
+/** Whether a file is a list proof, which needs `verifyList`. The first 32 bytes are enough to decide. */
 export function isListProof(file: Uint8Array): boolean {
   return VERSIONS.some((it) => startsWith(file, it.beginning));
 }
@@ -97,7 +102,10 @@ export async function verifyList(
 
 const least = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
-/** Returns a function that lets a page draw and take input, if it last did so a while ago. */
+/**
+ * Returns a function that yields to the event loop at most once per `PAUSE_AFTER_MS`, so that a page stays
+ * responsive.
+ */
 function pacer(signal: AbortSignal | undefined): () => Promise<void> {
   let last = Date.now();
   return async () => {
@@ -124,7 +132,7 @@ async function readBody(
     return [reader.bytes(), reader.bytes(32)];
   };
   const [body, expected] = decode(file, "the file", read, "damaged");
-  // `tagged` in steps, because the body of a long list takes seconds.
+  // Compute the same hash as `tagged`, but in chunks, because hashing a long list takes seconds.
   const hash = sha256.create().update(uint(tag.length, 1)).update(utf8(tag));
   for (let at = 0; at < body.length; at += HASHED_AT_ONCE) {
     hash.update(body.subarray(at, at + HASHED_AT_ONCE));

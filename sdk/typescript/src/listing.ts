@@ -28,7 +28,7 @@ import type { Trust } from "./trust.js";
 /** All entries of the state under a prefix, proven to be complete. */
 export interface ProvenListing {
   kind: "listing";
-  /** A state key. */
+  /** The prefix, encoded as a state key. */
   prefix: Uint8Array;
   records: StateRecord[];
   /** The records as authorizations; null if the listing is of something else. */
@@ -43,7 +43,9 @@ export interface ProvenListing {
   documents: Documents | null;
   /** The movements under one carnet; null if the listing is of something else, or in an unknown format. */
   movements: Movements | null;
-  /** The versions of one reference table; null if the listing is of something else, or in an unknown format. */
+  /**
+   * The versions of one reference table; null if the listing is of something else, or in an unknown format.
+   */
   table: TableHistory | null;
   /** Whether and when one member was removed; null if the listing is of something else. */
   formerMember: FormerMember | null;
@@ -63,7 +65,10 @@ export interface LogEntry {
   transaction: string;
   member: string;
   payload: Uint8Array;
-  /** On the first entry of a document's history: the document's `issuerLeft`, for `documentAt`. */
+  /**
+   * The document's `issuerLeft`, which `documentAt` reads. Set only on the first entry of a document's
+   * history.
+   */
   issuerLeft?: Removal;
 }
 
@@ -122,7 +127,7 @@ function readLogEntry(reader: Reader): LogEntry {
 /**
  * Checks a claim against the state with this root.
  *
- * @param contracts ids by name, as far as they are known
+ * @param contracts the ids of the known contracts, by name
  */
 export function checkListing(
   { prefix, found }: ListingClaim,

@@ -5,7 +5,7 @@ import type { Reader } from "./cbor.js";
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
-/** Sizes stay below this. */
+/** The exclusive upper bound on a log's size. */
 const SIZE_END = 1n << 63n;
 
 export function leafHash(leaf: Uint8Array): Uint8Array {
@@ -27,8 +27,8 @@ export function readPlace(reader: Reader): Place {
 }
 
 /**
- * The root of the log of `size` leaves that has `leaf` at `index`, if `path` is its inclusion proof (RFC 9162
- * section 2.1.3.2). Null if the path has another length, or the index is out of range.
+ * Computes the root of a log with `size` leaves from a leaf and its inclusion proof (RFC 9162 section
+ * 2.1.3.2). Returns null if the path has the wrong length, or the index is out of range.
  */
 export function rootFromPath(leaf: Uint8Array, { index, path }: Place, size: bigint): Uint8Array | null {
   if (index >= size || size >= SIZE_END) return null;
@@ -37,7 +37,7 @@ export function rootFromPath(leaf: Uint8Array, { index, path }: Place, size: big
   let last = size - 1n;
   for (const beside of path) {
     if (last === 0n) return null;
-    // Without a sibling on the right, the subtree stands alone on these levels.
+    // Skip the levels at which this subtree is the last one and has no sibling.
     while (at === last && (at & 1n) === 0n) {
       at = at >> 1n;
       last = last >> 1n;
@@ -49,7 +49,7 @@ export function rootFromPath(leaf: Uint8Array, { index, path }: Place, size: big
   return last === 0n ? hash : null;
 }
 
-/** The root over `leaves`. */
+/** Computes the Merkle root of `leaves`. */
 export function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
   /** Roots of complete subtrees, largest first. */
   const roots: Uint8Array[] = [];

@@ -1,4 +1,4 @@
-/** Contract documents: the border crossings under an ATA carnet. */
+/** The border crossings under an ATA carnet, which the `documents` contract records. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import type { LogEntry, StateRecord } from "./listing.js";

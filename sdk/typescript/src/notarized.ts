@@ -1,4 +1,6 @@
-/** Notarized records: the ledger's entries for control results and reference data, which their owners store. */
+/**
+ * Notarized records: the ledger's entries for control results and reference data, which their owners store.
+ */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { DOCUMENT_KINDS } from "./issued.js";
@@ -30,7 +32,7 @@ const CATEGORIES = [
   "other",
 ] as const;
 
-/** How the contracts of notarized records write what everybody may know. */
+/** The decoder of a record's public facts, for each contract that notarizes records. */
 const FACTS: Record<string, (reader: Reader) => Facts> = {
   "control-results": readControlFacts,
   "reference-data": readReferenceFacts,
@@ -54,20 +56,20 @@ export type Facts = Record<string, string | number | string[]>;
 
 /** A version of a notarized record. */
 export interface RecordVersion {
-  /** The member that has the record. */
+  /** The member that owns the record. */
   member: string;
-  /** In hex. */
+  /** The record's id, in hex. */
   id: string;
-  /** 1 for the first; a higher one supersedes it. */
+  /** The version number, starting at 1. A higher version supersedes a lower one. */
   number: number;
-  /** Of the record itself, a private document. */
+  /** The commitment to the record's private document. */
   commitment: Uint8Array;
-  /** Hash of the JSON Schema under which its owner says it is valid. */
+  /** The hash of the JSON Schema that the owner declares for the record. */
   schema: Uint8Array;
   /** Empty if the trust file does not name the contract. */
   facts: Facts;
   recordedMs: bigint;
-  /** Why the record no longer counts; null if it does. */
+  /** The reason why the record was withdrawn; null if it was not. */
   withdrawn: (typeof REASONS)[number] | null;
 }
 
@@ -103,8 +105,9 @@ function readVersion(reader: Reader, readFacts: (reader: Reader) => Facts): Reco
   reader.list(() => reader.text()); // endorsing members
   const recordedMs = reader.u64();
   const withdrawn = reader.optional(9, fields, () => reader.oneOf(REASONS));
-  reader.optional(10, fields, () => reader.bytes(16)); // pseudonym of who approved it
-  // Only an approval or a withdrawal leaves a later version of a model a candidate.
+  reader.optional(10, fields, () => reader.bytes(16)); // pseudonym of the approver
+  // The ledger stores a model's approval as a later version that still has the status "candidate". The only
+  // other such version is a withdrawal.
   if (facts["status"] === "candidate" && number > 1 && !withdrawn) facts["status"] = "approved";
   return { member, id, number, commitment, schema, facts, recordedMs, withdrawn };
 }
@@ -133,7 +136,10 @@ function readReferenceFacts(reader: Reader): Facts {
   };
 }
 
-/** Of what a document says, and of what a reference table is, only the kind is known. */
+/**
+ * Returns the decoder for the details of a document or a reference table, whose only public fact is the
+ * kind.
+ */
 function readKind(kinds: readonly string[]): (reader: Reader) => Facts {
   return (reader) => {
     reader.array(1);

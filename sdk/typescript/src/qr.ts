@@ -21,18 +21,20 @@ export function toQrTexts(proof: Uint8Array, capacity: number): string[] {
   if (!(capacity >= 1)) throw new RangeError("the capacity of a QR code must be at least 1");
   const text = toQrText(proof);
   const parts = [] as string[];
-  for (let start = 0, end; start < text.length; start = end) {
-    end = start + capacity;
-    // Scanners trim their text, so a cut must not touch a space.
+  let start = 0;
+  while (start < text.length) {
+    let end = start + capacity;
+    // Scanners trim whitespace, so no part may start or end with a space.
     while (end > start + 1 && text.slice(end - 1, end + 1).includes(" ")) end -= 1;
     parts.push(text.slice(start, end));
+    start = end;
   }
   return parts;
 }
 
 /**
- * Returns the proof in a scanned text, or null if the text does not start with the prefix. Line breaks, which
- * separate the texts of several codes, are ignored.
+ * Returns the proof in a scanned text, or null if the text does not start with the prefix. Line breaks,
+ * which separate the texts of several codes, are ignored.
  *
  * @throws {Refused} if the rest is not valid Base45
  */
@@ -61,7 +63,8 @@ export function fromQrText(scanned: string): Uint8Array | null {
  */
 export function unscanned(file: Uint8Array): Uint8Array {
   const text = new TextDecoder().decode(file).trim();
-  // Only the first code has the prefix. Without that code, the alphabet identifies the text.
+  // Only the first code has the prefix. If that code is missing, scanned text is recognized by its
+  // alphabet.
   if (!text.startsWith(PREFIX) && (text === "" || /[^0-9A-Z $%*+\-./:\r\n]/.test(text))) return file;
   const proof = unlessRefused(() => fromQrText(text));
   if (proof === null || unlessRefused(() => readFile(proof)) === null) throw new BrokenScan();

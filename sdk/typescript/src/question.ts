@@ -89,7 +89,8 @@ export function readQuestion(reader: Reader): Question {
       [2, () => ({ kind: "authorization", issuer: reader.text(), number: reader.text() })],
       [6, benefit],
       [1, () => ({ kind: "document", digest: toHex(reader.bytes(32)) })],
-      // A node writes the owner as in its API, where "common" stands for the empty text of the state.
+      // The query names the owner of a common table "common", as the API does. The state uses an empty
+      // string.
       [2, () => ({ kind: "table", owner: reader.text().replace(/^common$/, ""), name: reader.text() })],
     ),
   };

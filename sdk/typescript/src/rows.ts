@@ -1,4 +1,7 @@
-/** The result of each row of a checked list, decided from the verified bundle of the row's part. */
+/**
+ * Decides the result of each row of a list proof. The proof consists of parts, each with some rows and the
+ * bundle that proves them.
+ */
 import {
   type Authorization,
   decidingWithholding,
@@ -22,13 +25,13 @@ import { type Holder, holderOf, type Identifier, spellsDisclosed } from "./detai
 import { isNumber, spells } from "./spelling.js";
 import { stateKey } from "./state.js";
 
-/** What a list was checked for. No member signed these values. */
+/** The query parameters with which a list was checked. No member signed these values. */
 export interface ListQuestion {
   /** The member that would grant the benefits. */
   party: string;
   effectiveMs: bigint;
   knownMs: bigint;
-  /** Null stands for any. */
+  /** The required type and role. Null matches any value. */
   type: Terms["types"][number] | null;
   role: Terms["roles"][number] | null;
 }
@@ -63,7 +66,8 @@ export interface ProvenRow {
   /** The evidence that the entry names `authorization`; null if the file has none. */
   tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
   /**
-   * The identifiers for which the result is proven. Without the lookup key, only a published or disclosed one can be.
+   * The identifiers for which the result is proven. Without the lookup key, these can only be published or
+   * disclosed identifiers.
    */
   identifiers: Identifier[];
   /** The party's decision, if the reason is "withheld". */
@@ -72,7 +76,10 @@ export interface ProvenRow {
 
 export const ROW_OUTCOMES = ["eligible", "untied", "ineligible", "unproven"] as const;
 
-/** Sorts a row by its evidence. "untied": the authorization is eligible, but nothing proves that the entry names it. */
+/**
+ * Classifies a row. "untied" means that the authorization is eligible, but nothing proves that the entry
+ * names it.
+ */
 export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTCOMES)[number] {
   if (!proven) return "unproven";
   if (reason !== "due") return "ineligible";
@@ -85,7 +92,7 @@ interface Candidate {
   reason: RowReason;
 }
 
-/** -1 for a reason without a rank. */
+/** Returns a reason's index in `REASONS`, where higher is closer to eligibility; -1 if it is not listed. */
 const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitReason);
 
 function order(a: Candidate, b: Candidate): number {
@@ -129,7 +136,10 @@ export function rowDecider(
   const asked = { effectiveMs, knownMs, removals, ...(type && { type }), ...(role && { role }) };
   const proposed = ofParty.filter((it) => acceptedMs(it, it.proposedBy, asked) !== undefined);
 
-  /** The authorizations to which a tag leads the party; null if the bundle lacks a listing. */
+  /**
+   * Returns the authorizations that a lookup tag resolves to for the party; null if the bundle lacks a
+   * required listing.
+   */
   function reached(tag: string): Authorization[] | null {
     const declared = aliases.get(tag);
     const own = histories.get(tag);

@@ -1,4 +1,4 @@
-/** Signer sets: the nodes and root keys whose signatures of the log count. */
+/** Signer sets: the nodes and root keys that are entitled to sign the log. */
 import { tagged } from "./bytes.js";
 import { encode, type Encodable, type Reader } from "./cbor.js";
 
@@ -6,7 +6,7 @@ import { encode, type Encodable, type Reader } from "./cbor.js";
 export const FIRST_ROOT_SIGNER = 1n << 48n;
 
 export interface Signer {
-  /** The node's id; from `FIRST_ROOT_SIGNER` on, the number of a root key. */
+  /** The node's id. A value of `FIRST_ROOT_SIGNER` or more identifies a root key instead. */
   node: bigint;
   member: string;
   /** The node's attestation key, or the member's root key. */
@@ -14,11 +14,11 @@ export interface Signer {
 }
 
 export interface SignerSet {
-  /** 1 for the set that the genesis gives. */
+  /** The set's version. The set in the genesis has version 1. */
   version: bigint;
   /** The network's parameter `attest-members`. */
   attestMembers: bigint | null;
-  /** In order of their nodes. */
+  /** The signers, sorted by `node`. */
   signers: readonly Signer[];
 }
 

@@ -1,10 +1,10 @@
-/** Whether the entry of a checked list, as an officer typed it, is an authorization number or an identifier. */
+/** Matches a list entry, as an officer typed it, against an authorization number or an identifier. */
 
 const NATIONAL =
   "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc uy-rut".split(" ");
 const SCHEMES = [...NATIONAL, "eori", "tin", "us-mid", "aeo", "duns"];
 const LONGEST_PREFIX = 24;
-/** The end of a number that may lack its check digit, or have decimals. */
+/** Matches an ending which suggests that a number lacks its check digit or has decimal places. */
 const DOUBTFUL_END = /(-|\.0*|[0-9][ .-][0-9]{3})$/;
 
 export function textOf(entry: string): string {

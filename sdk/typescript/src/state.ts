@@ -28,7 +28,7 @@ export interface Step {
 /** The path to the leaf at which the lookup of a key ends; null in the empty tree. */
 export type Path = { leaf: Leaf; steps: Step[] } | null;
 
-/** The key of these components in a contract's state; texts are UTF-8. */
+/** Builds a key in a contract's state from its components. Strings are encoded as UTF-8. */
 export function stateKey(contract: number, ...components: (string | Uint8Array)[]): Uint8Array {
   const escaped = components.flatMap((component) => {
     const bytes = typeof component === "string" ? utf8(component) : component;
@@ -104,7 +104,7 @@ export function recordLogEntry(count: number, root: Uint8Array): Entry {
   return { kind: 1, digest: tagged("precinto/record-log", uint(count, 8), root) };
 }
 
-/** Whether the look-up of `key` under `root` ends where `path` says. */
+/** Whether `path` is the lookup path of `key` in the tree with this `root`. */
 export function isPathOf(path: Path, key: Uint8Array, root: Uint8Array): boolean {
   if (path === null) return equal(root, tagged("precinto/state-empty"));
   const { leaf, steps } = path;
@@ -126,7 +126,10 @@ export function isAbsent(path: Path, prefix: Uint8Array, root: Uint8Array): bool
   return isPathOf(path, prefix, root) && !(path !== null && startsWith(path.leaf.key, prefix));
 }
 
-/** Whether `leaves` are all leaves under `root` whose keys begin with `prefix`, in order, and at least one. */
+/**
+ * Whether `leaves` is the complete, sorted and non-empty list of the leaves under `root` whose keys begin
+ * with `prefix`.
+ */
 export function isAllOf(
   leaves: readonly Leaf[],
   steps: readonly Step[],
@@ -149,7 +152,10 @@ function isRoot(hash: Uint8Array | null, root: Uint8Array): boolean {
   return hash !== null && equal(hash, root);
 }
 
-/** From a hash up over `steps` in the directions of `key`; null if the steps are out of order. */
+/**
+ * Hashes from a subtree up to the root. At each step, the bit of `key` selects the side. Returns null if
+ * the steps are out of order.
+ */
 function climb(from: Uint8Array, steps: readonly Step[], key: Uint8Array): Uint8Array | null {
   if (steps.some(({ bit }, at) => at > 0 && bit <= (steps[at - 1] as Step).bit)) return null;
   return steps.reduceRight(
@@ -159,11 +165,11 @@ function climb(from: Uint8Array, steps: readonly Step[], key: Uint8Array): Uint8
   );
 }
 
-/** The hash of the tree of exactly these leaves: at least one, in order. */
+/** Computes the hash of the subtree with exactly these leaves. The list must be sorted and not empty. */
 function subtree(leaves: readonly Leaf[]): Uint8Array {
   const first = leaves[0] as Leaf;
   if (leaves.length === 1) return leafHash(first);
-  // In order, the first and the last differ soonest.
+  // The keys are sorted, so no pair of keys differs at an earlier bit than the first and the last key.
   const bit = firstDifference(first.key, (leaves[leaves.length - 1] as Leaf).key);
   const middle = leaves.findIndex(({ key }) => bitOf(key, bit) === 1);
   return branch(bit, leaves.length, subtree(leaves.slice(0, middle)), subtree(leaves.slice(middle)));
@@ -177,7 +183,9 @@ function branch(bit: number, count: bigint | number, left: Uint8Array, right: Ui
   return tagged("precinto/state-node", uint(bit, 2), uint(count, 8), left, right);
 }
 
-/** Bit 0 is the most significant one of the first byte; bits behind the end are 0. */
+/**
+ * Returns one bit of a key. Bit 0 is the most significant bit of the first byte. Bits past the end are 0.
+ */
 function bitOf(key: Uint8Array, bit: number): number {
   return ((key[bit >> 3] ?? 0) >> (7 - (bit & 7))) & 1;
 }

@@ -6,7 +6,10 @@ import { type Role, ROLES } from "./leaves.js";
 const LARGEST = 61_440;
 const TAGGED_ARRAY_OF_4 = Uint8Array.of(0xd2, 0x84);
 const EMPTY_MAP = Uint8Array.of(0xa0);
-/** `{ 1: -8, 3: content type, 4: key id, 15: { 1: issuer, 2: subject } }` up to the key id. */
+/**
+ * The bytes of the protected header that precede the key id. The whole header is `{ 1: -8, 3: content type,
+ * 4: key id, 15: { 1: issuer, 2: subject } }`.
+ */
 const PROTECTED = concat([
   Uint8Array.of(0xa4, 0x01, 0x27, 0x03),
   encode("application/precinto-call+cbor"),
@@ -21,12 +24,12 @@ export interface Statement {
   contract: string;
   contractVersion: number;
   method: string;
-  /** As the method defines them. */
+  /** The encoded arguments, whose format the method defines. */
   args: Uint8Array;
   expiresMs: bigint;
   /** The officer for whom a node signed; null if the author signed for itself. */
   onBehalf: { pseudonym: string; role: Role } | null;
-  /** What is signed, and the signature. */
+  /** The bytes that `signature` covers. */
   signed: Uint8Array;
   signature: Uint8Array;
 }
@@ -47,7 +50,10 @@ export function readStatement(bytes: Uint8Array): Statement {
   });
 }
 
-/** The claims repeat in text who signed, and which contract it is about (RFC 9943). */
+/**
+ * Checks the protected header. Its claims must repeat the author's key id and the contract's name as text
+ * (RFC 9943).
+ */
 function readHeader(reader: Reader, contract: string): void {
   reader.literal(PROTECTED, "algorithm, content type and key id");
   const author = toHex(reader.bytes(32));

@@ -1,4 +1,4 @@
-/** Contract reference-tables: the versions of a table, and the version in force on a day. */
+/** The `reference-tables` contract: the versions of a table, and the version in force on a day. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import type { StateRecord } from "./listing.js";
@@ -59,7 +59,7 @@ export function tableHistory(
   const changes = records
     .flatMap(({ entries }) => entries ?? [])
     .map(({ payload }) => decode(payload, "a table's history", readVersion));
-  // A withdrawal repeats its version, and replaces the entry of the publication.
+  // A withdrawal is a second entry with the same version number, and replaces the first.
   return { owner, name, versions: [...new Map(changes.map((it) => [it.number, it])).values()] };
 }
 

@@ -10,18 +10,21 @@ import { keyId, readStatement } from "./statement.js";
 /** A transaction that is proven to be in the log, with its outcome. */
 export interface ProvenTransaction {
   kind: "transaction";
-  /** Its id, in hex. */
+  /** The transaction's id, in hex. */
   transaction: string;
-  /** The member in whose name it was signed, and the roles of the key that signed. */
+  /** The member on whose behalf the transaction was signed, and the roles of the signing key. */
   member: string;
   roles: Role[];
-  /** For whom a node signed, by a pseudonym that only the member resolves; null if the author signed itself. */
+  /**
+   * The officer for whom a node signed, under a pseudonym that only the member can resolve; null if the
+   * author signed directly.
+   */
   onBehalf: { pseudonym: string; role: Role } | null;
   contract: string;
   method: string;
   /** The method's arguments, as the contract defines them. */
   args: Uint8Array;
-  /** Why it was rejected; null if it was committed. */
+  /** The reason why the transaction was rejected; null if it was committed. */
   rejected: string | null;
   height: bigint;
   timeMs: bigint;
@@ -29,7 +32,9 @@ export interface ProvenTransaction {
 
 export interface TransactionClaim extends Place {
   outcome: OutcomeLeaf;
-  /** The block that executed it; null if it is the head's. */
+  /**
+   * The block that executed the transaction, with its inclusion proof; null if this is the head's block.
+   */
   included: (Place & { block: BlockLeaf }) | null;
   key: Uint8Array;
   statement: Uint8Array;

@@ -5,48 +5,64 @@ import { Fields } from "./fields.js";
 import { Refused } from "./refused.js";
 import { FIRST_ROOT_SIGNER, type Signer, type SignerSet, signerSetHash } from "./signers.js";
 
-/** The first byte of a genesis, an array of 8; no text begins with it. */
+/**
+ * The first byte of a genesis: the CBOR header of an array with 8 elements. No UTF-8 text starts with it.
+ */
 const GENESIS = 0x88;
 const NEWEST_PROTOCOL = 3;
 
 export interface Trust {
   /** The genesis hash, which names the network. */
   channel: Uint8Array;
-  /** The signer set that the genesis gives. */
+  /** The initial signer set, from the genesis. */
   signers: SignerSet;
-  /** How many members must have signed, at least 1; null: more than half. */
+  /**
+   * The number of members that must have signed, at least 1. Null requires more than half of the members.
+   */
   members: number | null;
-  /** Contract ids by name. A genesis lacks those that members installed later; a node's trust file has them. */
+  /**
+   * Contract ids by name. A genesis lacks those that members installed later; a node's trust file has them.
+   */
   contracts: ReadonlyMap<string, number>;
   pin: Pin | null;
-  /** The encoded changes of the signer set, each with the block in which it took effect. Short proofs need them. */
+  /**
+   * The encoded changes of the signer set, each with the block in which it took effect. Short proofs need
+   * them.
+   */
   seals?: readonly { seal: Uint8Array; height: bigint; timeMs: bigint }[];
-  /** Earlier states of the pinned log, whose proofs the pin does not refuse. */
+  /**
+   * Earlier states of the pinned log. Proofs of these states are accepted although they are older than the
+   * pin.
+   */
   linked?: readonly { size: bigint; root: Uint8Array }[];
 }
 
 /**
- * The state that an earlier bundle proved. With a pin, the verifier refuses a bundle that is older, has a different
- * log of the same size, or leads to different signers. `Proven` contains the pin for the next verification.
+ * The state that an earlier bundle proved. With a pin, the verifier refuses a bundle that is older, has a
+ * different log of the same size, or leads to different signers. `Proven` contains the pin for the next
+ * verification.
  */
 export interface Pin {
   version: bigint;
   /** Hash of the signer set. */
   signers: Uint8Array;
-  /** Of the log. */
+  /** The number of leaves in the log. */
   size: bigint;
-  /** Of the log; null in a trust file of before it was kept. */
+  /** The root of the log; null if an older trust file does not store it. */
   root: Uint8Array | null;
 }
 
-/** Reads a trust file or a network's genesis (`genesis.cbor`), whichever it is. */
+/** Reads a trust file or a network's genesis (`genesis.cbor`). The format is detected from the content. */
 export function readTrust(file: Uint8Array): Trust {
   return file[0] === GENESIS
     ? decode(file, "the genesis", (reader) => fromGenesis(reader, file), "trust")
     : fromJson(new TextDecoder().decode(file));
 }
 
-/** Returns the hash, in hex, to compare with that of a second member's current trust file. */
+/**
+ * Returns a trust file's fingerprint, in hex. Users compare it with the fingerprint of another member's
+ * current trust file.
+ */
 export function trustFingerprint({ channel, signers, members, seals = [], contracts }: Trust): string {
   const content = arrayOf([
     ...[channel, signerSetHash(signers), members].map(encode),
@@ -111,8 +127,8 @@ function parse(json: string): unknown {
 }
 
 /**
- * Of a genesis only what a verifier needs is checked. Whose hash is the trusted one has been accepted by every
- * node of the network.
+ * Reads the trust anchor from a genesis, and validates only the fields that a verifier needs. Every node of
+ * the network has already validated the genesis with the trusted hash.
  */
 function fromGenesis(reader: Reader, genesis: Uint8Array): Trust {
   reader.array(8);

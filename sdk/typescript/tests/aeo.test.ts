@@ -1,4 +1,4 @@
-/** How an authorization stood at any time, against schemas/vectors/aeo.json. */
+/** The status of an authorization at any time, against schemas/vectors/aeo.json. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Authorization, authorizations, readState } from "../src/aeo.js";
@@ -26,7 +26,8 @@ test("standing at any time, as known at any time", () => {
     const stood = authorization?.standing(BigInt(effective_ms), BigInt(recorded_ms)) ?? null;
     assert.equal(stood?.standing ?? null, standing);
     assert.equal(stood?.sinceMs ?? null, since_ms && BigInt(since_ms));
-    // The answer of a node: the authorization as it stood, with its terms; then standing and since when.
+    // A node's response contains the authorization with its terms, followed by the status and its start
+    // time.
     const terms =
       encoded &&
       decode(hex(encoded), "the answer", (reader) => {

@@ -15,7 +15,9 @@ import { encode } from "../src/cbor.js";
 import { bodyOf } from "./forging.js";
 import { accepted, type Json, refused } from "./vectors.js";
 
-/** What the vectors say a bundle proves, with the times that they ask about. */
+/**
+ * Converts a verified bundle to the format of the vectors, evaluated at the times that `wanted` specifies.
+ */
 function proves({ claims, disclosed, ...proven }: Proven, wanted: Json): Json {
   return {
     disclosed: disclosed && {
@@ -85,7 +87,9 @@ test("accepted bundles, with all that they prove", () => {
   }
 });
 
-/** For which reason each is refused, so that none is for another that hides a missing check. */
+/**
+ * The vectors that must be refused, by reason. A refusal for any other reason could hide a missing check.
+ */
 const REASONS: Partial<Record<Reason, string[]>> = {
   damaged: ["empty", "truncated", "bytes follow it", "of another version", "a changed byte"],
   malformed: [

@@ -18,7 +18,7 @@ const { records, record_type, schema, secret, refused_documents, refused_disclos
   vectors("commitment");
 const recordType = RECORD_TYPES[record_type] as RecordType;
 
-/** What is wrong with a document, in the order of the pointers. */
+/** Returns a document's problems, sorted by pointer. */
 function problems(document: string): Json {
   try {
     readFields(document);

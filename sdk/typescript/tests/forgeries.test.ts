@@ -1,4 +1,7 @@
-/** Bundles that are well-formed and signed, and lie all the same; more than schemas/vectors/proof.json has. */
+/**
+ * Bundles that are well-formed and signed, but make false claims. These cases extend
+ * schemas/vectors/proof.json.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ed25519 } from "@noble/curves/ed25519";

@@ -1,4 +1,4 @@
-/** Changes bundles so that only what they say is wrong. */
+/** Helpers that falsify a bundle's content while its file format stays valid. */
 import { concat, equal, tagged } from "../src/bytes.js";
 import { decode, encode } from "../src/cbor.js";
 
@@ -12,32 +12,34 @@ export function bodyOf(file: Uint8Array): Uint8Array {
   });
 }
 
-/** A file whose hash is right, so that what is wrong with its body has to be found. */
+/**
+ * Wraps a body in a file with the correct hash, so that the verifier must detect the defect in the body.
+ */
 export function withBody(body: Uint8Array): Uint8Array {
   return encode(["precinto/proof/1", body, tagged("precinto/proof", body)]);
 }
 
-/** The same with one bit of the byte at `at` changed. */
+/** Returns a copy in which one bit of the byte at `at` is flipped. */
 export function changed(original: Uint8Array, at: number): Uint8Array {
   const copy = Uint8Array.from(original);
   copy[at] = (copy[at] as number) ^ (1 << (at % 8));
   return copy;
 }
 
-/** The same with `to` in the only place of `from`. */
+/** Returns a copy in which `to` replaces the only occurrence of `from`. */
 export function replaced(original: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array {
   const at = placeOf(original, from);
   return concat([original.subarray(0, at), to, original.subarray(at + from.length)]);
 }
 
-/** Where `part` is; it has to be there once. */
+/** Returns the offset of `part`, which must occur exactly once. */
 export function placeOf(whole: Uint8Array, part: Uint8Array): number {
   const places = [...whole.keys()].filter((at) => equal(whole.subarray(at, at + part.length), part));
   if (places.length !== 1) throw new Error(`${places.length} places instead of one`);
   return places[0] as number;
 }
 
-/** A body without seals and with three signatures, of which the first `count` are kept. */
+/** Keeps only the first `count` signatures of a body. The body must have three signatures and no seals. */
 export function withSignatures(body: Uint8Array, count: number): Uint8Array {
   const start = 5;
   const length = 73;

@@ -1,4 +1,7 @@
-/** An alias is no escape from a withholding. The cases vary the decoded listings of a vector. */
+/**
+ * An operator cannot avoid a withholding through an alias. The cases modify the decoded listings of a
+ * vector.
+ */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -35,7 +38,10 @@ function decision(operator: string, action: Withholding["action"] = "withhold", 
   return { ...model, operator, action, effectiveMs: proof.timeMs - agoMs, reference: `REF-${agoMs}` };
 }
 
-/** A proof in which the issuer of each target has declared `tag` its alias. `second` is the issuer of SILENT. */
+/**
+ * A proof in which the issuer of each target has declared `tag` its alias. `second` is the issuer of
+ * SILENT.
+ */
 function aliased(tag: string, targets: string[], decisions: Withholding[], second = "uy-dna"): Proven {
   const model = base.aliases.get(BARE)?.at(-1) as Alias;
   const issuer = (operator: string): string => (operator === SILENT ? second : "uy-dna");

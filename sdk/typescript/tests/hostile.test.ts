@@ -1,4 +1,4 @@
-/** Bytes from anybody: a clear refusal, never a crash and never a wrong yes. */
+/** Malformed input must be refused clearly. It must never crash the verifier or be accepted. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concat, equal, sha256, utf8 } from "../src/bytes.js";
@@ -15,7 +15,7 @@ test("every changed byte is found", () => {
 });
 
 test("every changed byte is found, though the file's hash fits again", () => {
-  // One signature, for a verifier that asks for no more: they take nearly all the time.
+  // Keep and require only one signature, because verifying signatures takes nearly all of the test's time.
   const body = withSignatures(bodyOf(bytes), 1);
   const undemanding = { ...trust, members: 1 };
   assert.equal(verify(withBody(body), undemanding).signedBy.length, 1);

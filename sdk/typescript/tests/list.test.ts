@@ -67,7 +67,7 @@ test("a changed bit is refused, or gives no other authorization a proven eligibi
     rows.filter((it) => rowOutcome(it) === "eligible").map((it) => JSON.stringify(it.authorization));
   const genuine = eligible(await verifyList(first, trust));
   const body = listBody(first);
-  // The question, which comes first, is the holder's to choose.
+  // Skip the query at the start of the body. It is not signed, so the file's holder can change it.
   for (let at = 40; at < body.length; at += Math.ceil(at / 25)) {
     const list = await verifyList(withListBody(changed(body, at)), trust).catch((error: unknown) => {
       assert.ok(error instanceof Refused, `byte ${at}: ${error}`);

@@ -54,13 +54,15 @@ const choose = (page: Page, input: string, file: Uint8Array): Promise<void> =>
     buffer: Buffer.from(file),
   });
 
-/** The result, once it has this text. */
+/** Waits until the result contains `text`, and returns the whole result. */
 async function answer(page: Page, text: string | RegExp): Promise<string> {
   await page.locator("#result", { hasText: text }).waitFor();
   return (await page.innerText("#result")).replace(/\s+/g, " ");
 }
 
-/** Several files become a report that names those which need attention, and has each one's answer. */
+/**
+ * Checks the report on several files: it names the files that need attention, and shows each file's result.
+ */
 async function checkReport(page: Page): Promise<void> {
   const revoked = bundle("a revoked authorization");
   const files = {

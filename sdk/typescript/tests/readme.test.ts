@@ -1,4 +1,4 @@
-/** What the README shows runs, and prints what it says. */
+/** The README's example runs, and prints the documented output. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { bundle } from "./vectors.js";
 test("the README's example", () => {
   const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
   const [, code, output] = /```js\n(.*?)```\n\n```text\n(.*?)```/s.exec(readme) ?? [];
-  // Within the package, so that it is found by its name.
+  // The example is written inside the package, so that it can import the package by name.
   const example = fileURLToPath(new URL("readme-example.mjs", import.meta.url));
   writeFileSync(example, code as string);
   const directory = mkdtempSync(join(tmpdir(), "precinto-"));

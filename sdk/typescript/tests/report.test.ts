@@ -1,4 +1,4 @@
-/** What a report says about documents and transactions, and the order of its files. */
+/** The report's descriptions of documents and transactions, and the order of its files. */
 import assert from "node:assert/strict";
 import { File as NodeFile } from "node:buffer";
 import { readFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { documents } from "../src/issued.js";
 import { stateKey } from "../src/state.js";
 import { bundle, hex, type Json, vectors } from "./vectors.js";
 
-/** Node.js 18 has no global `File`. Its own class has all that the page reads. */
+/** Node.js 18 has no global `File`. The class from `node:buffer` has all methods that the page uses. */
 const File = NodeFile as unknown as typeof globalThis.File;
 
 const w = new Words(JSON.parse(readFileSync(new URL("../src/locales/en.json", import.meta.url), "utf8")));
@@ -28,7 +28,7 @@ const REVOKED = 1;
 const FRAUD = 2;
 const LOST = 3;
 
-/** A proof of a document that was issued and, a day later, revoked, with the first `count` of these changes. */
+/** Builds a proof of the first `count` changes of a document that was issued, and revoked a day later. */
 function proofOf(path: string, count: number, reason = LOST): Item {
   const issuedMs = BigInt(day) * DAY_MS;
   const document = (status: number): Json[] => [

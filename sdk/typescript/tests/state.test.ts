@@ -1,4 +1,4 @@
-/** Keys, and proofs of what the state has, against schemas/vectors/state.json. */
+/** State keys and state proofs, against schemas/vectors/state.json. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { equal, toHex, utf8 } from "../src/bytes.js";
@@ -67,7 +67,8 @@ test("digests of values and record logs", () => {
 test("values: only of the key itself", () => {
   for (const { keys, root } of state.trees) {
     for (const { key, digest, proof } of keys) {
-      // The vectors have keys with this value, and absent ones whose proof shows another key that has it.
+      // Some keys in the vectors have this value. Others are absent, but their proof ends at a key with
+      // this value.
       const value = utf8("value");
       const path = decode(hex(proof), "the proof", readPath);
       assert.equal(isValue(path, hex(key), value, hex(root)), digest === toHex(plainEntry(value).digest));

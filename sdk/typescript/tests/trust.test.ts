@@ -1,4 +1,4 @@
-/** What the verifier is told to trust: files, and what is known from earlier bundles. */
+/** The verifier's trust anchors: trust files, and pins from earlier bundles. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8 } from "../src/bytes.js";

@@ -2,11 +2,12 @@ import { readFileSync } from "node:fs";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils";
 import { readTrust, type Trust } from "../src/index.js";
 
-/** From where the compiled tests are. */
+/** The directory of the vectors, relative to the compiled tests in `dist/tests`. */
 const VECTORS = new URL("../../../../schemas/vectors/", import.meta.url);
 
-/** A JSON document; tests ask for fields that must be there. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- A missing field fails the test that reads it.
+/** An untyped JSON document. */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- A missing field fails the test that reads
+// it.
 export type Json = any;
 
 export function vectors(name: string): Json {
@@ -19,7 +20,7 @@ export interface Bundle {
   name: string;
   bytes: Uint8Array;
   trust: Trust;
-  /** Of what `trust` was read. */
+  /** The file from which `trust` was read. */
   trustFile: Uint8Array;
   proves: Json;
 }
@@ -57,7 +58,7 @@ const chained: Bundle[] = [
   ...chain.former.proofs.map((it: Json) => toBundle({ ...it, trust: chain.former.trust })),
 ];
 
-/** The bundle of this name. */
+/** Returns the bundle of the vector with this name. */
 export function bundle(name: string): Bundle {
   const found = [...accepted, ...benefitProofs, ...chained].find((it) => it.name === name);
   if (found === undefined) throw new Error(`no vector is named ${name}`);

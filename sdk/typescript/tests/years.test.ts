@@ -1,4 +1,7 @@
-/** The proof of ten years of lists in schemas/vectors/years-proof.json, against the model's results in years.json. */
+/**
+ * The proof of ten years of lists in schemas/vectors/years-proof.json, against the model's results in
+ * years.json.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { benefits, verify } from "../src/index.js";

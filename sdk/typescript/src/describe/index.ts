@@ -1,4 +1,4 @@
-/** The one description of a checked file, which the offline page and the explorer render. */
+/** Builds the description of a checked file. Both the offline page and the explorer render it. */
 import { decidingWithholding } from "../aeo.js";
 import { type BenefitReason, benefits, governingOf, inputsOf } from "../benefit.js";
 import type { Proven } from "../bundle.js";
@@ -25,7 +25,7 @@ import * as operators from "./operators.js";
 import * as records from "./records.js";
 import type { MessageKey, Words } from "./words.js";
 
-/** How many subjects and answers the head of a description names. */
+/** The maximum number of subjects and results that the summary of a description names. */
 const MOST_NAMED = 3;
 
 const EMPTY = {
@@ -73,7 +73,9 @@ export function describe(checked: Checked, trust: Trust, w: Words, asked: Asked 
   };
 }
 
-/** What every verified file has: its signers, the warnings about them, and its limits. */
+/**
+ * Describes the parts that every verified file has: its signers, the warnings about them, and its limits.
+ */
 function ofHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: MessageKey[]) {
   const { epoch, signedBy, signersReplaced, removals, timeMs } = head;
   const notices = [...removals].map(([id, removal]) =>
@@ -95,7 +97,7 @@ function ofHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: Message
   };
 }
 
-/** The times of a question. The recorded time matters only if it is before that of the proof. */
+/** Formats the times of a query. The recorded time is shown only if it is before the time of the proof. */
 function when(w: Words, { effectiveMs, knownMs }: operators.Times, provenMs: bigint): string {
   const times = { effective: w.time(effectiveMs), known: w.time(knownMs) };
   return w.t(knownMs < provenMs ? "when.known" : "when", times);
@@ -146,7 +148,7 @@ function ofProof(
   const description = {
     ...head,
     ...lead,
-    // Retired keys could have signed anything.
+    // Retired keys could have signed anything, so their verdict is never green.
     ...(proven.signersReplaced && { verdict: withoutGreen(lead.verdict) }),
     notices: [...head.notices, ...lead.notices],
     asks: hasTimes ? own : {},
@@ -262,7 +264,9 @@ function verdictOf(
     : w.answer("noAuthorization", "ended");
 }
 
-/** The head of a file without a question: what its sections say at the time of the proof. */
+/**
+ * Builds the summary of a file that stores no query, from its sections' results at the time of the proof.
+ */
 function inferred(w: Words, proven: Proven, answers: Section[]): Lead {
   const brief = (all: string[]): string =>
     joined([...all.slice(0, MOST_NAMED), all.length > MOST_NAMED && "…"], "; ");
@@ -289,7 +293,7 @@ export function sectionsOf(
   trust: Trust,
   asked: operators.Times & Asked,
 ): { all: Section[]; answers: Section[] } {
-  // The records in a proof with a question only support the issuers' details.
+  // A proof with a query lists records only to prove the holders' details, so they get no section.
   const shown = proven.question ? [] : records.recordsOf(proven, exported, trust);
   const claims = proven.claims.flatMap((it): Section | Section[] => {
     if (it.kind === "transaction") return records.transaction(w, it);
@@ -297,7 +301,8 @@ export function sectionsOf(
     if (it.arrangement) return operators.arrangement(w, it.arrangement, asked.knownMs);
     if (it.aliases) return operators.aliases(w, it.aliases, asked.knownMs);
     if (it.authorizations) {
-      // An alias has no authorization of its own, which would seem to contradict the verdict.
+      // Hide the empty listing of an alias. Its text "no authorization" would seem to contradict the
+      // verdict.
       if (it.authorizations.found.length === 0 && proven.answer?.authorization) return [];
       const issued = operators.authorizations(w, proven, it.authorizations, asked);
       return [...issued, ...operators.withholdings(w, it.authorizations, asked.knownMs)];

@@ -8,7 +8,10 @@ import type { Words } from "./words.js";
 const TONES = { eligible: "valid", ineligible: "ended", unproven: "neutral" } as const;
 const GROUPS = ["eligible", "ineligible", "unproven"] as const;
 
-/** An eligible authorization counts as eligible with or without a tie, as it does in the node's check. */
+/**
+ * Returns a row's group. As in the node's check, a row counts as eligible even without evidence (`tie`)
+ * that its entry names the authorization.
+ */
 const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
   !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";
 

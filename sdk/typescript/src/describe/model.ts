@@ -1,7 +1,13 @@
-/** The description of a checked file: plain text in one language, which a page lays out and never reads as HTML. */
+/**
+ * The description of a checked file: plain text in one language, which a page lays out and never reads as
+ * HTML.
+ */
 import type { Terms } from "../aeo.js";
 
-/** Only an answer is `valid`. That a file is genuine has no tone, so that it cannot be mistaken for a yes. */
+/**
+ * The colour of a result. `valid` is only for a positive answer. It is never used to say that a file is
+ * genuine, because a reader could mistake that for a positive answer.
+ */
 export type Tone = "valid" | "ended" | "suspended" | "neutral";
 
 export interface Cell {
@@ -30,7 +36,9 @@ export interface Section {
   table?: Table;
 }
 
-/** A query that replaces the file's own. An absent field takes the stored query's value, or else any value. */
+/**
+ * A query that replaces the file's own. An absent field takes the stored query's value, or else any value.
+ */
 export interface Asked {
   effectiveMs?: bigint;
   knownMs?: bigint;
@@ -45,18 +53,21 @@ export interface Description {
   subject: string;
   /** The stored question, or the statement that the file has none. */
   question: string;
-  /** That the file is genuine, who signed it, and as of when; for another file, what to do. */
+  /**
+   * For a verified file, a sentence with its signers and its time. For any other file, advice to the
+   * reader.
+   */
   signed: string;
-  /** What the reader must know before relying on the verdict. */
+  /** Warnings that the reader must see before relying on the verdict. */
   notices: string[];
   /** The library's own message, in English. */
   problem: string;
-  /** The fields of `Asked` that can change the sections, with the values that apply otherwise. */
+  /** The fields of `Asked` that can change the sections, with their default values. */
   asks: Asked;
   /** Whether `type` and `role` can change the sections too. */
   asksScope: boolean;
   sections: Section[];
-  /** What is not proven. */
+  /** Sentences that state the limits of the proof. */
   limits: string[];
   fingerprints: Fact[];
 }
@@ -67,7 +78,7 @@ const LONGEST = 300;
 export const inert = (text: string): string =>
   text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, "\ufffd");
 
-/** Bounds a text that the author of a file chose. */
+/** Truncates and sanitizes untrusted text from a file. */
 export const clip = (text: string): string =>
   inert(text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
 

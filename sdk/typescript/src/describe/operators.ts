@@ -10,7 +10,9 @@ import type { Words } from "./words.js";
 
 export type Times = Omit<Question, "subject">;
 
-/** Names an operator by its authorization, and by the legal name and the identifiers that the proof shows. */
+/**
+ * Names an operator by its authorization, and by the legal name and the identifiers that the proof shows.
+ */
 export function operatorName(w: Words, proven: Proven, of: Authorization, times: Times): string {
   const holder = holderOf(proven.holders, of);
   const published = of.standing(times.effectiveMs, times.knownMs)?.terms.identifier;
@@ -36,7 +38,10 @@ export function eligibility(w: Words, reason: BenefitReason, scope = ""): Cell {
     : w.answer("ineligible", "ended", w.t(`reason.${reason}`));
 }
 
-/** The reference of a decision whose grounds stay at the party begins so. Its reason class is then a placeholder. */
+/**
+ * The reference prefix of a decision whose grounds the party has not published. The reason class of such a
+ * decision is a placeholder.
+ */
 const NOT_PUBLISHED = "not-published";
 
 const grounds = (w: Words, it: Withholding): string =>
@@ -114,7 +119,10 @@ function authorization(w: Words, proven: Proven, of: Authorization, times: Times
   };
 }
 
-/** Whether an entry of a history no longer counts, or only repeats one to cancel a scheduled change. */
+/**
+ * Returns "overridden" if a later entry of the history replaces this one, and "repeats" if this entry only
+ * repeats an earlier one to cancel a scheduled change.
+ */
 function markOf(history: readonly Transition[], at: number): "overridden" | "repeats" | null {
   const entry = history[at] as Transition;
   const gives = (it: Transition, terms: boolean): boolean =>

@@ -17,7 +17,10 @@ import { type Cell, cells, clip, code, facts, joined, type Section } from "./mod
 import type { Times } from "./operators.js";
 import type { Words } from "./words.js";
 
-/** Returns the number of the authorization that a transaction changes, which follows the operator's tag. */
+/**
+ * Returns the number of the authorization that a transaction changes. The number is the second argument,
+ * after the operator's tag.
+ */
 function numberOf({ contract, method, args }: ProvenTransaction): string | null {
   if (contract !== "aeo" || !ACTIONS.some((it) => it === method)) return null;
   return unlessRefused(() =>
@@ -54,14 +57,14 @@ export function transaction(w: Words, it: ProvenTransaction): Section {
 /** A private record that a proof is about. */
 export interface ShownRecord {
   type: RecordType;
-  /** The version whose fields the file has, or else the newest. */
+  /** The version whose fields the file discloses, or else the newest version. */
   version: RecordVersion;
   /** The versions that the proof lists, the newest last. */
   versions: RecordVersion[];
   fields: Map<string, Scalar> | null;
 }
 
-/** Returns the records that a proof lists, beginning with the one whose fields the file has. */
+/** Returns the records that a proof lists. The record with disclosed fields comes first. */
 export function recordsOf(proven: Proven, exported: Exported | undefined, trust: Trust): ShownRecord[] {
   const { disclosed } = proven;
   const content =
@@ -86,7 +89,7 @@ export function fateOf(version: RecordVersion, newest: RecordVersion): "withdraw
   return equal(newest.commitment, version.commitment) ? null : "corrected";
 }
 
-/** For example, "goods › 1 › hs" for `/goods/0/hs`. */
+/** Formats a JSON pointer for display: `/goods/0/hs` becomes "goods › 1 › hs". */
 export const fieldPath = (pointer: string): string =>
   pointer
     .split("/")
@@ -149,7 +152,10 @@ export function documentStatus(w: Words, status: DocumentStanding | "no-document
   return w.answer(`document.${status}`, tone);
 }
 
-/** Documents, with their status at the requested times; without a history, at the time of the proof. */
+/**
+ * Describes documents with their status at the requested times. If the proof lacks a document's history,
+ * the status is that at the time of the proof.
+ */
 export function documents(w: Words, listing: ProvenListing, times: Times, provenMs: bigint): Section[] {
   const { digest, found = [] } = listing.documents ?? {};
   if (found.length === 0) {

@@ -1,4 +1,4 @@
-/** One language: messages, times, lists and the names of members. */
+/** Formats messages, times, lists and the names of members in one language. */
 import type { Terms } from "../aeo.js";
 import type { Identifier } from "../details.js";
 import type English from "../locales/en.json";
@@ -9,10 +9,12 @@ export type MessageKey = keyof typeof English;
 /** The content of a file in `locales/`. */
 export type Messages = Record<MessageKey, string>;
 
-/** The names that an application knows beyond the file. */
+/** Display names that the application can supply, because the file does not contain them. */
 export interface Names {
   member?: (id: string) => string | undefined;
-  /** What a transaction did, as the predicate of a sentence about its member. */
+  /**
+   * Describes a transaction in words that follow the member's name, such as "suspends an authorization".
+   */
   action?: (transaction: ProvenTransaction) => string;
 }
 
@@ -55,7 +57,7 @@ export class Words {
     );
   }
 
-  /** Dates end in the year 275760; ledgers may say anything. */
+  /** Formats a time. JavaScript dates end in the year 275760, but a ledger can contain larger values. */
   #date(format: Intl.DateTimeFormat, ms: number): string {
     return Math.abs(ms) > 8.64e15 ? this.t("outOfRange") : format.format(ms);
   }
