@@ -1,4 +1,4 @@
-# Thin: scripts/ does the work.
+# The targets only call the scripts in scripts/, which do the work.
 .PHONY: help setup contracts reproducible verify-proposal build run package deployment-test plain-test test check lint simulate mutations properties chaos ageing clients failover fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 

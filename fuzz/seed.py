@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the seeds of the corpus, real encodings and near misses, from the golden vectors."""
+"""Writes the seed corpus from the golden vectors: valid encodings, and nearly valid ones."""
 
 import base64
 import json
@@ -12,9 +12,9 @@ import seed_files
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 VECTORS = ROOT / "schemas" / "vectors"
 CORPUS = ROOT / "fuzz" / "corpus"
-# Few of each kind: libFuzzer makes the rest.
+# A few refused vectors of each kind are enough, because libFuzzer generates more.
 MOST_REFUSED = 6
-# Bytes from which a model reads its choices; any are as good as others.
+# Lengths of the random seeds from which model-based targets read their choices. Any content works.
 RANDOM_BYTES = (0, 16, 80, 300, 700)
 MODELS = "policy log_proof state_proof raft_message snapshot aeo governance probe records".split()
 
@@ -30,7 +30,7 @@ def write(target, name, data):
 
 
 def encoded(target, kind, items):
-    """The encodings of a list of vectors, each an object or the text itself."""
+    """Writes a seed for each vector, which is either a hex string or an object with the field `encoded`."""
     for number, item in enumerate(items):
         text = item["encoded"] if isinstance(item, dict) else item
         write(target, f"{kind}-{number}", bytes.fromhex(text))
@@ -82,7 +82,7 @@ class Encoded(bytes):
 
 
 def cbor(value):
-    """The encoding of numbers, bytes, texts, lists and nothing."""
+    """Encodes integers, bytes, strings, lists and None as CBOR."""
     if value is None:
         return b"\xf6"
     if isinstance(value, Encoded):
@@ -102,7 +102,7 @@ def cbor(value):
 
 
 def exchange():
-    """Questions for a record, and each kind of answer: the variant's number, then its fields."""
+    """Writes requests for a record, and each kind of reply: the variant's number, then its fields."""
     vectors = load("commitment")
     record = vectors["records"][0]
     wanted = [vectors["record_type"], bytes(16), bytes.fromhex(record["commitment"])]
@@ -155,7 +155,10 @@ def files():
 
 
 def frames():
-    """A hello and some frames on each lane: length, then on request lanes kind and id, then body."""
+    """Writes a hello and some frames for each lane.
+
+    A frame has a length, then a kind and an id (only on request lanes), then a body.
+    """
     zero = b"\x58\x20" + bytes(32)
     hello = b"\x85" + zero + b"\x01" + zero + b"\x02" + b"\x50" + bytes(16)
 
@@ -171,7 +174,8 @@ def frames():
 
 
 def config():
-    """A node's file with every setting that is documented, and the development network with one contract."""
+    """A node's file with every setting that is documented, and the development network with one contract.
+    """
     settings = dict(re.findall(r"^\| `(\S+)` \| `(.*?)` \|", (ROOT / "docs/operating/CONFIGURATION.md").read_text(), re.M))
     settings |= {name: f'"{name}"' for name in ("genesis", "data", "code", "keys")}
     settings |= {"node": "1", "p2p": '"127.0.0.1:7701"', "api": '"127.0.0.1:8701"'}
@@ -201,12 +205,12 @@ def models():
     for number, text in enumerate(
         ["owner.officer", "owner.officer and 1 of others", "(owner or 2 of members) and anyone.node"]
     ):
-        # Not made of words; one signer and no candidate.
+        # The four zero bytes select a raw policy text, one signer and no candidate.
         write("policy", f"text-{number}", bytes(4) + text.encode())
 
 
 def modules():
-    """The least module with the interface's exports, and its head alone."""
+    """Writes the smallest module that has the required exports, and a module with only the header."""
     types = b"\x01\x13\x04" + b"\x60\x00\x00" + b"\x60\x01\x7f\x01\x7f" + b"\x60\x02\x7f\x7f\x01\x7e"
     types = b"\x01" + bytes([len(types) - 3 + 1]) + b"\x03" + types[3:]
     names = [(b"memory", 2, 0), (b"precinto_interface_1", 0, 0), (b"alloc", 0, 1), (b"call", 0, 2), (b"query", 0, 3)]

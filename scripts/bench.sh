@@ -4,7 +4,7 @@
 #
 #   bench.sh         renews docs/assurance/BENCHMARKS.md and the README's figures
 #   bench.sh long    the steps with up to a million records; changes no document
-#   QUICK=1          a short form of the first, which shows that it works; changes no document
+#   QUICK=1          a short smoke test of the default steps; changes no document
 #   STEPS="a b"      measures these steps again, and no others
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -27,7 +27,7 @@ python="$(scripts/python.sh --venv | tail -n 1)/bin/python"
 
 bin="$CARGO_TARGET_DIR/dist"
 results="$CARGO_TARGET_DIR/bench/$suite"
-# Networks belong on a disk; /tmp may be memory.
+# The networks must be stored on a disk, and /tmp may be in memory.
 export TMPDIR="$CARGO_TARGET_DIR/bench/tmp" CRITERION_HOME="$results/criterion"
 rm -rf "$TMPDIR"
 mkdir -p "$results" "$TMPDIR"

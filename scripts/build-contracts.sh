@@ -4,9 +4,9 @@
 #
 # The same sources and compiler give the same bytes in any directory (scripts/check-reproducible.sh).
 #
-# The target is wasm32v1-none: WASM 1.0, exactly what the engine admits (its standard library is not
-# compiled for later features, as that of wasm32-unknown-unknown is). Two recipes: rustup's target
-# where it is installed, else Debian's compiler with the sources of the standard library.
+# The target is wasm32v1-none: WASM 1.0, which is exactly what the engine admits. The standard library of
+# wasm32-unknown-unknown uses later features. The script uses rustup's target if it is installed, and otherwise Debian's
+# compiler with the sources of the standard library.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/env.sh
@@ -27,8 +27,8 @@ done
 if [ $# -gt 0 ]; then
   CONTRACTS=("$@")
 fi
-# A contract's own stack, in bytes: many times what one uses, and a small part of what an instance
-# must clear between calls.
+# The size of a contract's stack, in bytes. It is many times what a contract uses, but only a small part of the memory
+# that an instance must clear between calls.
 readonly STACK_BYTES=131072
 
 build_dir="$CARGO_TARGET_DIR/wasm"
@@ -61,7 +61,7 @@ if has_rustup_target; then
 elif has_debian_recipe; then
   compiler="Debian's $("$debian_rustc" --version | cut -d' ' -f1,2)"
   export RUSTC="$debian_rustc" RUSTC_BOOTSTRAP=1
-  # The compiler knows no wasm-ld by rustup's name for it.
+  # Debian's compiler lacks the linker that rustup bundles, so name wasm-ld explicitly.
   flags+=(-Clinker=wasm-ld "--remap-path-prefix=$(debian_src)=library")
   options+=(-Zbuild-std=core,alloc)
 else
@@ -78,10 +78,10 @@ mkdir -p "$build_dir"
 echo "$compiler" >"$build_dir/compiler"
 CARGO_ENCODED_RUSTFLAGS="$(IFS=$'\x1f'; echo "${flags[*]}")"
 export CARGO_ENCODED_RUSTFLAGS
-# Incremental builds give other bytes, and members compare modules by their hashes.
+# Incremental builds produce different bytes, and members compare modules by their hashes.
 export CARGO_INCREMENTAL=0
-# Only here are they made cdylibs: as such in their manifests, their libraries would have the same file name in
-# both workspaces, and each would overwrite those of the other.
+# The crate type cdylib is set here, not in the manifests. Otherwise a contract's library would have the same file name
+# in both workspaces, and their builds would overwrite each other.
 for contract in "${CONTRACTS[@]}"; do
   cargo rustc "${options[@]}" --crate-type cdylib --target-dir "$build_dir" --package "precinto-$contract"
 done
@@ -92,7 +92,7 @@ for contract in "${CONTRACTS[@]}"; do
   built="$build_dir/$TARGET/release/${contract//-/_}.wasm"
   # Unchanged files keep their time, so that the binary that embeds them is not rebuilt.
   cmp --silent "$built" "$out_dir/$contract.wasm" || cp "$built" "$out_dir/$contract.wasm"
-  # The contract that serves tests alone is in no network and has none.
+  # The test contract is not part of any network, and has no manifest.
   if [ -e "contracts/$contract/manifest.toml" ]; then
     cmp --silent "contracts/$contract/manifest.toml" "$out_dir/$contract.toml" ||
       cp "contracts/$contract/manifest.toml" "$out_dir/$contract.toml"

@@ -27,7 +27,7 @@ progress() {
 export CARGO_TERM_COLOR=never
 
 echo "build: step 2 of 3: compiling the contracts and the explorer"
-# Each uses one core. The pipeline runs them concurrently; unlike a background job, it stops at Ctrl-C.
+# Each build uses one core. A pipeline runs them concurrently; unlike a background job, it stops at Ctrl-C.
 (scripts/build-explorer.sh >&2) | scripts/build-contracts.sh 2>&1 >/dev/null | progress
 echo "build: step 3 of 3: compiling the node"
 # With --package instead of --workspace, the dependencies would get other features than in the tests, and compile twice.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Rounds of faults on networks of real processes under load: docs/internals/CHAOS.md.
+# Injects rounds of faults into networks of real processes under load: docs/internals/CHAOS.md.
 #
-#   chaos.sh [ROUNDS [SEED]]    by default ten rounds, of a seed from the clock
+#   chaos.sh [ROUNDS [SEED]]    by default ten rounds, with a seed taken from the clock
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/setup.sh chaos

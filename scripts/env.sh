@@ -30,12 +30,12 @@ if [ -z "${ROCKSDB_LIB_DIR:-}" ] && grep -qsx "#define ROCKSDB_MAJOR $ROCKSDB_MA
   done
 fi
 if [ -z "${ROCKSDB_LIB_DIR:-}" ]; then
-  # GCC 13 and later no longer include <cstdint> by the way, which RocksDB 7.9 relies on.
+  # RocksDB 7.9 relies on an indirect include of <cstdint>, which GCC 13 and later no longer provide.
   export CXXFLAGS="${CXXFLAGS:-} -include cstdint"
 fi
 
-# Cargo takes what another clone built for this one's if it is newer than the sources here, and it does not notice that an
-# upgrade of the system replaced RocksDB. So when either changes, our own crates are built again; the dependencies stay.
+# Cargo reuses another clone's build if it is newer than the sources here, and does not notice when a system upgrade
+# replaces RocksDB. If the clone or RocksDB changes, rebuild our own crates, but keep the dependencies.
 precinto_clone="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 built_from="$precinto_clone $(readlink -f "${ROCKSDB_LIB_DIR:-}/librocksdb.so")"
 if [ "$(cat "$CARGO_TARGET_DIR/clone" 2>/dev/null)" != "$built_from" ]; then

@@ -26,13 +26,13 @@ EOF
   exit 1
 fi
 
-# Inputs that are found, beside the builds. A corpus of the clone only grows by --keep.
+# New inputs are stored beside the builds. Only --keep adds them to the corpus in the clone.
 found="$CARGO_TARGET_DIR/fuzz"
-# Instrumented code has its own folder, but for the modules, which contracts are compared with.
+# Instrumented code has its own build directory, but uses the normal WASM modules to compare the contracts with.
 contracts="$CARGO_TARGET_DIR/contracts"
 instrumented="$CARGO_TARGET_DIR/instrumented"
 
-# Without a sanitizer: there is next to no unsafe code of ours, and wasmtime handles signals.
+# No sanitizer is used: the project has almost no unsafe code, and wasmtime handles signals itself.
 fuzz() {
   local command="$1" target="$2"
   shift 2
@@ -50,8 +50,8 @@ run() {
   mkdir -p "$found/$target"
   printf 'fuzz: %s for %s minutes\n' "$target" "$minutes"
   local corpora=("$found/$target") growth=100
-  # A target that makes the inputs of another one has none of its own. libFuzzer would begin it with a few
-  # bytes, which make next to nothing, and allow more only after thousands of slow runs.
+  # A target that generates another target's inputs has no corpus. libFuzzer would start with inputs that are too short
+  # to be useful, and allow longer ones only after thousands of slow runs.
   if [ -d "fuzz/corpus/$target" ]; then corpora+=("fuzz/corpus/$target"); else growth=0; fi
   fuzz run "$target" "${corpora[@]}" -- -len_control="$growth" \
     -max_total_time=$((minutes * 60)) -timeout=20 -rss_limit_mb=3072 -max_len=16384 \

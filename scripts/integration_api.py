@@ -95,7 +95,10 @@ def flatten(schema: Json, scope: Scope) -> Json:
 
 
 def unite(variants: list[Json]) -> Json:
-    """Returns one type for a union: the string of a string or number, or an object with all fields."""
+    """Merges a union into one type.
+
+    A union of a string and a number becomes the string. A union of objects gets the fields of all variants.
+    """
     if len(variants) == 1:
         return variants[0]
     if not all("properties" in it for it in variants):
@@ -145,7 +148,8 @@ class Types:
             values = sorted(schema["enum"], key=lambda it: it != schema["default"])
             result = self.add(name, {"type": "string", "enum": values, "default": schema["default"]})
         elif "enum" in schema:
-            # An enum would start as its first value in a request, and refuse a new value in a response.
+            # Use a string: a generated enum defaults to its first value in a request, and refuses new
+            # values in a response.
             text = sentences(text, "Values: " + ", ".join(f"`{it}`" for it in schema["enum"]))
             result = {"type": "string", "pattern": f"^({'|'.join(schema['enum'])})$"}
         elif schema.get("format") == "date-time":
@@ -160,7 +164,7 @@ class Types:
         )
 
     def structure(self, schema: Json, scope: Scope, name: str) -> Json:
-        """Converts an object's fields. A document's copy requires none: its owner can withhold any."""
+        """Converts an object's fields. In a returned document none is required: any can be withheld."""
         required = [] if scope.document and not scope.request else sorted(set(schema.get("required", [])))
         fields = {}
         for key, source in schema["properties"].items():
@@ -184,7 +188,10 @@ class Types:
 
 
 def optional(field: Json, source: Json, scope: Scope) -> Json:
-    """Makes an optional field start as its default or unset, not as 0, false, year 1 or an empty list."""
+    """Makes generated clients initialize an optional field to its default, or leave it unset.
+
+    They would otherwise use 0, false, the year 1 or an empty list.
+    """
     kind = field.get("type")
     if source.get("variant"):
         # The other variants refuse the field, even with its default.
@@ -197,7 +204,7 @@ def optional(field: Json, source: Json, scope: Scope) -> Json:
 
 
 def parameter(source: Json, operation: Json, types: Types) -> Json:
-    """Converts a parameter. `wait` is required, so that no write returns early by omission."""
+    """Converts a parameter. `wait` becomes required, so that a caller cannot forget to wait for a write."""
     schema = {key: it for key, it in source["schema"].items() if key != "description"}
     text = source.get("description", "") + (operation.get("description", "") if "enum" in schema else "")
     if source["name"] == "wait":
@@ -211,7 +218,7 @@ def parameter(source: Json, operation: Json, types: Types) -> Json:
 
 
 def body(source: Json, scope: Scope, types: Types) -> Json:
-    """Converts a request body or a response. A proof beside JSON is deprecated, and is left out."""
+    """Converts a request body or a response. Omits the deprecated proof format of a JSON route."""
     content = source["content"]
     media = "application/json" if "application/json" in content else next(iter(content))
     return source | {"content": {media: {"schema": types.convert(content[media]["schema"], scope, "")}}}

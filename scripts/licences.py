@@ -91,7 +91,8 @@ def texts(package: Package, standard: Path) -> Iterator[tuple[str, str]]:
         is_notice = any(map(NOTICE.match, path.parts)) and file.suffix not in SOURCE_SUFFIXES
         if is_notice and file.is_file() and UNUSED.isdisjoint(path.parts):
             text = file.read_text("utf-8", "replace").strip()
-            # A single line refers to a licence, as a packaged symbolic link does.
+            # A file with one line is not a licence text. It is a reference, such as a packaged symbolic
+            # link.
             has_own |= "\n" in text and path.parts[0].upper().startswith(("LICEN", "UNLICEN", "COPYING"))
             yield str(path), text
     if has_own:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Keeps ops/docker/Dockerfile building where no engine is at hand: every source it copies is there,
-# it copies every folder that the workspace has members in, it installs nothing of the build by itself
-# (scripts/setup.sh has that list), and the packages of the running image exist in Debian 12.
+# Checks ops/docker/Dockerfile without a Docker engine. Every copied source must exist, and every directory with
+# workspace members must be copied. Only scripts/setup.sh may install build dependencies. The packages of the runtime
+# image must exist in Debian 12.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 readonly FILE=ops/docker/Dockerfile
@@ -11,7 +11,7 @@ complain() {
   failed=1
 }
 
-# Lines, with continuations joined and comments dropped.
+# Prints the Dockerfile's instructions, with continuation lines joined and comments removed.
 instructions() { sed -e '/^ *#/d' "$FILE" | sed -e ':a' -e '/\\$/N; s/\\\n//; ta'; }
 
 copied=()
@@ -28,7 +28,7 @@ for member in $(sed -n '/^members = \[/,/^\]/s/^ *"\([^/"]*\).*/\1/p' Cargo.toml
   printf '%s\n' "${copied[@]}" | grep -qx "$member" || complain "does not copy $member"
 done
 
-# Every copied path must be what git knows, or a clean clone lacks it.
+# Every copied path must be tracked by git, or a clean clone would lack it.
 for source in "${copied[@]}"; do
   [ -n "$(git ls-files -- "$source" | head -n 1)" ] || complain "copies $source, which is not committed"
 done
@@ -40,7 +40,7 @@ grep -q '^RUN scripts/setup.sh' <<<"$build" || complain "the build stage does no
 rust="$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
 grep -q "^FROM rust:$rust-" "$FILE" || complain "does not build with rust $rust, which Cargo.toml requires"
 
-# The library that setup.sh's librocksdb-dev links the program with.
+# Check the packages that the runtime image installs.
 for package in $(instructions | sed '1,/^FROM debian/d' | grep -o 'apt-get install[^&]*' | tr ' ' '\n' | grep -Ev '^(apt-get|install|-.*|)$'); do
   policy="$(apt-cache policy "$package" 2>/dev/null || true)"
   if grep -q 'Candidate: [0-9]' <<<"$policy"; then continue; fi

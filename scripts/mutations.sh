@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Puts one deliberate bug after the other into simulated nodes and prints which seed found it, and by
-# which checker. MUTATION=name tries one alone. Fails if one is not found within its seeds.
+# Injects deliberate bugs into simulated nodes, one at a time, and prints the seed and the checker that found each.
+# MUTATION=name tests a single bug. Fails if a bug is not found within its seeds.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/setup.sh
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 scripts/build-contracts.sh
-# The workspace, not the one package: its dependencies would get other features and be compiled once more.
+# With --package instead of --workspace, the dependencies would get other features and be compiled again.
 exec cargo test --workspace --features precinto-simulation/mutations --test mutations -- --nocapture

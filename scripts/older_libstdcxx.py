@@ -25,7 +25,7 @@ def readelf(option: str, library: Path) -> str:
 
 
 def main(library: Path) -> None:
-    """Gives the library's requirement of the new version the name of the old one."""
+    """Patches the library, so that it requires the symbol version `OLD` instead of `NEW`."""
     symbols = re.findall(rf"(\S+)@{re.escape(NEW)}\b", readelf("--dyn-syms", library))
     if not symbols:
         return

@@ -32,7 +32,7 @@ if [ -z "$binary" ]; then
   cargo build --profile dist --locked --workspace --bin precinto
   binary="$CARGO_TARGET_DIR/dist/precinto"
 fi
-# The files are named after the binary's commit, which BINARY can make differ from the checkout's.
+# The files are named after the binary's commit. With BINARY, that can differ from the checkout's commit.
 read -r name release _ commit _ <<<"$("$binary" --version)"
 commit="${commit%;}"
 [ "$name" = precinto ] || fail "$binary is not a precinto binary"
@@ -63,7 +63,7 @@ fill() {
   printf '%s\n' "$text"
 }
 
-# generate FILE COMMAND...: without the environment, because the binary's help shows the values of its variables.
+# generate FILE COMMAND...: runs without the environment, because the binary's help shows the values of its variables.
 generate() {
   mkdir -p "$(dirname "$1")"
   env -i PATH="$common/bin:$PATH" SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" "${@:2}" >"$1"
@@ -86,7 +86,7 @@ collect_common() {
   . scripts/npm.sh
   install_packages sdk/typescript
   install_packages explorer
-  # Not in share/doc, from which minimal systems drop everything but `copyright`.
+  # Avoid share/doc, where minimal systems drop every file except `copyright`.
   python3 -B scripts/licences.py "$share/precinto/licences"
   generate "$share/bash-completion/completions/precinto" precinto completions bash
   generate "$share/zsh/vendor-completions/_precinto" precinto completions zsh
@@ -144,7 +144,7 @@ build_archive() {
   local top="precinto-$version-$architecture" library package unit glibc
   local root="$work/$top" packages=()
   cp -a "$common" "$root"
-  # Not lib/ itself: in /usr/local/lib, these libraries would replace the system's for every application.
+  # Use a subdirectory: in /usr/local/lib itself, these libraries would replace the system's for every application.
   mkdir -p "$root/lib/precinto" "$root/lib/systemd/system"
   while read -r library; do
     package="$(owner "$library")"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Checks and tests what is written in Python: sdk/python, and examples that use it. Real networks are
-# started from the built program.
+# Lints and tests the Python code: sdk/python, and the examples that use it. The tests start real networks from the
+# built binary.
 #
 #   python.sh              runs all tests except those of training; arguments go to pytest
 #   python.sh --training   only tests the extras `training` and `federation`; further arguments go to pytest
 #   python.sh --lint       only checks formatting, style, types and the wheel
-#   python.sh --venv       only makes the environment and prints where it is
+#   python.sh --venv       only creates the virtual environment and prints its path
 #   python.sh --measure    measures a list of 10,000 authorizations instead
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -15,13 +15,14 @@ cd "$(dirname "$0")/.."
 venv="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/python"
 
 # make_venv DIRECTORY REQUIREMENTS PYTHON [OPTIONS OF VENV]
-# Outside the clone, from exact versions; made anew when these change. The pip of $venv installs into both.
+# Creates a virtual environment outside the clone from pinned versions, and recreates it when they change. The pip of
+# $venv installs the packages of both environments.
 make_venv() {
   local directory="$1" requirements="$2" python="$3" wanted
   wanted="$("$python" --version) $(sha256sum <"$requirements")"
   [ "$(cat "$directory/made-of" 2>/dev/null)" != "$wanted" ] || return 0
   echo "python: installing the packages of $requirements into $directory" >&2
-  # Some ask for a newer Python than they need; what is listed is tested with the oldest that we support.
+  # Some packages declare a newer Python than they need. The pinned versions are tested with the oldest supported one.
   if ! { "$python" -m venv --clear "${@:4}" "$directory" &&
     "$venv/bin/pip" --python "$directory/bin/python" install --quiet --disable-pip-version-check \
       --no-deps --ignore-requires-python --requirement "$requirements"; }; then
@@ -40,7 +41,7 @@ test_training() {
     return
   fi
   make_venv "$venv-training" requirements-training.txt /usr/bin/python3 --system-site-packages --without-pip
-  # The system's packages bring pytest plugins. The images are too small for several threads.
+  # Ignore the pytest plugins of system packages. The test images are too small to benefit from several threads.
   PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 OMP_NUM_THREADS=1 "$venv-training/bin/python" -m pytest -q \
     -c pyproject.toml -p no:cacheprovider tests/test_training.py tests/test_federation.py "$@"
 }
@@ -52,11 +53,11 @@ lint() {
   "$venv/bin/ruff" check --quiet "${paths[@]}"
   "$venv/bin/mypy" --cache-dir "$venv/mypy"
   "$venv/bin/mypy" --strict --cache-dir "$venv/mypy" ../../tests/failover/*.py
-  # The package as it would be published: whole, and with its types.
+  # Check that the wheel builds, and includes its type information.
   built="$(mktemp -d)"
   trap 'rm -rf "$built"' EXIT
   "$venv/bin/python" -m hatchling build --target wheel --directory "$built" >/dev/null
-  # Not into `grep -q`: it closes the pipe at the first match, and the list fails for that.
+  # Avoid `grep -q`: it closes the pipe at the first match, which makes the listing fail.
   [[ "$("$venv/bin/python" -m zipfile --list "$built"/*.whl)" == *precinto/py.typed* ]]
 }
 
@@ -68,7 +69,7 @@ if [ "${1:-}" = --venv ]; then
 fi
 
 [ "${1:-}" = --lint ] || scripts/build.sh
-# Nothing is left in the clone.
+# Write no cache files into the clone.
 export PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true
 cd sdk/python
 case "${1:-}" in

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Installs what the machine lacks to build Precinto, or says exactly what to install.
+# Installs the missing dependencies for building Precinto, or prints exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [PART...]    the same, and what the named parts need; PARTS below lists them
+#   setup.sh [PART...]    also installs the dependencies of the named parts; PARTS below lists them
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
@@ -14,7 +14,8 @@ readonly PARTS="tests, python, training, postgresql, chaos, bench, typescript, o
 readonly RUSTUP_SECONDS=60
 readonly SLOW_ROCKSDB="the system has no RocksDB 7, 8 or 9: the first build compiles RocksDB from source (40 CPU-minutes)"
 
-# The packages of other systems, where their names differ from Debian's. On macOS, Xcode's tools bring those without a name.
+# Package names on other systems, where they differ from Debian's. On macOS, an empty name means that Xcode's tools
+# provide the package.
 declare -rA FEDORA=(
   [build-essential]="gcc gcc-c++ make" [libclang-dev]=clang-devel [protobuf-compiler]="protobuf-compiler protobuf-devel"
   [python3-venv]=python3 [iproute2]=iproute [postgresql]=postgresql-server [xz-utils]=xz
@@ -80,7 +81,7 @@ ensure_package_lists() { compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null 
 # offers PACKAGE [PATTERN OF THE VERSION'S START]: whether the distribution has the package.
 offers() {
   ensure_package_lists
-  # Not into `grep -q`: it closes the pipe at the first match, and apt-cache fails for that.
+  # Avoid `grep -q`: it closes the pipe at the first match, which makes apt-cache fail.
   [[ "$(LC_ALL=C apt-cache policy "$1" 2>/dev/null)" == *'Candidate: '${2:-[0-9]}* ]]
 }
 
@@ -94,13 +95,13 @@ have_rustup_target() {
   have rustup && rustup target list --installed 2>/dev/null | grep -qx wasm32v1-none
 }
 
-# Debian's own compiler with the sources of the standard library: scripts/build-contracts.sh.
+# Whether Debian's compiler and the sources of its standard library are installed: see scripts/build-contracts.sh.
 have_debian_wasm() {
   have wasm-ld && [ -x /usr/bin/rustc ] &&
     [ -e "$(/usr/bin/rustc --print sysroot)/lib/rustlib/src/rust/library/core/Cargo.toml" ]
 }
 
-# Rustup's own target where it can be fetched; false otherwise.
+# Installs the WASM target with rustup. Fails if the target cannot be downloaded.
 add_rustup_target() {
   have rustup || return 1
   say "adding the Rust target wasm32v1-none (at most ${RUSTUP_SECONDS} s)"
@@ -199,7 +200,7 @@ main() {
     # With the default BLAS, the tests of training take several times as long.
     training) ! have_torch && offers_torch && missing+=(python3-torch python3-torchvision libopenblas0-openmp) ;;
     postgresql) have_postgresql || missing+=(postgresql) ;;
-    # Where they cannot be had, faults of links and disks are left out.
+    # Without these tools, the chaos tests skip the network and disk faults.
     chaos) have apt-get && ! { have ip && have nsenter; } && missing+=(iproute2 util-linux) ;;
     bench)
       have apt-get || continue

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs simulated worlds by their seeds. Arguments go to the program: `--seeds 0..1000`, or
-# `--seed 7 --verbose` to see one of them.
+# Runs one simulation for each seed. Arguments go to the simulator: `--seeds 0..1000`, or `--seed 7 --verbose` to
+# inspect one run.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/setup.sh

@@ -90,7 +90,7 @@ run_stages() {
       status=1
     fi
   done
-  # Whoever sees only the end of a long log must still learn what failed.
+  # Repeat the failures, so that they are visible at the end of a long log.
   for stage in "$@"; do
     [ -e "$logs/$stage.passed" ] || tail -n 16 "$logs/$stage" | sed "/^\s*$/d; s/^/test: $stage: /"
   done

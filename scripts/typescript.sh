@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds and tests what is written in TypeScript: sdk/typescript, with the verifying page in a browser.
-# What it installs and builds is beside the sources, in folders that git ignores.
+# Builds and tests sdk/typescript, including the verifier page in a browser. Packages and build output go beside the
+# sources, into directories that git ignores.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -20,7 +20,7 @@ from precinto import Client, ControlResult, PrecintoError
 from precinto.feed import Gone, RecordItem, Reset, Synced
 
 LOOK_EVERY = 5.0
-"""Seconds between two passes. A long load of `out` is interrupted this often, to file what is in `in`."""
+"""Seconds between two passes. A long update of `out` pauses at this interval to process `in`."""
 
 DOCUMENTS = (".json", ".jsonl")
 READABLE = (".csv", ".tsv", ".xlsx", ".xls", ".ods", *DOCUMENTS)
@@ -29,7 +29,7 @@ UNFINISHED = (".part", ".tmp")
 
 REFUSED = 1
 UNDONE = 3
-"""Exit codes, as those of `precinto`."""
+"""Exit codes, which match those of `precinto`."""
 TEMPORARY = re.compile(
     r"\[(budget-exceeded|clock-wrong|disk-full|expired|expired-by-clock|history-disputed|index-incomplete"
     r"|internal|no-leader|node-stopping|not-caught-up|outcome-unknown|overloaded|pending-exists|queue-full"
@@ -96,11 +96,11 @@ def run(client: Client, inbox: Inbox, outbox: Outbox, *, once: bool) -> int:
 
 
 class PostponedError(Exception):
-    """The first file has no final outcome yet."""
+    """The oldest waiting file has no final outcome yet, so the next pass tries it again."""
 
 
 class Inbox:
-    """The directory `in`, whose files `precinto` reads and files."""
+    """The directory `in`. The `precinto` binary reads its files and submits their records."""
 
     def __init__(self, folder: Path, command: list[str], mapping: Path | None) -> None:
         self.folder = folder
@@ -111,7 +111,7 @@ class Inbox:
         """The directories to which this run has moved files."""
 
     def take_in(self) -> bool:
-        """Files what is in `in`, in the order of arrival; returns `False` if files are left waiting."""
+        """Submits the files of the directory `in`, oldest first. Returns `False` if some must wait."""
         present = set((self.folder / "in").iterdir())
         files = {it for it in present if it.suffix.lower() in READABLE and it.is_file()}
         skipped = {it for it in present - files if it.suffix.lower() not in UNFINISHED}
@@ -136,7 +136,10 @@ class Inbox:
         return True
 
     def call(self, file: Path, *options: str) -> tuple[dict[str, Any], list[str]]:
-        """Returns the report of `precinto` on a file, and the file's errors. Raises at all other errors."""
+        """Runs `precinto` on a file, and returns the report and the errors in the file.
+
+        Raises `PostponedError` if the command fails for a reason other than the file's content.
+        """
         verb = ["file"] if file.suffix.lower() in DOCUMENTS else ["import", *self.table_options]
         ended = subprocess.run(  # noqa: S603
             [*self.command, "record", *verb, *options, "control-result", file],
@@ -184,7 +187,7 @@ class Inbox:
         self.used.add(directory)
 
     def conflicts(self, arrived: dict[Path, tuple[int, int]]) -> dict[Path, list[str]]:
-        """Returns the files that differ in a record while their times do not show which is later."""
+        """Finds the files that have different versions of a record, and whose order is unknown."""
 
         def is_before(first: Path, second: Path) -> bool:
             return arrived[first] != arrived[second] and arrived[first][1] <= arrived[second][1]
@@ -317,7 +320,7 @@ class Outbox:
         ):
             document = old["document"]
         elif (document := client.control_results.document_of(item.record)) is None:
-            # The record changed meanwhile, and the feed has a further item.
+            # The record has changed meanwhile. A later item of the feed reports that change.
             self.remove(name)
             return
         draft = self.folder / f"{name}.part"

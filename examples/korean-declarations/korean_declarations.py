@@ -1,9 +1,9 @@
-"""Makes declarations and control results of the open Korean customs declarations: one a line.
+"""Converts the open Korean customs data set to declarations and control results, as JSON Lines.
 
-Mental model: each row of its CSV files is one inspected item of a declaration. It becomes a declaration,
-which a model scores, and a control result, from which it learns; both have the same identifier. What the
-source does not tell is left out, or stands in the control result's remarks where the schema demands a
-value. A row that cannot be understood is reported, and the others are converted.
+Each CSV row is one inspected item of a declaration. The row becomes a declaration, which a model scores,
+and a control result, from which a model learns. Both have the same identifier. Fields that the source lacks
+are omitted. If the schema requires such a field, it gets a placeholder, and the control result's remarks
+say so. An invalid row is reported, and the other rows are still converted.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ REMARKS = (
     " are (2017 was in force). It has inspected goods only. The result can be looked up from HS code,"
     " countries and mass, which no real data allows: do not judge a model by these records."
 )
-"""What a reader of one record must know, wherever it goes."""
+"""The limits of the data. Every control result includes them, because records are shared one by one."""
 
 NOBODY = "0" * 32
-"""Pseudonym of the officer, whom the source does not tell."""
+"""A placeholder for the officer's pseudonym, because the source names no officer."""
 NO_COUNTRY = "ZZ"
 TRANSPORT = {"10": "1", "20": "2", "30": "3", "40": "4", "50": "5", "90": "9"}
-"""Korean codes of the mode of transport, and those of UN/ECE Recommendation 19."""
+"""Maps the Korean codes for the mode of transport to those of UN/ECE Recommendation 19."""
 RESULTS = {("0", "0"): ("A1", None), ("1", "1"): ("A5", "major"), ("1", "2"): ("B1", "serious")}
 """Result and severity, by `Fraud` and `Critical Fraud` (which "may threaten the public safety")."""
 OPERATORS = {
@@ -64,11 +64,11 @@ COLUMNS = (
     "Fraud",
     "Critical Fraud",
 )
-"""All of the data set."""
+"""All columns of the data set."""
 
 
 class RowError(Exception):
-    """Why a row is no declaration of this data set."""
+    """A row that is not a valid declaration of this data set."""
 
 
 def declaration(row: Mapping[str, str]) -> dict[str, Any]:
@@ -120,7 +120,7 @@ def control_result(row: Mapping[str, str]) -> dict[str, Any]:
 
 
 def _midnight(row: Mapping[str, str]) -> str:
-    """The day of the declaration, as a time: no hour is told."""
+    """Returns midnight, Korean time, of the declaration's day. The source has no time of day."""
     day = _matching(row, "Date", r"\d{4}-\d\d-\d\d")
     try:
         date.fromisoformat(day)
@@ -130,7 +130,7 @@ def _midnight(row: Mapping[str, str]) -> str:
 
 
 def _consignment(row: Mapping[str, str]) -> dict[str, Any]:
-    """What a declaration and its control result have in common."""
+    """Returns the fields that a declaration and its control result have in common."""
     number = _matching(row, "Declaration ID", r"\d{8}")
     mode = _matching(row, "Mode of Transport", "|".join(TRANSPORT))
     return {
@@ -154,7 +154,7 @@ def _line(row: Mapping[str, str]) -> dict[str, Any]:
         "hs": _matching(row, "HS6 Code", r"\d{6}"),
         **_country(row, "Country of Origin", "origin"),
     }
-    # Zero stands for what is not known, and more than two decimals are noise of floating point.
+    # In the source, zero means that the value is unknown.
     if mass := _number(row, "Net Mass"):
         line["net_mass"] = f"{mass:f}"
     if price := _number(row, "Item Price"):
@@ -176,17 +176,17 @@ def _country(row: Mapping[str, str], column: str, field: str) -> dict[str, str]:
 
 def _number(row: Mapping[str, str], column: str) -> Decimal:
     number = Decimal(_matching(row, column, r"\d{1,15}(\.\d{1,20})?"))
-    # What is finer is noise of floating point.
+    # Digits after the second decimal place are floating-point noise.
     return number.quantize(Decimal("0.01"))
 
 
 MAKERS = {"declarations": declaration, "control-results": control_result}
-"""What can be made of rows."""
+"""The function that converts a row, by output type."""
 
 
 def read(path: Path, report: Callable[[str], None]) -> Iterator[tuple[int, dict[str, str]]]:
     """Yields the rows of a file with their line numbers; reports a file that has other columns."""
-    # With the mark that spreadsheet programs put before a text.
+    # `utf-8-sig` skips the byte order mark that spreadsheets write.
     with path.open(encoding="utf-8-sig", newline="") as file:
         rows = csv.DictReader(file)
         if missing := [it for it in COLUMNS if it not in (rows.fieldnames or ())]:
@@ -228,7 +228,7 @@ def _part(text: str) -> tuple[int, int]:
 
 
 def main() -> int:
-    """The command line."""
+    """Runs the command, and returns its exit status."""
     parser = argparse.ArgumentParser(
         description="Convert the open Korean data set to declarations or control results (JSON Lines).",
         epilog="Exit status 1 if some rows could not be converted; those rows are reported and skipped.",

@@ -1,4 +1,4 @@
-"""Stores the feed's authorizations, and fetches the history of each that has a new recording."""
+"""Stores the feed's authorizations, and fetches the history of each one that has new transitions."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Authorizations(Part):
     lock = 0x61656F  # "aeo"; earlier releases hold the same lock.
 
     def store(self, connection: Connection, items: list[FeedItem], listing: int, as_of: datetime) -> None:
-        """Stores the answers, and the histories whose length differs."""
+        """Stores each authorization's state, and its history if the number of transitions has changed."""
         answers = [it.authorization for it in items if isinstance(it, AuthorizationItem)]
         keys = [[it.member for it in answers], [it.number for it in answers]]
         stored = {row[:2]: row[2] for row in connection.execute(COUNT_TRANSITIONS, keys)}
@@ -42,10 +42,11 @@ class Authorizations(Part):
             cursor.executemany(UPSERT_ANSWER, [answer_row(it, listing, as_of) for it in answers])
 
     def history(self, it: AuthorizationState) -> list[Row]:
-        """Returns exactly the transitions that the feed's item counts.
+        """Returns exactly as many transitions as the feed's item reports.
 
-        Behind a proxy, this request can reach another node than the feed did. Fewer transitions would move
-        the copy back now, and more would do so at the next node, because the cursor does not cover them.
+        Behind a proxy, this request can reach a different node than the feed did. With fewer transitions,
+        the mirror would return to an older state now. Extra transitions are not covered by the cursor, so a
+        switch to another node could undo them later.
         """
         try:
             entries = list(islice(self.client.aeo.history_of_number(it.member, it.number), it.transitions))
@@ -159,7 +160,7 @@ def answer_row(it: AuthorizationState, listing: int, as_of: datetime) -> Row:
 
 
 def transition_row(entry: HistoryEntry) -> Row:
-    """Returns a row of `aeo_transition`. That of the last entry is also the row of `aeo_authorization`."""
+    """Returns a row of `aeo_transition`. The last entry's row is also stored in `aeo_authorization`."""
     it = entry.authorization
     return {
         **terms_row(it),

@@ -44,7 +44,7 @@ class ControlResults(Part):
         stored = {row[:2]: Stored(*row[2:]) for row in connection.execute(SELECT_STORED, keys)}
         with ThreadPoolExecutor(READERS) as readers:
             fetched = list(readers.map(self.fetch, records.values(), map(stored.get, records)))
-        # For a record that changed meanwhile, the feed has a further item.
+        # If a record has changed meanwhile, a later item of the feed reports that change.
         gone += [key for key, it in zip(records, fetched, strict=True) if it is None]
         rows = [{**it, "listing": listing} for it in fetched if it is not None]
         with connection.cursor() as cursor:

@@ -20,11 +20,11 @@ from precinto import Client
 from precinto.feed import FeedItem, FeedPage, Reset, Synced
 
 PAGE = 200
-"""Items of one database transaction; their documents are in memory together."""
+"""Maximum number of items in one database transaction. Their documents are in memory together."""
 WAIT = 5.0
-"""Seconds for which the node holds a request if nothing is new, and so the interval of `contact_at`."""
+"""Seconds for which the node waits for new items. An idle mirror updates `contact_at` at this interval."""
 READERS = 4
-"""Histories or documents that are requested concurrently."""
+"""Number of concurrent requests for histories or documents."""
 
 Connection = psycopg.Connection[tuple[Any, ...]]
 Row = dict[str, object]
@@ -119,7 +119,7 @@ def take_lock(connection: Connection, lock: int) -> None:
 
 
 def check_channel(connection: Connection, page: FeedPage) -> None:
-    """Refuses a page of another channel than the database has."""
+    """Refuses a page if the database mirrors a different channel."""
     ((channel,),) = connection.execute("SELECT channel FROM mirror_state")
     if channel != page.channel:
         raise MirrorError(f"the database mirrors channel {channel}, but the node serves {page.channel}")

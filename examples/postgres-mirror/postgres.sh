@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# A PostgreSQL cluster of its own in a directory, without network: reached by a socket that only its
-# owner (and root) can open. Beside any other PostgreSQL of the machine.
+# Runs a private PostgreSQL cluster in a directory, independent of any other on the machine. The cluster listens only on
+# a Unix socket, which only its owner and root can open.
 #
-#   postgres.sh start DIR  makes the cluster if there is none, starts it unless it runs, and
+#   postgres.sh start DIR  creates the cluster if there is none, starts it unless it is running, and
 #                          prints its connection string
-#   postgres.sh stop DIR   stops it (`restart` and `kill`: for those who test what survives)
+#   postgres.sh stop DIR   stops it (`restart` and `kill` exist for crash tests)
 set -euo pipefail
 
 usage="usage: postgres.sh start|stop|restart|kill DIR"
@@ -19,13 +19,13 @@ bin="$(compgen -G '/usr/lib/postgresql/*/bin' | sort -V | tail -1)" || true
 [ -n "$bin" ] || bin="$(pg_config --bindir 2>/dev/null)" ||
   fail "PostgreSQL is not installed: apt-get install postgresql"
 
-# PostgreSQL refuses to run as root: there, Debian's user for it does.
+# PostgreSQL refuses to run as root, so root runs it as the user that Debian creates for it.
 as_owner() {
   if [ "$(id -u)" -eq 0 ]; then runuser -u postgres -- "$@"; else "$@"; fi
 }
 
 ctl() {
-  # Not from a directory that the owner may not enter.
+  # Change to /, because the cluster's owner may have no access to the current directory.
   (cd / && as_owner "$bin/pg_ctl" --pgdata "$dir/data" --silent "$@" >/dev/null)
 }
 

@@ -44,7 +44,7 @@ def retrying(database: str, session: Callable[[Connection], None]) -> None:
 
 
 class Mirror:
-    """From one node's client into one database."""
+    """Copies the data of one node into one database."""
 
     def __init__(self, client: Client, database: str) -> None:
         self.client = client
@@ -66,7 +66,7 @@ class Mirror:
         raise failures.get()
 
     def prepare(self, connection: Connection) -> None:
-        """Creates or upgrades the tables. A node of another channel, or too old, changes nothing."""
+        """Creates or upgrades the tables, unless the node is too old or serves a different channel."""
         take_lock(connection, Authorizations.lock)
         page = next(self.client.feed(types=[Authorizations.feed_type], limit=1))
         with connection.transaction():
@@ -80,7 +80,7 @@ class Mirror:
 
 
 def main() -> int:
-    """The command line."""
+    """Runs the command, and returns its exit status."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0] if __doc__ else None)
     parser.add_argument("--node", required=True, help="address of a node: http://127.0.0.1:8701")
     parser.add_argument("--token-file", required=True, help="file with the token of an auditor or analyst")
@@ -90,7 +90,7 @@ def main() -> int:
     )
     arguments = parser.parse_args()
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
-    # The client's connections are of no interest to who operates the mirror.
+    # Hide the log line that httpx writes for every request.
     logging.getLogger("httpx").setLevel(logging.WARNING)
     try:
         with Client.from_token_file(

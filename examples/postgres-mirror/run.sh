@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Mirrors the AEO status of all members into a PostgreSQL of its own, until Ctrl-C.
+# Mirrors the AEO status of all members into a private PostgreSQL cluster, until Ctrl-C.
 #
 #   run.sh [NODE_DIR]     a node's directory; the first node of the development network if left out
 #
@@ -26,7 +26,7 @@ trap '"$here/postgres.sh" stop "$data"' EXIT
 printf 'mirror: the database is %s; in another terminal:\n  psql "%s" -c "SELECT * FROM aeo_in_force"\n' \
   "$database" "$database"
 
-# The node's own configuration says where it answers.
+# Read the API's address from the node's configuration.
 url="$("$python" -c '
 import sys, tomllib
 node = tomllib.load(sys.stdin.buffer)

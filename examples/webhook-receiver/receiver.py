@@ -23,7 +23,7 @@ MAX_BODY_BYTES = 1 << 20
 
 
 def signed(secret: str, headers: Message, body: bytes) -> bool:
-    """Whether the delivery was signed with the secret (Standard Webhooks, v1), and lately."""
+    """Whether the delivery is recent, and is signed with the secret (Standard Webhooks, v1)."""
     delivery = headers.get("webhook-id", "")
     timestamp = headers.get("webhook-timestamp", "")
     if not timestamp.isdigit() or abs(time.time() - int(timestamp)) > TOLERANCE_S:
@@ -36,7 +36,7 @@ def signed(secret: str, headers: Message, body: bytes) -> bool:
 
 
 def place(event: dict[str, str]) -> tuple[int, int]:
-    """Where the event stands in the ledger: events are compared by it."""
+    """Returns the event's block height and index, which define the order of events."""
     height, index = event["id"].split("-")
     return int(height), int(index)
 
@@ -54,7 +54,8 @@ class Receiver(BaseHTTPRequestHandler):
             return self.answer(401)
         delivery = json.loads(body)
         if "missed" in delivery:
-            # The node was away for too long: read from another node, or compare with its lists.
+            # The node was offline for too long and missed events. Read them from another node, or compare
+            # your data with the node's current lists.
             print(json.dumps({"missed": delivery["missed"]}), flush=True)
         for item in delivery.get("items", []):
             # A page of the feed: store each item by its key, or delete the key. A repetition does no harm.

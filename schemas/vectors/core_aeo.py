@@ -1,4 +1,4 @@
-"""Vectors of the AEO formats: encodings, how an authorization stood, benefits, check digits."""
+"""Vectors of the AEO formats: encodings, the status of an authorization, benefits and check digits."""
 
 from core_statements import AUTHOR, CHANNEL, TIME_MS
 from generate_log_state import cbor, sha256, u64
@@ -80,7 +80,7 @@ STANDINGS = ["not-yet-valid", "valid", "suspended", "expired", "revoked", "withd
 
 
 def stood(history, effective_ms, recorded_ms):
-    """How it stood: [authorization, standing, since, terms since], or None."""
+    """Returns [authorization, status, since, terms since] at these times; None if nothing was recorded."""
     known = [(at, t) for at, t in history if at <= recorded_ms]
     if not known:
         return None
@@ -128,7 +128,8 @@ MRA = ["mercosur", MRA_TERMS, "br-rfb", [["br-rfb", T - 9], ["uy-dna", T + 1], [
 
 
 def due_since(as_of, member, partner):
-    """Since when the arrangement is applied between the two, or why it is not."""
+    """Returns the time since which the arrangement applies between two members, or why it does not apply.
+    """
     effective_ms, recorded_ms = as_of
     parties, types, roles, _, first, last, pairs, _ = MRA_TERMS
     accepted = {who: at for who, at in MRA[3] if at <= recorded_ms}

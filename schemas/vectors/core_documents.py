@@ -1,4 +1,4 @@
-"""Vectors of documents and reference tables: what both sides of a title's hand-over sign, and encodings."""
+"""Vectors of documents and reference tables: encodings, and the signed message of a title transfer."""
 
 from core_aeo import DAY_MS, enc, fields
 from core_statements import CHANNEL, TIME_MS, Signer
@@ -14,7 +14,9 @@ ISSUE, REVOKE, REPLACE, TRANSFER, SURRENDER = range(5)
 
 
 def hand_over(giver, taker, number):
-    """The issuer, who is None, has no key of his own and signs nothing here."""
+    """Returns the vector of a title transfer. None stands for the issuer, which has no key and does not
+    sign.
+    """
     parties = [party.public if party else ISSUER for party in (giver, taker)]
     message = tagged("precinto/title", b"".join([CHANNEL, FILE, *parties, u32(number)]))
     return {

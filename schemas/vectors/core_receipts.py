@@ -73,7 +73,7 @@ def refused_receipts():
 
 
 def unproven():
-    """Receipts in good form that prove nothing about the statement."""
+    """Returns well-formed receipts that prove nothing about the statement."""
     size = 8
     header = protected(NODES[0], 8)
     path = inclusion_path(INDEX, LOG[:size])

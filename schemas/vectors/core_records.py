@@ -1,4 +1,4 @@
-"""Vectors of notarized records: what calls state, and versions as state, record log and events have them."""
+"""Vectors of notarized records: call arguments, and versions in the state, the record log and events."""
 
 from core_aeo import enc
 from core_statements import TIME_MS

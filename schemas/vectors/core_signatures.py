@@ -1,6 +1,7 @@
-"""Vectors for the strict Ed25519 rule, with a curve of its own: what a lax verifier accepts.
+"""Vectors for the strict Ed25519 rule, including signatures that only a lax verifier accepts.
 
-Points are affine, arithmetic is slow and not constant-time: for vectors only.
+The module implements the curve itself. Points are affine, and the arithmetic is slow and not constant-time,
+so use it only for vectors.
 """
 
 import hashlib
@@ -34,7 +35,7 @@ def mul(n, a):
 
 
 def recover(y, sign):
-    """The point of this y, also of one not below P; None if there is none."""
+    """Returns the point with this y, which may be P or greater; None if there is no such point."""
     square = (y * y - 1) * pow(D * y * y + 1, -1, P) % P
     x = pow(square, (P + 3) // 8, P)
     if (x * x - square) % P:
@@ -62,7 +63,7 @@ TORSION = mul(L, next(point for point in (recover(y, 0) for y in range(2, 99))
                       if point and mul(4 * L, point) != IDENTITY))
 SMALL = [mul(n, TORSION) for n in range(8)]  # SMALL[n] has the order 8 / gcd(n, 8)
 
-# Second encodings of points of small order: y not reduced, or a sign on x = 0.
+# Non-canonical encodings of points of small order: y is not reduced, or x = 0 has the sign bit.
 SECOND_FORMS = [raw(P, 0), raw(P, 1), raw(P + 1, 0), raw(P + 1, 1), raw(1, 1), raw(P - 1, 1)]
 
 
@@ -82,12 +83,15 @@ def cofactored(a, r, s, message):
 
 
 def search(a, r, fits):
-    """The first message for which the wide hash fits."""
+    """Returns the first message whose unreduced hash satisfies `fits`."""
     return next(m for m in (b"message %d" % n for n in range(10_000)) if fits(wide(r, a, m)))
 
 
 def vector(why, a, r, s, message, holds):
-    """`holds`: whether the cofactorless and the cofactored equation do (of a lax decoding)."""
+    """Returns a vector.
+
+    `holds` states whether the cofactorless and the cofactored equation hold after a lax decoding.
+    """
     assert (cofactorless(a, r, s, message), cofactored(a, r, s, message)) == holds, why
     return {"why": why, "public_key": a.hex(), "message": message.hex(),
             "signature": (r + s.to_bytes(32, "little")).hex(),
@@ -161,7 +165,7 @@ def small_order():
 
 
 def large_scalars():
-    """S plus multiples of L, as far as 32 bytes go: the equations hold as before."""
+    """Returns signatures with multiples of L added to S, within 32 bytes. Both equations still hold."""
     a = compress(PURE)
     r = compress(COMMITMENT)
     message = b"message"
@@ -170,7 +174,7 @@ def large_scalars():
 
 
 def refused_keys():
-    """Keys alone: nobody knows the secret of those of large order."""
+    """Returns invalid keys without signatures, because the secrets of the large-order keys are unknown."""
     twice = [raw(y, sign) for y in range(P + 2, 2**255) for sign in (0, 1) if recover(y, sign)]
     off_curve = [raw(y, 0) for y in range(2, 40) if not recover(y, 0)][:3]
     return ([{"why": "large order, y not below the field's prime", "public_key": key.hex()} for key in twice]
@@ -180,7 +184,7 @@ def refused_keys():
 
 
 def rfc_8032():
-    """Section 7.1, tests 1 to 3."""
+    """Returns tests 1 to 3 of RFC 8032, section 7.1."""
     tests = (
         ("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a", "",
          "e5564300c360ac729086e2cc806e828a84877f1eb8e5d974d873e065224901555fb8821590a33bacc61e39701cf9b46b"

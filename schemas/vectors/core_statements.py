@@ -9,7 +9,7 @@ TIME_MS = 1_700_000_000_000
 
 
 class Signer:
-    """A key pair of the seed that is one byte repeated."""
+    """A key pair whose seed is one byte, repeated 32 times."""
 
     def __init__(self, byte):
         self.seed = bytes([byte]) * 32
@@ -46,7 +46,7 @@ def headers(*parameters):
 
 
 def claims(issuer=AUTHOR.key_id.hex(), subject=CALL[1]):
-    """CWT claims (RFC 9597): who says it, and about which contract."""
+    """Encodes the CWT claims (RFC 9597): the issuer, and the contract as the subject."""
     return cbor(15) + headers(cbor(1) + cbor(issuer), cbor(2) + cbor(subject))
 
 
@@ -212,7 +212,7 @@ def refused_payloads():
 
 
 def largest_statement(size=61_440):
-    """Too long to be spelled out: arguments are that many bytes 00."""
+    """Describes a statement of `size` bytes, which is too long to store. Its arguments are zero bytes."""
     call = list(CALL)
     call[4] = bytes(size - len(statement(cbor(CALL))) - 6)
     call[4] += bytes(size - len(statement(cbor(call))))
@@ -242,7 +242,7 @@ def statement_vectors():
 # --- Transactions ---------------------------------------------------------------------------------
 
 def endorsements(seeds):
-    """By the keys of these seeds, in order of their ids."""
+    """Returns endorsements by the keys of these seeds, sorted by key id."""
     digest = tagged("precinto/endorsement", transaction_id(cbor(CALL)) + u32(CALL[2]))
     signers = sorted((Signer(seed) for seed in seeds), key=lambda signer: signer.key_id)
     return [[signer.key_id, signer.sign(digest)] for signer in signers]

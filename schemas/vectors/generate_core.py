@@ -1,12 +1,10 @@
 #!/usr/bin/env python3
 """Writes the test vectors of the core formats: signature.json, statement.json, transaction.json,
-block.json, leaf.json, genesis.json, tag.json, aeo.json, records.json, documents.json
-and receipt.json.
+block.json, leaf.json, genesis.json, tag.json, aeo.json, records.json, documents.json and receipt.json.
 
-An implementation of its own, written from docs/assurance/FORMATS.md and the RFCs, so that the Rust code is
-checked against a second reading of the formats and not against itself. What must be refused is
-otherwise as it should be, correctly signed over its own bytes. Needs Python 3.9 and the
-`cryptography` package (Ed25519).
+This is an independent implementation, written from docs/assurance/FORMATS.md and the RFCs, so that the Rust
+code is not checked against itself. A vector that must be refused is valid apart from its defect, and is
+correctly signed. Needs Python 3.9 and the `cryptography` package (Ed25519).
 
     python3 schemas/vectors/generate_core.py           writes the files
     python3 schemas/vectors/generate_core.py --check   fails if they differ
@@ -248,7 +246,7 @@ def retired(node):
 
 
 def possession_vectors():
-    """What new keys sign when they are enrolled, and the keys of a node when it is registered."""
+    """Returns the proofs of possession for enrolling a key and for registering a node."""
     holder = Signer(60)
     keys = [Signer(n) for n in (61, 62, 63)]
     successor = [301, 300, *(k.public for k in keys), ["[2001:db8::2]:7000"], bytes([7]) * 16]

@@ -2,7 +2,7 @@
 """Writes log.json, state.json and checkpoint.json: test vectors for the Merkle log, the state tree
 and checkpoints.
 
-An implementation of its own, written from docs/assurance/FORMATS.md and the RFCs as plainly as possible
+An independent implementation, written from docs/assurance/FORMATS.md and the RFCs as plainly as possible
 (recursive, whole lists in memory), so that the Rust code is checked against a second reading of the
 formats and not against itself. Needs Python 3.9 and the `cryptography` package (Ed25519).
 
@@ -180,7 +180,8 @@ def state_root(entries):
 
 
 def walk(entries, k, until):
-    """The steps of the look-up of `k` down to a leaf or a branch at `until` or later, and the node."""
+    """Looks up `k` as far as a leaf, or a branch at bit `until` or later. Returns the steps and that node.
+    """
     at = node(entries)
     steps = []
     while at[1] is not None and at[1] < until:
@@ -293,8 +294,8 @@ def state_vectors():
     # Keys that are prefixes of each other, and differ only past the shorter one's end.
     nested = [(key(7), plain(b"0")), (key(7, b""), plain(b"1")), (key(7, b"", b""), plain(b"2")),
               (key(7, b"\x00"), plain(b"3"))]
-    # All keys share `aaaa`, so that the bits between the prefixes below and the first branch are
-    # skipped: `aaab`, `b` and `a` diverge inside them.
+    # All keys start with `aaaa`, so the tree skips those bits before its first branch. The prefixes `aaab`,
+    # `b` and `a` differ from the keys within the skipped bits.
     skipped = [(key(7, b"aaaa", b"%d" % n), plain(b"%d" % n)) for n in (1, 2, 3)]
     return {
         "keys": [{"contract": c, "components": hexes(parts), "key": key(c, *parts).hex()} for c, parts in components],
@@ -371,7 +372,7 @@ def checkpoint_vectors():
 
 
 def reading_vectors():
-    """What a node tells three owners of its reading in one period."""
+    """Returns a node's access reports to three owners for one period."""
     reads = [
         [1, bytes(range(16)), 0, [2, 6], [1], 3],  # a control result: officers who are analysts, for risk models
         [2, b"\xff" * 16, 1, [5], [], 300],  # images: annotators, when no agreement covered them any more

@@ -104,7 +104,7 @@ def main() -> None:
     parser.add_argument("--transactions", type=int, default=100_000, help="written before the last replacement")
     parser.add_argument("--address", default="127.0.9.1", help="loopback address of the nodes")
     given = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stop the nodes on SIGTERM too.
     it = Operators(given.binary.resolve(), Path(tempfile.mkdtemp(prefix="precinto-ageing-")), given.address)
     print(f"directory: {it.directory}", flush=True)
     try:

@@ -1,4 +1,6 @@
-"""The operators of a network on one loopback address. They follow the manual, and use only the command line."""
+"""The operators of a network on one loopback address. They follow the manual, and use only the command
+line.
+"""
 
 import json
 import os
@@ -88,7 +90,9 @@ class Operators:
             self.until("status", is_settled, member)
 
     def changed(self, what: str, signers: bool = True) -> None:
-        """Counts a change, and checks that a new write is provable from the genesis with the expected signers."""
+        """Counts a change, and checks that a new write is provable from the genesis with the expected
+        signers.
+        """
         self.changes += 1
         self.signer_set += signers
         self.until(
@@ -152,7 +156,9 @@ class Operators:
         self.changed(f"removed {member}")
 
     def lose(self, member: str) -> str:
-        """Destroys a member's node, restores a successor from a backup without ledger, and returns its request."""
+        """Destroys a member's node, restores a successor from a backup without ledger, and returns its
+        request.
+        """
         node, p2p, api = self.addresses()
         self.stop(member)
         self.do(f"node backup {self.home(member)} --to {node}.backup")
@@ -162,7 +168,9 @@ class Operators:
         return f"{self.home(member)}/replace-node.cbor"
 
     def replace(self, member: str) -> tuple[float, float]:
-        """Replaces a node. Returns the seconds until the new node had the state, and then the whole history."""
+        """Replaces a node. Returns the seconds until the new node had the state, and then the whole
+        history.
+        """
         admin = f"--admin-key {self.key(member, 'admin')}"
         self.do(f"node replace --request {self.lose(member)} {admin}")
         height = self.do("status")["node"]["height"]

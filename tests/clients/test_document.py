@@ -1,4 +1,5 @@
-"""Checks that schemas/openapi-integration.json is current, and has no construct that broke a generated client.
+"""Checks that schemas/openapi-integration.json is current, and has no construct that broke a generated
+client.
 
 The stage `house` runs this file. run.sh tests the generators themselves.
 """

@@ -88,7 +88,7 @@ def enable(network: Network, contracts: Path) -> None:
 
 
 def enable_channel(network: Network) -> None:
-    """The channel of two needs its own statement. Until then, none of its nodes can be replaced."""
+    """The two-member channel needs its own root statement. Until then, none of its nodes can be replaced."""
     for node in ("1", "2"):
         network.wait(node, "/channels/two/readyz")
     network.do("node prepare network/nodes/9 --from network/nodes/2 --node 9")
@@ -135,7 +135,9 @@ def replace_keys(network: Network) -> None:
 
 
 def install_models(network: Network) -> None:
-    """Activates protocol version 3 and installs the contract `models` by one proposal, and registers a model."""
+    """Activates protocol version 3 and installs the contract `models` by one proposal, and registers a
+    model.
+    """
     changes = "--protocol 3 --install contracts/models.wasm"
     proposal = network.do(f"{ADMIN} proposal new --reason risk-models {changes}")["id"]
     expect(network, f"/v1/proposals/{proposal}", {"proposal": {"status": "open"}})
@@ -158,7 +160,7 @@ def main() -> int:
     for name in ("kit", "binary", "contracts"):
         parser.add_argument(name, type=lambda text: Path(text).resolve())
     given = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stop the nodes on SIGTERM too.
     with unpacked(given.kit, given.binary) as network, network.running():
         enable(network, given.contracts)
         enable_channel(network)

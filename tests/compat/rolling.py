@@ -96,7 +96,7 @@ def main() -> int:
     for name in ("kit", "old", "new", "contracts"):
         parser.add_argument(name, type=lambda text: Path(text).resolve())
     given = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stop the nodes on SIGTERM too.
     with unpacked(given.kit, given.old) as network, network.running():
         load = Load(network)
         with load.running():

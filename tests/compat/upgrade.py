@@ -100,7 +100,9 @@ def upgrade(network: Network, contracts: Path) -> None:
 
 
 def repair(network: Network) -> None:
-    """Root keys replace the governance module, which activates protocol version 3, and then a lost root key."""
+    """Root keys replace the governance module, which activates protocol version 3, and then a lost root
+    key.
+    """
     cancel = f"{ADMIN} proposal new --reason test --cancel 1"
     refused(network, cancel, "contract-outdated")
     network.do(f"{ADMIN} root repair --install contracts/governance.wasm --to repair.root")
@@ -137,7 +139,7 @@ def main() -> int:
     for name in ("kit", "binary", "contracts"):
         parser.add_argument(name, type=lambda text: Path(text).resolve())
     given = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stop the nodes on SIGTERM too.
     with unpacked(given.kit, given.binary) as network, network.running():
         new_model(network)
         aeo_before(network)

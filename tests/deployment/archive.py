@@ -1,4 +1,6 @@
-"""Runs a network from the archive, at an unusual path on systems without RocksDB: archive.py ARCHIVE SYSTEM..."""
+"""Runs a network from the archive, at an unusual path on systems without RocksDB: archive.py ARCHIVE
+SYSTEM...
+"""
 
 import base64
 import gzip
@@ -66,7 +68,8 @@ def check_main_job(machine: Machine) -> None:
     precinto(f"--at uy-dna aeo certify uy-rut {CERTIFIED} UY-1 {terms}")
     check_operator(CERTIFIED, "UY-1")
 
-    # The running nodes must still start child processes, which decode tables, after an upgrade replaced the files.
+    # The running nodes must still start child processes, which decode tables, after an upgrade replaced the
+    # files.
     unpack(machine)
     machine.shell(f"printf %s {shlex.quote(TABLE)} >list.csv", "officer")
     token = '-H "Authorization: Bearer $(cat network/nodes/1/tokens/officer)"'

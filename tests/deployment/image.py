@@ -1,4 +1,5 @@
-"""Performs the final stage of ops/docker/Dockerfile in a chroot, and runs the result: image.py ARCHIVE SYSTEM
+"""Performs the final stage of ops/docker/Dockerfile in a chroot, and runs the result: image.py ARCHIVE
+SYSTEM
 
 This needs no Docker engine, and does not cover the build stage.
 """

@@ -1,4 +1,6 @@
-"""A host for the deployment test: Debian with systemd in a container, with its own network namespace and disk."""
+"""A host for the deployment test: Debian with systemd in a container, with its own network namespace and
+disk.
+"""
 
 import os
 import signal
@@ -58,7 +60,8 @@ class Machine:
         self.root = overlay(system, disk, stack)
         self.path("/etc/hostname").write_text(f"{name}\n")
         self.path("/etc/hosts").write_text(f"{Path('/etc/hosts').read_text()}127.0.1.1 {name}\n")
-        # Each systemd needs a control group of its own, in cgroup v2 or in both hierarchies of a hybrid host.
+        # Each systemd needs a control group of its own, in cgroup v2 or in both hierarchies of a hybrid
+        # host.
         hierarchies = [CGROUPS / it for it in ("systemd", "unified") if (CGROUPS / it).is_dir()] or [CGROUPS]
         self.cgroups = [it / f"precinto-{os.getpid()}-{disk.name}" for it in hierarchies]
         for cgroup in self.cgroups:

@@ -21,7 +21,9 @@ class Manual:
         self.unused = set(self.blocks)
 
     def follow(self, step: int, number: int, machine: Machine, values: dict[str, str] | None = None) -> str:
-        """Performs a step's block, with `values` in place of the example's. Returns the last command's output."""
+        """Performs a step's block, with `values` in place of the example's. Returns the last command's
+        output.
+        """
         self.unused.discard((step, number))
         kind, text = self.blocks[step, number]
         for example, value in (values or {}).items():

@@ -27,7 +27,7 @@ def number(country: str) -> int:
 
 
 def values(country: str) -> dict[str, str]:
-    """Returns a member's values for those of the manual's example."""
+    """Maps the example values in the manual to those of a member."""
     node = number(country)
     return {"uy-dna": MEMBERS[country], ".uy.": f".{country}.", "nodes/1": f"nodes/{node}", "@1": f"@{node}"}
 
@@ -39,7 +39,7 @@ def hand(machine: Machine, *files: Path) -> None:
 
 
 class World:
-    """What surrounds the nodes: a network with host names, and each member's CA and identity provider."""
+    """The nodes' environment: a network with host names, and each member's CA and identity provider."""
 
     def __init__(self, package: Path, archive: Path, systems: Path, work: Path, stack: ExitStack):
         self.package = package

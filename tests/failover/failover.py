@@ -1,8 +1,9 @@
-"""Kills, cuts off and restores a member's two nodes in turn, behind HAProxy, under keyed writes and the mirror.
+"""Kills, cuts off and restores a member's two nodes in turn, behind HAProxy, under keyed writes and the
+mirror.
 
-Each fault hits the node that the proxy uses. The run fails if a write is lost or applied twice, or if the mirror
-shows an older state or ends unlike the nodes. It reports the longest pauses, whose target is 10 s. The script needs
-root, HAProxy and PostgreSQL. After a failure, it keeps its directory.
+Each fault hits the node that the proxy uses. The run fails if a write is lost or applied twice, or if the
+mirror shows an older state or ends unlike the nodes. It reports the longest pauses, whose target is 10 s.
+The script needs root, HAProxy and PostgreSQL. After a failure, it keeps its directory.
 """
 
 import argparse
@@ -200,7 +201,7 @@ def main() -> None:
     parser.add_argument("--no-keys", action="store_true", help="omit the keys, to show that the checks can fail")
     parser.add_argument("--rate", type=Path, metavar="BASELINE", help="only compare write rates with this binary")
     given = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the processes are stopped then, too.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Stop the processes on SIGTERM too.
     isolate()
     directory = Path(tempfile.mkdtemp(prefix="precinto-failover-"))
     print(f"directory: {directory}", flush=True)

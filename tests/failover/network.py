@@ -1,8 +1,8 @@
 """A network in which one member has two nodes behind the shipped HAProxy configuration.
 
-Everything runs on the loopback device of a private network namespace. Each of the member's nodes runs under its own
-user id, by which a routing rule gives its outgoing connections its peer address. Dropping the packets of that
-address then cuts the node off in both directions, while its API address still works.
+Everything runs on the loopback device of a private network namespace. Each of the member's nodes runs under
+its own user id, by which a routing rule gives its outgoing connections its peer address. Dropping the
+packets of that address then cuts the node off in both directions, while its API address still works.
 """
 
 import ctypes

@@ -1,4 +1,6 @@
-"""Measures the cost of idempotency keys: short runs of each variant in turn, directly at the member's voter."""
+"""Measures the cost of idempotency keys: short runs of each variant in turn, directly at the member's
+voter.
+"""
 
 import time
 from concurrent.futures import ThreadPoolExecutor

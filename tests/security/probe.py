@@ -47,7 +47,7 @@ class Node:
         self.document = self.ok("admin", "GET", "/v1/openapi.json")
 
     def send(self, account: str | None, method: str, target: str, body: Any = None) -> tuple[int, Any]:
-        # As through a proxy: a local client needs no token for the metrics.
+        # Pretend to come through a proxy, because a local client needs no token for the metrics.
         headers = {"X-Forwarded-For": "127.0.0.1", "Content-Type": "application/octet-stream"}
         if account:
             headers["Authorization"] = f"Bearer {self.tokens[account]}"
@@ -77,7 +77,7 @@ class Node:
         return plain.get(schema.get("type"), fields)
 
     def choices(self, request: Request, name: str) -> list[str]:
-        """Returns the values of a path parameter, as the route lists them when it refuses another one."""
+        """Returns the allowed values of a path parameter, taken from the error for an invalid value."""
         for account in sorted(self.tokens):
             detail = self.send(account, request.method, request.target(), request.body)[1].get("detail", "")
             if listed := re.fullmatch(f"{name}: .* one of (.+)", detail):

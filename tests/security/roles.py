@@ -1,4 +1,5 @@
-"""Calls every operation of a running node with every role, and compares the result with docs/assurance/ROLES.md.
+"""Calls every operation of a running node with every role, and compares the result with
+docs/assurance/ROLES.md.
 
 Usage: roles.py URL NODE_DIRECTORY. With UPDATE_DOCS=1, rewrites the page's tables instead.
 """

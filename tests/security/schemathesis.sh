@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Throws generated requests, good and bad, at a real network with a token of each role, and fails on
-# a server error or an answer that the OpenAPI document does not announce: status, content type or
-# schema. Needs the binaries and contracts (scripts/test.sh builds them).
+# Sends generated valid and invalid requests to a real network, with a token of each role. Fails on a server error, or
+# on a response whose status, content type or schema is not in the OpenAPI document. Needs the binaries and contracts
+# (scripts/test.sh builds them).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-# Per role, so that all of them take a minute.
+# With this limit, all roles together take about a minute.
 readonly SECONDS_PER_ROLE=12
-# Away from the development network and from the cluster tests, which use 127.<pid>.
+# This address avoids the development network, and the cluster tests, which use 127.<pid>.
 readonly ADDRESS=127.254.254.1
 readonly API="http://$ADDRESS:8701"
 readonly READY_SECONDS=300
@@ -57,12 +57,12 @@ for ((waited = 0; ; waited++)); do
   sleep 1
 done
 
-# Before generated requests change the accounts: the table of roles, and searched text in the audit trail.
+# Check the table of roles and the audit trail first, because generated requests change the accounts.
 for script in roles trail; do
   timeout --verbose $STEP_SECONDS python3 -B "tests/security/$script.py" "$API" "$work/network/nodes/1"
 done
 
-# What the node itself serves, not the copy in schemas/. The event stream is left out: it has no end.
+# Use the document that the node serves, not the copy in schemas/. The event stream is excluded, because it never ends.
 curl --silent --show-error --fail --max-time $STEP_SECONDS -H "Authorization: Bearer $(token officer)" \
   "$API/v1/openapi.json" >"$work/openapi.json"
 # During an election a node answers 503, as documented.
@@ -92,7 +92,7 @@ for role in "${ROLES[@]}"; do
   fi
   grep -E 'generated|Tested' "$work/$role.log"
 done
-# Nothing of it has stopped a node or spoiled its accounts or its audit trail.
+# Check that no request has stopped a node, or damaged its accounts or its audit trail.
 curl --silent --show-error --fail --max-time 60 --retry "$READY_SECONDS" --retry-max-time "$READY_SECONDS" --retry-delay 1 \
   "$API/readyz" >/dev/null
 "$CARGO_TARGET_DIR/debug/precinto" audit verify "$work"/network/nodes/1/audit/trail-*.jsonl

@@ -1,4 +1,5 @@
-"""Passes a name and identifiers in every text parameter of every read. The audit trail and the log may hold none.
+"""Passes a name and identifiers in every text parameter of every read. The audit trail and the log may hold
+none.
 
 Usage: trail.py URL NODE_DIRECTORY
 """

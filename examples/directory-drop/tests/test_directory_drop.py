@@ -104,7 +104,7 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     (file,) = eventually("the file at the partner's", arrived)
     shared = json.loads(file.read_text())
     assert (shared["member"], shared["document"]) == ("uy-dna", rice)
-    # However often one looks, it is read once.
+    # The record is read only once, however many passes run.
     written = file.stat().st_mtime_ns
     for _ in range(3):
         assert arrived() == [file]
@@ -220,7 +220,7 @@ def test_files_wait_in_their_order_until_they_are_committed(network: Network, tm
     for it in others:
         it.send_signal(signal.SIGSTOP)
     try:
-        # `precinto` repeats a pending filing for two minutes, so a script stands for that case below.
+        # `precinto` retries a pending filing for two minutes, so a script simulates that case below.
         with network.client(1) as client, warnings.catch_warnings(action="ignore"):
             eventually("the outage", lambda: client.status().cut_off)
         assert "files are waiting" in look(network, 1, tmp_path, status=3)

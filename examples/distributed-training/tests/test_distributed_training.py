@@ -127,7 +127,8 @@ def assert_same_scores(network: Network, name: str, file: Path, declarations: De
     reasons = [{reason.feature: reason.contribution for reason in it.reasons} for it in scores]
     explained = pd.DataFrame(reasons, columns=features.columns).fillna(0).to_numpy()
     expected = pd.DataFrame(contributions[rows], columns=features.columns)
-    # The bare declarations have no origin, so the reason of their HS subheading includes that of the pair.
+    # These declarations have no origin, so the contribution of (subheading, origin) is reported under the
+    # HS subheading.
     for pair, wider in (
         ("rate_hs6_origin", "rate_hs6"),
         ("rate_own_hs6_origin", "rate_hs6"),

@@ -1,4 +1,4 @@
-"""The converter with rows of its own, and with the data set where there is one."""
+"""Tests the converter with sample rows, and with the real data set if it is available."""
 
 from __future__ import annotations
 

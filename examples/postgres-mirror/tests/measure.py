@@ -1,4 +1,4 @@
-"""Measures a list of 10,000 authorizations: into a frame, into the mirror; and how fast news arrive.
+"""Measures loading 10,000 authorizations into a frame and the mirror, and the propagation latency.
 
 scripts/python.sh --measure
 """
@@ -23,7 +23,7 @@ SUSPENSIONS = 100
 
 
 def certification(number: int) -> Certification:
-    """One of the list."""
+    """Returns the sample certification with this number."""
     return Certification(
         scheme="aeo",
         identifier=f"MEASURE{number}",
@@ -37,7 +37,7 @@ def certification(number: int) -> Certification:
 
 
 def measure(what: str, run: Callable[[], object], count: int) -> None:
-    """Says how long it took, and how many per second that is."""
+    """Calls `run`, and prints its duration and throughput."""
     begun = time.monotonic()
     run()
     seconds = time.monotonic() - begun
@@ -45,14 +45,14 @@ def measure(what: str, run: Callable[[], object], count: int) -> None:
 
 
 def fill(client: Client) -> None:
-    """Grants all of them."""
+    """Grants all sample authorizations."""
     rows = (certification(number) for number in range(AUTHORIZATIONS))
     results = list(client.aeo.import_rows(rows, wait=30))
     assert all(isinstance(it, Transaction) and it.status == "committed" for it in results)
 
 
 def news(client: Client, database: str) -> None:
-    """Suspends at one node and looks for the row that another node's mirror writes."""
+    """Measures the time from a suspension at one node to its row in the mirror of another node."""
     arrived = []
     with psycopg.connect(database, autocommit=True) as connection:
         for number in range(SUSPENSIONS):
@@ -69,7 +69,7 @@ def news(client: Client, database: str) -> None:
 
 
 def main() -> None:
-    """All of it, on a network and a database of its own."""
+    """Runs all measurements on a temporary network and database."""
     with tempfile.TemporaryDirectory() as directory:
         network = Network(Path(directory))
         postgres = Postgres()

@@ -22,12 +22,12 @@ SDK = HERE.parents[1] / "sdk/python/src"
 
 
 class Postgres:
-    """A cluster of its own."""
+    """A temporary PostgreSQL cluster."""
 
     def __init__(self) -> None:
         if not list(Path("/usr/lib/postgresql").glob("*/bin/initdb")) and not shutil.which("initdb"):
             pytest.skip("there is no PostgreSQL: scripts/setup.sh postgresql installs it")
-        # Below the limit of a socket's path, and open to the user that runs PostgreSQL for root.
+        # /tmp keeps the socket's path short, and is accessible to the user that runs PostgreSQL for root.
         self.directory = Path(tempfile.mkdtemp(prefix="mirror-", dir="/tmp"))
         self.url = self.control("start")
 
@@ -38,7 +38,7 @@ class Postgres:
         return done.stdout.strip()
 
     def rows(self, query: str, *values: object) -> list[tuple[Any, ...]]:
-        """What a query gives; nothing while the database is away or the mirror has not begun."""
+        """Returns a query's rows; none while the database is down or the mirror has not started."""
         try:
             with psycopg.connect(self.url) as connection:
                 return connection.execute(query, values).fetchall()
@@ -64,7 +64,7 @@ class Postgres:
 
 
 class Mirror:
-    """The process."""
+    """A running mirror process."""
 
     def __init__(self, network: Network, node: int, database: str) -> None:
         self.log = network.directory.parent / f"mirror-{time.monotonic_ns()}.log"

@@ -1,4 +1,4 @@
-"""Control results in PostgreSQL: own and received, each with whose word it is."""
+"""Tests the mirror of own and received control results, including the owner of each."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def example(name: str, **changes: Any) -> dict[str, Any]:
 
 
 def agree(network: Network, owner: str, name: str, purpose: str, *terms: str) -> None:
-    """A member and Brazil share control results, but for their authors."""
+    """Makes a member and Brazil share control results, with the authors withheld."""
     agreement = ["--account", "supervisor", "agreement"]
     propose = [
         "propose",
@@ -80,7 +80,7 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
             assert rows(f"SELECT member, partial FROM control_result WHERE {container}") == [
                 ("uy-dna", True)
             ]
-            # Nobody learns from what nobody looked at.
+            # Results for uninspected goods are not training data.
             learnt = "SELECT member, hs, finding FROM control_result_line ORDER BY member, line"
             assert rows(learnt) == [("br-rfb", "100630", "conforming"), ("uy-dna", "080390", "discrepancy")]
 
@@ -100,7 +100,7 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
 
 
 def test_the_copy_follows_the_agreements(network: Network, postgres: Postgres) -> None:
-    """Peru's results change their fields and their use, and no record changes."""
+    """Agreements change the visible fields and permitted use of Peru's results, but not the records."""
 
     def agreement(member: str, *arguments: str) -> None:
         done = network.run("--at", member, "--account", "supervisor", "agreement", *arguments)

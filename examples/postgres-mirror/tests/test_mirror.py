@@ -1,4 +1,4 @@
-"""The mirror against a real network and a real PostgreSQL: whatever is killed, it ends as the ledger."""
+"""Tests the mirror with a real network and PostgreSQL. After any crash, it must match the ledger again."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ ARRANGEMENT = [
 
 @pytest.fixture(scope="module")
 def ledger(network: Network) -> Network:
-    """The network with a list in it."""
+    """A network with `LOADED` authorizations."""
     with network.client(1) as uruguay:
         list(uruguay.aeo.import_rows([form(f"MIRROR{it}", f"MI-{it}") for it in range(LOADED)], wait=30))
     return network
@@ -97,11 +97,11 @@ def ledgers_list(client: Client) -> list[tuple[Any, ...]]:
 
 
 def equals_the_ledger(postgres: Postgres, client: Client) -> None:
-    """Waits until it does; the ledger must be at rest."""
+    """Waits until the mirror matches the ledger. No writes may be in progress."""
     order = 'ORDER BY member COLLATE "C", number COLLATE "C"'
     until = time.monotonic() + 180
     query = f"SELECT {COLUMNS} FROM aeo_standing {order}"
-    # Both anew each time: the client's node may be behind, too.
+    # Read both sides again each time, because the client's node may also be behind.
     while (mirrored := postgres.rows(query)) != (expected := ledgers_list(client)):
         if time.monotonic() > until:
             missing = [row for row in expected if row not in mirrored]
@@ -115,14 +115,14 @@ def standing(postgres: Postgres, number: int) -> list[tuple[Any, ...]]:
 
 
 def pages_loaded(postgres: Postgres, pages: int) -> list[tuple[Any, ...]]:
-    """Something, once a load has begun and there are so many pages."""
+    """Returns a row once the mirror has started and has loaded this number of pages."""
     query = "SELECT 1 FROM mirror_state WHERE (SELECT count(*) FROM aeo_authorization) >= 100 * %s"
     return postgres.rows(query, pages)
 
 
 def test_a_load_that_is_killed_goes_on(ledger: Network, postgres: Postgres) -> None:
     with ledger.client(1) as uruguay, ledger.client(1, "supervisor") as chief:
-        # Something of every kind that a list alone would not tell.
+        # Make each kind of change that a list of current states would not show.
         tomorrow = datetime.now(UTC) + timedelta(days=1)
         uruguay.aeo.suspend(change(10, effective=tomorrow))
         terms = {"scheme": "aeo", "identifier": "MIRROR11", "number": "MI-11", "types": ["AEOC"]}
@@ -141,7 +141,7 @@ def test_a_load_that_is_killed_goes_on(ledger: Network, postgres: Postgres) -> N
             eventually("pages are loaded", partial(pages_loaded, postgres, begun))
             mirror.kill()
             kills += len(postgres.rows("SELECT 1 FROM mirror_state WHERE load_cursor IS NOT NULL"))
-            # The ledger goes on in between.
+            # Change the ledger between the restarts.
             uruguay.aeo.suspend(change(20 + begun))
         assert kills, "the load was never killed in the middle"
         mirror = Mirror(ledger, 1, postgres.url)
@@ -171,7 +171,7 @@ def test_news_change_the_row_and_force(ledger: Network, postgres: Postgres) -> N
             assert history[1][1:] == ("examination", "RES-7", suspended.id)
             uruguay.aeo.reinstate(change(1, "criteria"))
             eventually("it is back in force", lambda: standing(postgres, 1) == [("valid",)] or None)
-            # What takes effect tomorrow changes nothing today.
+            # A change that takes effect tomorrow does not affect today's status.
             tomorrow = datetime.now(UTC) + timedelta(days=1)
             uruguay.aeo.suspend(change(2, effective=tomorrow))
             last = uruguay.aeo.withdraw(change(3, "holder-request"))

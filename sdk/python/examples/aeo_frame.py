@@ -1,4 +1,4 @@
-"""What an analyst asks of the whole list: who has how many, in force or not, and what ends soon.
+"""Counts the authorizations by member and status, and lists those that expire within 90 days.
 
     aeo_frame.py --node http://127.0.0.1:8702 --token-file network/nodes/2/tokens/analyst
 

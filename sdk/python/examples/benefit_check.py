@@ -1,9 +1,9 @@
-"""Is a benefit due to the operator of a consignment, and why?
+"""Checks whether the operator of a consignment is eligible for a benefit, and prints the reason.
 
     benefit_check.py --node http://127.0.0.1:8702 --token-file network/nodes/2/tokens/auditor
         uy-br uy-dna uy-rut 229992960011 importer AEOS
 
-Exit status 0 if it is due, 1 if it is not, 2 if that cannot be told.
+The exit status is 0 if the operator is eligible, 1 if not, and 2 if the check fails.
 """
 
 from __future__ import annotations

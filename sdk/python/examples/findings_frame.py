@@ -1,9 +1,9 @@
-"""How often does a control find something, and how does one tell?
+"""Prints the share of controls that found an irregularity, by member and method of selection.
 
     findings_frame.py --node http://127.0.0.1:8702 --token-file network/nodes/2/tokens/analyst
 
-Of all control results that the node has: its own member's, and what partners share. Only controls at
-random tell how much is wrong with all goods; the others were selected because something looked wrong.
+The script reads all control results at the node: the member's own, and those that partners share. Only
+random controls estimate the rate among all goods, because targeted controls select suspicious goods.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ def main() -> None:
     frame = frame[~frame["member"].isin(left_out)]
     for member in left_out:
         print(f"{member} is left out: an agreement selects its results by their findings")
-    # Where nobody looked at the goods, nothing is known: that is no finding, and no sign of good goods.
+    # Uninspected goods have no finding. They count as neither conforming nor irregular.
     known = frame.dropna(subset="finding")
     found = pd.DataFrame(
         {

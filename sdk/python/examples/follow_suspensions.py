@@ -1,11 +1,11 @@
-"""Acts on every suspension as it is committed, exactly where it stopped if it is restarted.
+"""Handles each suspension when it is committed, and resumes from a stored cursor after a restart.
 
     follow_suspensions.py --node http://127.0.0.1:8702 --token-file network/nodes/2/tokens/auditor
         --cursor-file suspensions.cursor
 
-The cursor is written after a suspension was acted on: one may be acted on twice (after a crash in
-between), none is missed. Who needs each exactly once keeps the cursor in one transaction with what
-was done: see examples/postgres-mirror.
+The cursor is saved after each suspension is handled. A crash between the two steps repeats that suspension,
+but none is missed. To handle each exactly once, store the cursor in the same database transaction as the
+effects: see examples/postgres-mirror.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from precinto import Client, Event, PrecintoError
 
 
 def act(event: Event) -> None:
-    """What a national system would do: here, say it."""
+    """Prints a suspension. A national system would update its own data here."""
     if event.transition is None:
         return
     change = event.transition
@@ -32,7 +32,7 @@ def act(event: Event) -> None:
 
 
 def keep(cursor: str, file: Path) -> None:
-    """Replaces the file as a whole, so that a crash leaves the old or the new one."""
+    """Replaces the cursor file atomically, so that a crash leaves the old or the new cursor."""
     written = file.with_suffix(".new")
     written.write_text(cursor)
     os.replace(written, file)

@@ -15,7 +15,9 @@ MIX = {"": 22, "a": 32, "b": 18, "c": 20, "d": 6, "ab": 13, "ac": 20, "bd": 1, "
 
 
 def scans(groups, views=1, prefix=""):
-    """Returns the images of so many scans for each combination of one-letter labels."""
+    """Returns the images of synthetic scans. `groups` has a count for each combination of one-letter
+    labels.
+    """
     rest = {"member": "m", "version": 1, "commitment": "", "agreement": None, "nature": "real"}
     return [
         Case(

@@ -1,4 +1,4 @@
-"""The development network in a directory of its own: real processes of the built `precinto`."""
+"""Runs the development network in a temporary directory, as real processes of the built `precinto`."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _COUNT = itertools.count(1)
 
 
 def eventually(what: str, condition: Callable[[], T | None], seconds: float = 180.0) -> T:
-    """What a condition gives, once it gives anything."""
+    """Polls `condition` until it returns a truthy value, and returns that value."""
     until = time.monotonic() + seconds
     pause = 0.02
     while not (found := condition()):
@@ -118,7 +118,7 @@ class Network:
         self.kill(*self.processes)
 
     def url(self, node: int) -> str:
-        """Where a node answers."""
+        """Returns the URL of a node's HTTP API."""
         return f"http://{self.address}:{8700 + node}"
 
     def token_file(self, node: int, account: str = "officer") -> Path:
@@ -149,7 +149,7 @@ class Network:
 
 @pytest.fixture(scope="module", name="network")
 def running_network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Network]:
-    """One network for all tests of a module; nodes that a test kills, it starts again."""
+    """One network for all tests of a module. A test that kills a node must restart it."""
     network = Network(tmp_path_factory.mktemp("network"))
     try:
         network.start()

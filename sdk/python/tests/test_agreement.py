@@ -1,4 +1,4 @@
-"""Agreement between annotators: known values, and what is proposed."""
+"""Tests the measures of agreement between annotators against known values, and the proposed labels."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ def polygon(*corners: tuple[float, float]) -> Polygon:
 
 SQUARE = box(0, 0, 4, 4)
 CUP = polygon((0, 0), (1, 0), (1, 3), (3, 3), (3, 0), (4, 0), (4, 4), (0, 4))
-"""A square without the middle of its upper part: 10 of 16."""
+"""A square of area 16 with a notch at the top. The remaining area is 10."""
 BOW_TIE = polygon((0, 0), (4, 4), (4, 0), (0, 4))
-"""Two triangles of 4, left and right."""
+"""A left and a right triangle, each of area 4."""
 
 
 @pytest.mark.parametrize(
@@ -50,7 +50,7 @@ BOW_TIE = polygon((0, 0), (4, 4), (4, 0), (0, 4))
         (CUP, box(1, 0, 2, 3), 0),
         (SQUARE, BOW_TIE, Fraction(8, 16)),
         (BOW_TIE, BOW_TIE, 1),
-        # Two triangles that are each other's mirror image have a third one in common: 4 of 8 + 8 - 4.
+        # Two mirrored triangles of area 8 overlap in an area of 4, so their union is 8 + 8 - 4.
         (polygon((0, 0), (4, 0), (0, 4)), polygon((0, 0), (4, 0), (4, 4)), Fraction(4, 12)),
         # Crossings between millionths of a pixel are exact, too.
         (polygon((0, 0), (3, 0), (0, 1)), polygon((0, 0), (3, 0), (3, 1)), Fraction(1, 3)),
@@ -66,7 +66,7 @@ def test_overlap(first: Box | Polygon, second: Box | Polygon, overlap: Fraction)
 
 
 def test_cohen_kappa() -> None:
-    """50 applications, of which two readers accept 20 and refuse 15 alike: 0.7 agree, 0.5 by chance."""
+    """Two raters both accept 20 and both refuse 15 of 50 applications: agreement 0.7, by chance 0.5."""
     pairs = [("yes", "yes")] * 20 + [("yes", "no")] * 5 + [("no", "yes")] * 10 + [("no", "no")] * 15
     assert cohen_kappa([a for a, _ in pairs], [b for _, b in pairs]) == Fraction(2, 5)
     assert cohen_kappa(["a", "b"], ["b", "a"]) == -1
@@ -115,7 +115,7 @@ def test_most_annotators_are_followed_and_the_others_heard() -> None:
     seen = [[it and it.label for it in finding.said] for finding in comparison.findings]
     assert seen == [["gun", "gun", "toy"], [None, None, "gun"], ["knife", "pen", None]]
     assert all(it.is_contested for it in comparison.findings)
-    # The one in the middle, which overlaps both others best; of the rest, most say nothing or differ.
+    # The middle box wins, because it overlaps both others best. The other objects have no majority.
     assert comparison.consensus() == drawn((0, "gun", gun))
     assert comparison.findings[0].overlap == (Fraction(19, 21) * 2 + Fraction(18, 22)) / 3
 

@@ -166,7 +166,7 @@ def test_threats_money_and_health(network: Network, tmp_path: Path) -> None:
     assert pd.isna(frame["at_stake"][1])
     assert "hs" in frame["absent"][1].split()
     assert (health.uncovered, health.new_members) == (0, ())
-    # Without later cases, only a warning of the card can hold.
+    # There are no controls after the training, so only the card's warnings can apply.
     assert {it.code for it in health.warnings} <= {it["code"] for it in card["warnings"]}
     for standing in (score.since_training, health.since_training):
         assert standing is not None

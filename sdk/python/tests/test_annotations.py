@@ -1,4 +1,4 @@
-"""Formats of annotations: what is drawn comes back exactly, and what is wrong is all told."""
+"""Tests the annotation formats: round trips are exact, and every error is reported."""
 
 from __future__ import annotations
 
@@ -124,7 +124,7 @@ def test_voc_comes_back() -> None:
 
 
 def numbered(annotations: AnnotationSet) -> AnnotationSet:
-    """With new ids: these formats have none."""
+    """Renumbers the annotations, for formats that store no ids."""
     return replace(
         annotations,
         annotations=tuple(replace(it, id=str(n)) for n, it in enumerate(annotations.annotations, 1)),
@@ -136,7 +136,7 @@ def test_a_record_has_decimals_as_text() -> None:
     assert shape == {"box": {"x": "10", "y": "20.5", "width": "0.1", "height": "100"}}
 
 
-# --- What each format counts --------------------------------------------------------------------------
+# --- Coordinate conventions ---------------------------------------------------------------------------
 
 
 def test_coco_has_the_top_left_corner_and_the_size() -> None:
@@ -163,7 +163,7 @@ def test_yolo_has_the_centre_in_fractions_of_the_image() -> None:
 
 
 def test_yolo_of_tools_that_round_stays_on_the_image() -> None:
-    """As written with six digits: the box ends 0.00032 pixels beyond the right edge."""
+    """With fractions rounded to six digits, the box ends 0.00032 pixels beyond the right edge."""
     read = from_yolo({"classes.txt": "knife", "truck.txt": "0 0.833334 0.5 0.333333 1"}, [TRUCK])
     drawn = read.annotations[0].shape.bounds
     assert drawn.x + drawn.width == 640
@@ -191,7 +191,7 @@ def test_polygons_where_there_are_only_boxes() -> None:
     assert from_voc(to_voc(triangle.boxes())) == one(box("1", "2", "4", "7"))
 
 
-# --- What is wrong ------------------------------------------------------------------------------------
+# --- Invalid files ------------------------------------------------------------------------------------
 
 
 def test_all_that_is_wrong_with_a_coco_file_is_told() -> None:
@@ -305,7 +305,7 @@ def test_what_is_no_file_of_annotations_is_refused(text: str) -> None:
 
 
 def test_damaged_files_are_refused_or_read_but_never_crash() -> None:
-    """Each file with one value put in another's place."""
+    """Replaces each value of each file, one at a time, with unexpected values."""
     odd: list[Any] = [None, True, -1, 1e300, "", "None", "\0", "9" * 5000, [], {}, [[]], float("nan")]
     refused = 0
     for write, read in ((to_json, from_json), (to_coco, from_coco)):
@@ -323,7 +323,7 @@ def test_damaged_files_are_refused_or_read_but_never_crash() -> None:
 
 
 def places(document: Any) -> list[tuple[Any, Any]]:
-    """Every value of a document: what holds it, and under which name or number."""
+    """Returns the container and the key or index of every value in a document."""
     if not isinstance(document, dict | list):
         return []
     inner = list(document.items() if isinstance(document, dict) else enumerate(document))
@@ -366,7 +366,7 @@ def test_a_published_table_is_a_taxonomy() -> None:
 
 def test_sizes_of_images(tmp_path: Path) -> None:
     png = b"\x89PNG\r\n\x1a\n" + struct.pack(">I4sII", 13, b"IHDR", 640, 480)
-    # An application's segment, which holds what looks like a frame, then the frame.
+    # An application segment whose content looks like a frame header precedes the real frame header.
     jpeg = (
         b"\xff\xd8\xff\xe0\x00\x06\xff\xc0\x00\x11" + b"\xff\xc2\x00\x11\x08" + struct.pack(">HH", 300, 200)
     )
@@ -414,7 +414,7 @@ def test_the_command_tells_what_is_wrong_and_writes_nothing(
     errors = refused("to-coco")
     assert errors[0] == f"{source}: images[0].name: is missing"
     assert errors[-1] == f"... and {300 - MAX_SHOWN} more"
-    # As an editor of Windows saves it.
+    # Editors on Windows add a byte order mark.
     source.write_text(to_json(one(box("1", "1", "1", "1"))), encoding="utf-8-sig")
     target.mkdir()
     (target / "left.txt").touch()

@@ -1,4 +1,4 @@
-"""The offline consensus rule, against the vectors that also hold the node."""
+"""Tests the offline consensus rule against the same vectors as the node."""
 
 import json
 from pathlib import Path

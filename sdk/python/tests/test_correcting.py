@@ -1,4 +1,4 @@
-"""What `file --correct` does with the meanings of a scan's labels, and what a dry run reports. No node."""
+"""Tests how `file --correct` treats the meanings of labels, and the report of a dry run, without a node."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Streams of events: cut anywhere, resumed after what was seen. Mostly against a scripted node."""
+"""Tests that event streams resume after a break at any byte, mostly against a scripted node."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def message(height: int, index: int = 0) -> bytes:
 
 
 class Whole(httpx.SyncByteStream):
-    """Some bytes, then the end."""
+    """A stream that yields some bytes and then ends."""
 
     def __init__(self, *pieces: bytes) -> None:
         self.pieces = pieces
@@ -61,7 +61,7 @@ class Whole(httpx.SyncByteStream):
 
 
 class Cut(Whole):
-    """Some bytes, then the connection breaks."""
+    """A stream that yields some bytes and then loses its connection."""
 
     def __iter__(self) -> Iterator[bytes]:
         yield from self.pieces

@@ -97,7 +97,7 @@ def test_follow_suspensions(network: Network, tmp_path: Path) -> None:
                 seen.append(line)
                 eventually("it is kept", cursor.exists)
                 process.kill()
-        # Twice where it was killed before it kept its cursor, never left out.
+        # The event appears twice if the process was killed before it saved its cursor, but is never lost.
         assert sum("EX-2" in line for line in seen) in (1, 2)
         assert "(examination)" in seen[-1]
 

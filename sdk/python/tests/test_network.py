@@ -43,7 +43,7 @@ LAST_DAY = datetime.now(UTC).date() + timedelta(days=3_650)
 
 
 def certification(**changes: object) -> Certification:
-    """Of an operator and a number of its own."""
+    """Returns a certification with a new operator and a new number."""
     own = next(_COUNT)
     values: dict[str, object] = {
         "scheme": "aeo",
@@ -99,7 +99,7 @@ def test_a_node_tells_what_it_is(uruguay: Client) -> None:
     status = uruguay.status()
     assert (status.network, status.member, status.node) == ("dev", "uy-dna", 1)
     assert status.halted is None
-    # During an election it is not.
+    # A node is not ready during an election.
     eventually("the node is ready", lambda: uruguay.readiness().ready)
     assert [it.id for it in uruguay.members().members] == sorted(NODES)
     assert uruguay.contracts().version_of("aeo") == 1
@@ -170,7 +170,7 @@ def test_an_answer_is_proven_to_who_trusts_the_genesis_alone(uruguay: Client, ne
     assert verify(uruguay.prove(done.id, short=True), current).transactions == (transaction,)
     before = uruguay.status().time
     suspended = uruguay.aeo.suspend(change(form, "examination"))
-    # Waits for members' signatures; a proof of what is on record may show an older state.
+    # Wait for the members' signatures, because the next proof could otherwise show an older state.
     uruguay.prove(suspended.id)
     proof = verify(uruguay.aeo.prove(form.scheme, form.identifier), trust)
     (authorization,) = proof.listings[0].authorizations or ()
@@ -232,7 +232,7 @@ def test_pages_fit_together_while_others_write(uruguay: Client) -> None:
     uruguay.aeo.suspend(change(forms[-1], "examination"))
     late = certification()
     uruguay.aeo.certify(late)
-    # Another client goes on where this one stopped.
+    # Resume the listing from the cursor, as another client could.
     rest = list(uruguay.aeo.list(member="uy-dna", cursor=first.next))
     listed = {it.number: it for it in [*first.authorizations, *rest]}
     assert numbers <= set(listed)

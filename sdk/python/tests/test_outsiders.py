@@ -1,5 +1,7 @@
-"""A real network and programs that know nothing of this project: scitt-cose checks its receipts (COSE
-Receipts, RFC 9942), aics-witness cosigns its log (C2SP tlog-witness) and aics-tlog reads what came of it.
+"""Tests a real network with independent third-party tools.
+
+scitt-cose verifies the receipts (COSE Receipts, RFC 9942), aics-witness cosigns the log (C2SP
+tlog-witness), and aics-tlog reads the cosigned checkpoints.
 """
 
 from __future__ import annotations
@@ -40,14 +42,14 @@ def pem(key: Ed25519PublicKey) -> bytes:
 
 
 def ask(network: Network, path: str) -> httpx.Response:
-    """What node 1 answers."""
+    """Sends a GET request to node 1."""
     token = read_secret(network.token_file(1)).hex()
     return httpx.get(network.url(1) + path, headers={"authorization": f"Bearer {token}"}, timeout=60)
 
 
 @pytest.fixture(scope="module", name="keys")
 def attestation_keys(network: Network) -> list[bytes]:
-    """The keys of the nodes in the order of their ids, as anybody would be told them."""
+    """Returns the nodes' attestation keys from the API, sorted by node id."""
     nodes = ask(network, "/v1/nodes").json()["nodes"]
     return [pem(Ed25519PublicKey.from_public_bytes(bytes.fromhex(it["attestation_key"]))) for it in nodes]
 
@@ -79,13 +81,13 @@ def transparent_statement(network: Network, tmp_path_factory: pytest.TempPathFac
 
 
 def leaf_of(transparent: bytes) -> str:
-    """What is in the log: the statement as it was signed, its unprotected header empty (RFC 9943)."""
+    """Returns the log entry: the signed statement with an empty unprotected header (RFC 9943)."""
     protected, _, payload, signature = cbor2.loads(transparent).value
     return cbor2.dumps(cbor2.CBORTag(SIGN1_TAG, [protected, {}, payload, signature])).hex()
 
 
 def accepted(receipt: bytes, leaf: str, keys: list[bytes]) -> dict[int, Any]:
-    """What the verifier found, by the indices of the keys with which it accepts the receipt."""
+    """Returns the verifier's result for each key that verifies the receipt, by the key's index."""
     results = [verify_receipt(receipt, leaf_entry_hex=leaf, log_public_key_pem=key) for key in keys]
     return {index: result for index, result in enumerate(results) if result.ok}
 
@@ -134,7 +136,7 @@ def test_altered_ones_are_refused(transparent: bytes, keys: list[bytes]) -> None
 
 @pytest.mark.usefixtures("transparent")
 def test_the_log_is_shown_to_have_only_grown(network: Network, keys: list[bytes]) -> None:
-    """By the receipt and the two roots alone."""
+    """The check needs only the receipt and the two roots."""
 
     def newest() -> dict[str, Any]:
         checkpoints = ask(network, "/v1/checkpoints").json()["checkpoints"]
@@ -151,7 +153,7 @@ def test_the_log_is_shown_to_have_only_grown(network: Network, keys: list[bytes]
             return None
         (proof,) = cbor2.loads(answer.content).value[1][PROOFS][CONSISTENCY]
         old_size, size, path = cbor2.loads(proof)
-        # A block may have come between the two questions.
+        # A block may have been committed between the two requests.
         return (answer.content, [old_size, size, path], new["root"]) if size == new["size"] else None
 
     receipt, (old_size, size, path), root = eventually("a newer checkpoint", grown)
@@ -164,7 +166,7 @@ def test_the_log_is_shown_to_have_only_grown(network: Network, keys: list[bytes]
 
 @pytest.fixture(name="witness")
 def running_witness(network: Network, tmp_path: Path) -> Iterator[str]:
-    """A witness that knows the log from its newest checkpoint on; its entry in a node's configuration."""
+    """Starts a witness at the log's newest checkpoint, and provides its entry for a node's configuration."""
     policy = [line.split() for line in network.run("network", "policy").stdout.splitlines()]
     origin, size, root = ask(network, "/v1/checkpoint").text.splitlines()[:3]
     log = {
@@ -197,7 +199,7 @@ def is_up(url: str) -> bool | None:
 
 @pytest.mark.usefixtures("transparent")
 def test_a_witness_follows_and_cosigns_the_log(network: Network, witness: str, tmp_path: Path) -> None:
-    # From here on the witness needs a proof that the log continues what it knows.
+    # Grow the log, so that the witness needs a consistency proof.
     network.enrol("uy-dna", bytes([10] * 32), 2)
     network.kill(1)
     config = network.directory / "nodes/1/node.toml"

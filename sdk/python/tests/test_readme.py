@@ -1,4 +1,4 @@
-"""What the README shows runs."""
+"""Runs the examples in the README."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ README = Path(__file__).resolve().parents[1] / "README.md"
 
 
 def import_sample(network: Network) -> None:
-    """Uruguay's made-up list of operators, as `make run` imports it."""
+    """Uruguay's sample list of operators, as `make run` imports it."""
     folder = network.directory.parent / "sample"
     for command in (
         ["sample", str(folder), "--control-results", "0", "--images", "0"],
@@ -45,7 +45,7 @@ def test_the_quick_start(
     # The page has no example of this call.
     code += 'assert uruguay.control_results.frame(changed_since=training.attrs["resume"]).empty\n'
     names: dict[str, object] = {}
-    exec(code, names)  # noqa: S102, it is ours
+    exec(code, names)  # noqa: S102, our README
     for client in (it for it in names.values() if isinstance(it, Client)):
         client.close()
     shown = capsys.readouterr().out
@@ -98,7 +98,7 @@ def annotated_images(folder: Path) -> None:
 
 
 def run_commands(module: str, folder: Path, address: str = "127.0.0.1") -> None:
-    """Runs what the README shows of a module's command, and expects the output that it shows."""
+    """Runs the README's commands for a module, and expects the output that the README shows."""
     environment = {**os.environ, "PYTHONPATH": str(README.parent / "src")}
     command = rf"^\$ python (-m {module} (?:.*\\\n)*.*)\n((?:[^$`].*\n)+)"
     shown = re.findall(command, README.read_text(), re.MULTILINE)

@@ -1,4 +1,4 @@
-"""Records as tables: what a table's rows become, and what data frames say of results."""
+"""Tests the conversion of table rows to records, and of control results to data frames."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ EXAMPLES = sorted(it for name in TYPES for it in SCHEMAS.glob(f"{name}/examples/
 
 
 def kinds(schema: dict[str, Any], form: dict[str, Any], place: str = "") -> Iterator[tuple[str, str]]:
-    """The fields of a schema as columns name them, and what each is in JSON."""
+    """Lists the column name and the JSON type of each field of a schema."""
     if "$ref" in form:
         form = {**schema["$defs"][form["$ref"].rpartition("/")[2]], **form}
     for name, part in form.get("properties", {}).items():
@@ -77,7 +77,7 @@ def test_rows_become_documents(tmp_path: Path) -> None:
         "identifiers": [{"value": "7;8"}],
     }
     assert (second.number, second.document) == (4, {"reference": "B", "lines": [{"line": "x"}]})
-    # What the node says of a place leads to the cell, also of a field that is not there.
+    # A JSON pointer in the node's error maps to a column, even if the field is absent.
     assert first.column("/identifiers/0/value") == "identifiers/2/value"
     assert second.column("/lines/0/line") == "lines/1/line"
     assert second.column("/lines/0/hs") == "lines/1/hs"
@@ -237,7 +237,7 @@ def test_documents_go_in_requests_that_a_node_reads() -> None:
     with Client("http://node", "t", http=httpx.MockTransport(answer)) as client:
         filed = client.control_results.file([*[large] * 4, *[small] * 600], mode=BatchMode.CHECK)
     assert {it.outcome for it in filed} == {Outcome.GOOD}
-    # Several are under way at once.
+    # The requests are concurrent, so their order varies.
     assert sorted(sizes) == [(3, True), (101, True), (250, True), (250, True)]
 
 

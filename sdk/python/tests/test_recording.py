@@ -75,10 +75,10 @@ def test_annotators_work_becomes_part_of_a_record() -> None:
         ("2", 1, ANA),
         ("3", 0, LUIS),
     ]
-    # Half of the first object, and nothing of the second.
+    # The overlap is 0.5 for the first object, and 0 for the second.
     assert record["agreement"] == {"measure": "mean-iou", "value": "0.25", "annotators": 2}
     assert record["consensus"] == ["1"]
-    # Read again, the images are called by their digests, and each author has a set.
+    # When the record is read back, the images are named by their digests, and each author has a set.
     read = from_json(annotated)
     assert [it.name for it in read.images] == [f"{DIGESTS[it]}.png" for it in ("front.png", "top.png")]
     assert annotate(annotated, read.by_author(), {}) == annotated
@@ -137,7 +137,7 @@ def test_an_adjudicator_decides_what_annotators_contest() -> None:
         "decided": "2026-05-05T00:00:00+00:00",
         "contested": ["1", "3"],
     }
-    # Each object once, and no contested object while nobody has decided.
+    # Each object appears once. A contested object is omitted until it is adjudicated.
     assert [it.id for it in standing(json.dumps(record)).annotations] == ["2", "3"]
     assert [it.id for it in standing(annotated).annotations] == ["2"]
     nothing = json.loads(adjudicate(annotated, JUDGE, [], ["1"]))

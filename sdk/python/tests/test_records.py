@@ -30,7 +30,7 @@ EXAMPLES = ROOT / "schemas/records"
 
 
 def example(name: str, **changes: object) -> dict[str, Any]:
-    """A record that is good."""
+    """Returns a valid example record with these changes."""
     return {**json.loads((EXAMPLES / f"{name}.json").read_text()), **changes}
 
 
@@ -101,7 +101,7 @@ def test_the_life_of_a_record(network: Network) -> None:
         assert (found.document, found.finding, found.month) == (corrected, Finding.DISCREPANCY, "2026-03")
         assert list(results.find(reference=COCAINE["reference"], until=date(2026, 3, 13))) == []
 
-        # Waits for members' signatures; a proof of what is on record may show an older state.
+        # Wait for the members' signatures, because the next proof could otherwise show an older state.
         client.prove(found.transaction)
         trust = Trust.from_genesis((network.directory / "genesis.cbor").read_bytes())
         proof = verify(results.prove(own, "/result", "/lines/0/hs"), trust)

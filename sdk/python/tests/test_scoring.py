@@ -31,7 +31,7 @@ def node(answer: Any, loading: float = 0, retries: Retries | None = None) -> Cli
 
 @pytest.fixture
 def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
-    """The pauses of the client, on a clock that only they advance."""
+    """Records the client's pauses, and replaces the clock with one that advances only by those pauses."""
     taken: list[float] = []
     monkeypatch.setattr(time, "sleep", taken.append)
     monkeypatch.setattr(time, "monotonic", lambda: sum(taken))

@@ -1,4 +1,4 @@
-"""Which images of a scan a training set takes, from the review and the meanings that a node reports."""
+"""Tests the selection of a scan's images for a training set, by review state and label meanings."""
 
 from __future__ import annotations
 

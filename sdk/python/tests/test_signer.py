@@ -1,4 +1,4 @@
-"""The own implementation of the formats against the ledger's golden vectors."""
+"""Tests the Python implementation of the formats against the ledger's golden vectors."""
 
 from __future__ import annotations
 

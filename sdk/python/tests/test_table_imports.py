@@ -51,14 +51,14 @@ def test_an_import_that_is_killed_is_started_again(
         eventually("some rows are on record", on_record)
         first.kill()
         first.wait()
-        # Something is left to file even if it was killed too late.
+        # Add rows, so that some remain to be filed even if the first import was killed too late.
         write_table(table, ROWS)
         assert main(command[3:]) == 0
         outcome = capsys.readouterr().out
         filed, unchanged = (int(it.split()[0]) for it in outcome.split(": ")[1].split(", ")[:2])
         assert (filed + unchanged, filed > 0, unchanged > 0) == (ROWS, True, True), outcome
         assert on_record() == ROWS
-        # Each once: nothing became a second version.
+        # Each row was filed once, so no record has a second version.
         assert {it.version for it in client.control_results.find(outline=True)} == {1}
 
 
@@ -75,7 +75,7 @@ def test_a_table_is_compared_with_the_ledger_offline(
     said = capsys.readouterr()
     assert (said.err, said.out.startswith(f"{table}: {ROWS} rows, 0 mismatches")) == ("", True)
 
-    # Somebody improves a label, and a row is of no record.
+    # Alter the label of one row, and give another row an unknown record id.
     lines = table.read_text().splitlines()
     lines[1] = lines[1].replace("conforming", "discrepancy")
     replaced = lines[2].split(",")[1]
@@ -98,7 +98,7 @@ def test_proofs_are_never_older_than_their_table(
     node = ["--node", network.url(1), "--token-file", str(network.token_file(1))]
     table = tmp_path / "rice.csv"
     export = ["export", str(table), "--hs", "1006", "--proofs", *node]
-    # Two voters of three commit, but two members of four prove nothing.
+    # Two of three voters can commit, but a proof needs the signatures of more than two of four members.
     network.kill(3, 4)
     with network.client(1) as client:
         eventually("one of the two leads", lambda: client.status().leader in (1, 2))

@@ -1,4 +1,4 @@
-"""What is repeated, what is not, and what becomes of answers that are none. Against a scripted node."""
+"""Tests retries and malformed responses against a scripted node."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def problem(status: int, code: str, *, retryable: bool, headers: dict[str, str] 
 
 
 class Node:
-    """Answers as the script says, then fails."""
+    """A fake node that returns the scripted responses, and fails after the last one."""
 
     def __init__(self, script: Script) -> None:
         self.script = script

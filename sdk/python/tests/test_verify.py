@@ -1,4 +1,4 @@
-"""Proof bundles against the ledger's golden vectors, and against damage and malice."""
+"""Tests proof bundles against the ledger's golden vectors, including damaged and forged bundles."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def trust_of(vector: dict[str, Any]) -> Trust:
 
 
 def with_body(body: bytes) -> bytes:
-    """A bundle whose own hash is right, whatever its body is."""
+    """Wraps any body in a bundle with a correct hash."""
     return encode(["precinto/proof/1", body, tagged("precinto/proof", body)])
 
 
@@ -59,7 +59,7 @@ def with_change(data: bytes, at: int) -> bytes:
     return data[:at] + bytes([data[at] ^ 1]) + data[at + 1 :]
 
 
-# --- What is proven -----------------------------------------------------------------------------------
+# --- Accepted bundles ---------------------------------------------------------------------------------
 
 
 def test_the_time_that_a_bundle_claims_is_the_one_that_it_proves() -> None:
@@ -80,7 +80,7 @@ def transaction_vector(it: ProvenTransaction) -> dict[str, Any]:
 
 
 def listing_vector(listing: Listing, expected: dict[str, Any]) -> dict[str, Any]:
-    """In the vectors' form, at the times that they ask about."""
+    """Returns a listing's authorizations in the format of the vectors, at the times that they specify."""
     found = []
     for it, like in zip(listing.authorizations or (), expected["authorizations"], strict=True):
         stood = []
@@ -170,7 +170,7 @@ def test_a_list_of_something_else_says_nothing_of_authorizations() -> None:
     assert (len(unnamed.records), unnamed.authorizations) == (1, None)
 
 
-# --- What is refused ----------------------------------------------------------------------------------
+# --- Refused bundles ----------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("vector", VECTORS["refused"], ids=[it["why"] for it in VECTORS["refused"]])
@@ -213,11 +213,11 @@ def test_no_part_is_a_bundle() -> None:
     "hostile",
     [
         b"\x81" * 1_000_000,  # nested
-        b"\x9f" * 100_000,  # of no stated length
+        b"\x9f" * 100_000,  # indefinite lengths
         b"\xd8\x18" * 100_000,  # tags
         b"\x83" + b"\x9b" + b"\xff" * 8,  # an array of 2^64 - 1 items
-        b"\x83" + b"\x5b" + b"\xff" * 8,  # as many bytes
-        b"\x83\x61\xff",  # no UTF-8
+        b"\x83" + b"\x5b" + b"\xff" * 8,  # a string of 2^64 - 1 bytes
+        b"\x83\x61\xff",  # invalid UTF-8
         b"\x83\x9b" + bytes(8),  # a length in a longer form
         b"\x83\x80\x84\x1b" + b"\xff" * 8 + b"\x80",  # the largest log
     ],
@@ -243,7 +243,7 @@ def test_a_number_has_one_form() -> None:
             verify(with_body(body[:3] + size + body[4:]), trust_of(vector))
 
 
-# --- Whom to trust ------------------------------------------------------------------------------------
+# --- Trust anchors ------------------------------------------------------------------------------------
 
 
 def test_trust_in_a_genesis() -> None:
@@ -319,7 +319,7 @@ def test_the_readme_shows_what_it_says(files: Path, capsys: pytest.CaptureFixtur
 
     examples = re.findall(r"^```py\n(.*?)^```", readme, re.DOTALL | re.MULTILINE)
     (code,) = (it for it in examples if "precinto.verify" in it)
-    exec(code, {})  # noqa: S102, it is ours
+    exec(code, {})  # noqa: S102, our README
     assert f"```text\n{capsys.readouterr().out}```" in readme
 
 
@@ -329,7 +329,7 @@ def test_the_command_for_programs(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([*asked, "--effective", "2026-01-05", "--known", "2030-01-01T00:00:00Z"]) == 0
     answer = json.loads(capsys.readouterr().out)
     assert answer["verified"]
-    # Nothing is known beyond the bundle.
+    # The recorded time is capped at the time of the bundle.
     assert answer["known_ms"] == answer["time_ms"] == ONE_AUTHORIZATION["proves"]["time_ms"]
     (authorization,) = answer["listings"][0]["authorizations"]
     assert authorization["stood"]["standing"] == "valid"

@@ -1,4 +1,4 @@
-"""Bundles by a forger who has keys of his own, and all that honest bundles show."""
+"""Tests bundles by a forger who has separate keys, and can copy any part of an honest bundle."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def closed(body: Any) -> bytes:
 
 
 def forged_head(signers: SignerSet, like: list[Any]) -> list[Any]:
-    """A log of one block that never was, signed by the forger for the only member of his signer set."""
+    """Returns the head of a fake log with one block, signed by the forger as the only member."""
     leaf = [*like[2][:13], signers.version, signers.hash, 1]
     root = root_of([encode(leaf)])
     note = checkpoint_note(leaf[2], leaf[3], 1, root)
@@ -51,7 +51,7 @@ def test_signers_that_no_state_names_are_never_in_force() -> None:
     bundle = closed([[seal], forged_head(signers, head), []])
     with pytest.raises(ProofError, match="does not name signer set 2 as the next one"):
         verify(bundle, trust)
-    # It is refused for nothing else: whoever trusts the forger from the beginning believes it.
+    # The forgery has no other defect: it passes if the trust file lists the forger's key.
     alone = Trust(channel=trust.channel, attest_members=None, signers=(forger,))
     assert verify(closed([[], forged_head(alone.signer_set, head), []]), alone).size == 1
 

@@ -1,4 +1,4 @@
-"""An alias is no escape from a withholding. The cases vary the decoded listings of a vector."""
+"""Tests that an alias cannot bypass a withholding. The cases vary the decoded listings of a vector."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the verifier is made of, each part against its own vectors."""
+"""Tests each component of the verifier against its own vectors."""
 
 from __future__ import annotations
 
@@ -148,7 +148,7 @@ def test_digests_of_values() -> None:
 
 
 def check_prefix(root: bytes, prefix: bytes, proof: str) -> int:
-    """How many keys have the prefix; the proof is in the form of the state tree, with leaves."""
+    """Verifies a prefix proof of the state tree, which lists leaves, and returns the number of keys."""
 
     def read(reader: Reader) -> int:
         if reader.variant(1, 2) == 0:
@@ -162,7 +162,7 @@ def check_prefix(root: bytes, prefix: bytes, proof: str) -> int:
 
 
 def shown(root: bytes, key: bytes, proof: str) -> str | None:
-    """Digest of what the proof shows under the key."""
+    """Returns the digest that the proof shows for the key; `None` if the key is absent."""
     found = look_up(root, key, read_all(bytes.fromhex(proof), "proof", read_proof))
     return found.digest.hex() if found and found.key == key else None
 
@@ -208,7 +208,7 @@ def aeo_history(aeo: Any) -> ProvenAuthorization:
 
 
 def read_standing(reader: Reader) -> StandingAuthorization:
-    """The contract's own answer to how an authorization stood."""
+    """Decodes an authorization's status as the contract returns it."""
     reader.array(4)
     authorization = read_authorization(reader)
     standing = reader.choice(Standing)

@@ -1,4 +1,4 @@
-"""Carries the mark of a node that is cut off from its responses into data frames and exports."""
+"""Marks data frames and exports that were read while the node was cut off from its quorum."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 COLUMN = "node_cut_off_since"
-"""The column that a table gains, as in the exports of the CLI."""
+"""The added column with the start of the outage. The CLI's exports use the same name."""
 
 P = ParamSpec("P")
 
@@ -26,11 +26,14 @@ class Outage:
     since: datetime | None = None
 
     def fields(self) -> dict[str, str]:
-        """Returns the mark as fields of a JSON object."""
+        """Returns the start of the outage as a JSON field; empty if there is no outage."""
         return {COLUMN: f"{self.since:%Y-%m-%dT%H:%M:%SZ}"} if self.since else {}
 
     def mark(self, frame: pd.DataFrame) -> pd.DataFrame:
-        """Returns the frame with the start in a column, and in `attrs`, because a frame can be empty."""
+        """Returns the frame with the start of the outage as a column.
+
+        The start is also stored in `attrs`, because a frame can have no rows.
+        """
         if self.since is None:
             return frame
         marked = frame.assign(**{COLUMN: self.since}).astype({COLUMN: "datetime64[ms, UTC]"})
@@ -43,14 +46,14 @@ _WATCHED: ContextVar[Outage | None] = ContextVar("outage", default=None)
 
 
 def observe(since: datetime) -> None:
-    """Records the mark of a response, if the caller is within `watching`."""
+    """Records the start of an outage that a response reported. Has no effect outside `watching`."""
     if (outage := _WATCHED.get()) and outage.since is None:
         outage.since = since
 
 
 @contextmanager
 def watching() -> Iterator[Outage]:
-    """Collects the first mark of the responses that this thread receives."""
+    """Captures the first outage that a response reports to this thread while the block runs."""
     outage = Outage()
     token = _WATCHED.set(outage)
     try:
@@ -60,7 +63,7 @@ def watching() -> Iterator[Outage]:
 
 
 def marks_outage(read: Callable[P, pd.DataFrame]) -> Callable[P, pd.DataFrame]:
-    """Decorates a function that reads a frame from a node."""
+    """Decorates a function that reads a frame from a node, so that the frame shows any outage."""
 
     @wraps(read)
     def marked(*args: P.args, **kwargs: P.kwargs) -> pd.DataFrame:

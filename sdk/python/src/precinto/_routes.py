@@ -24,7 +24,7 @@ def needs_release(release: str, detail: str) -> Iterator[None]:
 def fetch_proof(
     transport: Transport, *path: str, query: Query, short: bool = False, form: object = None
 ) -> bytes:
-    """Returns the proof of the query at `path`. A query with a `form` is posted."""
+    """Returns the proof of the query at `path`. Uses POST if there is a request body (`form`)."""
     query = {**query, "proof": "short" if short else None}
     with needs_release("0.4.0", "the node has no paths for proofs"):
         if form is None:

@@ -75,7 +75,7 @@ class Aeo:
         self.records = Records(transport, "aeo", OperatorRecord)
         """Operators' details: private records that are shared under agreements."""
 
-    # --- Questions --------------------------------------------------------------------------------
+    # --- Queries ----------------------------------------------------------------------------------
 
     def find(
         self,
@@ -177,7 +177,7 @@ class Aeo:
             yield page
             if page.next is None:
                 return
-            # The cursor carries conditions and times.
+            # The cursor includes the filters and the times.
             query = {**{name: query.get(name) for name in _OF_EVERY_PAGE}, "cursor": page.next}
 
     @marks_outage

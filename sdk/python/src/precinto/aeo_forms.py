@@ -90,9 +90,10 @@ class Amendment:
     effective: When | None = None
     """Effective time of the change; now by default."""
     follows: int | None = None
-    """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
+    """The version that the authorization must have (`Aeo.versions`), or the error is `not-newest`."""
     overwrite: Sequence[str] | None = None
-    """The terms in which later amendments may be overwritten; otherwise `later-amendment`."""
+    """The terms that may overwrite later amendments. A conflict in another term raises `later-amendment`.
+    """
     renew_from: date | None = None
     """First day (UTC) of a new period under the same number. Earlier days keep their status."""
     correct_from: date | None = None
@@ -113,7 +114,7 @@ class Change:
     effective: When | None = None
     """Effective time of the change; now by default."""
     follows: int | None = None
-    """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
+    """The version that the authorization must have (`Aeo.versions`), or the error is `not-newest`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -87,7 +87,7 @@ class Standing(StrEnum):
     ISSUER_LEFT = "issuer-left"
     """Not in force, because the issuer was removed from the network."""
     ISSUER_UNPROVEN = "issuer-unproven"
-    """Only offline: the proof does not show that the issuer is still a member."""
+    """The proof does not show that the issuer is still a member. Only offline verification returns this."""
 
 
 class Action(StrEnum):
@@ -302,7 +302,7 @@ class Benefit(AsOf):
 
     due: bool
     reason: str
-    """`due`, or the named reason why not (`suspended`, `withheld`, `role-not-recognized`)."""
+    """`due`, or the reason for the refusal, such as `suspended`, `withheld` or `role-not-recognized`."""
     explanation: str
     """The reason as a sentence."""
     since: datetime | None

@@ -1,4 +1,4 @@
-"""Reads a CSV correlation table, when the node does not. New rules belong in the node."""
+"""Reads a CSV correlation table locally, as a fallback for the node. Add new rules only to the node."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Correlation:
         self._parents = {it[:end]: it for it in self._became for end in range(2, len(it))}
 
     def of(self, text: str) -> tuple[str, ...]:
-        """Returns the codes that replace a code: none if it ended, and the code if it did not change."""
+        """Returns a code's successors: none if it was discontinued, or the same code if unchanged."""
         code = _digits(text)
         if code is None:
             hint = "Write one code with all its zeros, such as 0803, 080390 or 0803.90.00."
@@ -79,8 +79,8 @@ def _digits(text: str) -> str | None:
     is_range = "-" in text and sum(map(str.isdigit, text.partition("-")[0])) < _SUBHEADING
     if is_range or (len(code) > 10 and any(len(it) >= 4 for it in groups[1:])):  # noqa: PLR2004
         return None
-    # The first six digits come in pairs. National digits need not, but then only a separator or a
-    # leading zero shows that no zero was lost.
+    # The first six digits come in pairs, so an odd length suggests a lost leading zero. The national digits
+    # can have an odd length, which is accepted only if the code has a separator or a leading zero.
     start = 0
     for group in groups:
         end = start + len(group)

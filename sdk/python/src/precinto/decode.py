@@ -112,7 +112,7 @@ def _make_reader(shape: Any) -> Reader:
     arguments = typing.get_args(shape)
     if origin in (types.UnionType, typing.Union):
         choices = [it for it in arguments if it is not type(None)]
-        # Only enumerations can be alternatives.
+        # A union of several types is supported only if all of them are enumerations.
         names = {it.value: it for choice in choices for it in choice} if len(choices) > 1 else None
         inner = names.__getitem__ if names else _reader_of(choices[0])
         return lambda data: None if data is None else inner(data)
@@ -132,7 +132,7 @@ _reader_of: Callable[[Any], Reader] = cache(_make_reader)
 
 def _checked(kind: type) -> Reader:
     def check(data: object) -> object:
-        # `True` is an `int` to Python, but no number to JSON.
+        # Python's `bool` is a subclass of `int`, but a JSON boolean is not a number.
         if not isinstance(data, kind) or (kind is int and isinstance(data, bool)):
             message = f"{data!r} is not of type {kind.__name__}"
             raise TypeError(message)

@@ -86,7 +86,7 @@ def follow(
             failures += 1
             if failures == 1:
                 give_up_at = time.monotonic() + patience
-            # An outage beyond the client's `max_age` must not pass for a quiet ledger.
+            # Report an outage beyond the client's `max_age` early, or it would look like an idle ledger.
             is_late = error.code == "cut-off" or time.monotonic() >= give_up_at
             exhausted = failures >= transport.retries.attempts and is_late
             if error.retry is Retry.NEVER or exhausted:

@@ -36,7 +36,7 @@ _RECORDS: dict[str, type[Record]] = {
 
 @dataclass(frozen=True, slots=True)
 class Reset:
-    """The start of a complete listing: the first item without a cursor, and after a restart of the node."""
+    """The start of a complete listing. The node sends it if there is no cursor, and after a restart."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,7 +121,7 @@ class FindingItem:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Gone:
-    """A key to delete. The consumer may never have had it."""
+    """A key to delete. The consumer may never have received this key."""
 
     key: str
     type: str

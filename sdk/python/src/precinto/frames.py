@@ -152,11 +152,11 @@ def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
 def control_results_frame(results: Iterable[ControlResult], *, lines: bool = False) -> pd.DataFrame:
     """Returns one row per control result; with `lines`, one per line of its declaration.
 
-    docs/using/EXPORT.md has the columns. `finding` and `category_...` are missing, not negative, where
-    nobody looked at the goods; so are the verdicts on fields that were not checked (`hs_verdict`). A
-    result without lines has one row with empty line columns. A withdrawn result has one row, with
-    nothing of its document but `reference`. Where `partial` is true, an empty cell can be a field that
-    the owner withholds.
+    docs/using/EXPORT.md describes the columns. If the goods were not inspected, `finding` and
+    `category_...` are missing values, not negative ones. The same applies to the verdict on an unchecked
+    field (`hs_verdict`). A result without lines has one row with empty line columns. A withdrawn result has
+    one row, which shows only the `reference` of its document. If `partial` is true, an empty cell can be a
+    field that the owner withholds.
     """
     rows = [row for it in results for row in result_columns.rows(it, lines=lines)]
     kinds = result_columns.kinds(lines=lines)

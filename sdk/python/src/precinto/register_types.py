@@ -50,7 +50,7 @@ class RegisterQuestion(TypedDict, total=False):
     """`name` (the default), `number`, `member`, `standing`, `since` or `valid-until`."""
     descending: bool
     cursor: str
-    """`RegisterPage.next`; repeat the other fields."""
+    """The cursor from which to resume (`RegisterPage.next`). Pass the other fields unchanged."""
     limit: int
     """Size of a page, 1 to 1000."""
 
@@ -128,7 +128,9 @@ class CheckedEntry:
     match: Match
     eligible: bool
     reason: str
-    """A benefit's reason, `own-authorization`, `no-arrangement`, or why no single operator is named."""
+    """A benefit's reason, `own-authorization`, `no-arrangement`, or the reason why no single operator
+    matches.
+    """
     arrangements: tuple[ArrangementResult, ...]
     read_as: Identifier | None
     authorization: AuthorizationRow | None
@@ -157,7 +159,8 @@ class CheckedList(AsOf):
     names: bool
     """Whether the account may read names. If not, no entry matches by name."""
     unnamed: int
-    """Authorizations whose name the node does not have for the account. A name cannot find them."""
+    """Number of authorizations that cannot match by name, because the account has no access to their names.
+    """
 
     def frame(self) -> pd.DataFrame:
         """Returns one row for each entry (needs `precinto[pandas]`)."""
@@ -174,7 +177,9 @@ class DeclaredOperator:
     """The role in the declaration."""
     checked_as: Role | None
     result: CheckedEntry | None
-    """`None` for a seller or a buyer, whom no authorization covers as such."""
+    """The result of the check; `None` for a seller or a buyer, because authorizations do not cover these
+    roles.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -212,26 +217,29 @@ class RegisterPage(AsOf):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PastLoss:
-    """A past period for which a check now grants less than it once did."""
+    """A past period in which an authorization retroactively lost its validity or benefits."""
 
     cause: str
     """`status` if the authorization is no longer valid then, or `eligibility` if it lost benefits."""
     start: datetime = field(metadata={"json": "from_ms"})
     end: datetime = field(metadata={"json": "until_ms"})
-    """The first time after the period."""
+    """The end of the period (exclusive)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StatusChange:
-    """A loss or a gain of an authorization."""
+    """A change by which an authorization lost or gained validity or benefits."""
 
     authorization: AuthorizationRow
     lost: bool
     changed: datetime
     watched: bool
     cause: str | None = None
-    """What was lost or gained: `status` for the present validity, `eligibility` for benefits, `scheduled`
-    for the future validity, and `backdated` for `past_losses`."""
+    """The kind of loss or gain.
+
+    `status` is for the present validity, `eligibility` for benefits, `scheduled` for the future validity,
+    and `backdated` for `past_losses`.
+    """
     backdated: datetime | None = None
     """The start of a loss of validity that was recorded only later."""
     past_losses: tuple[PastLoss, ...] = ()

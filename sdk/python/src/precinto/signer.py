@@ -114,7 +114,8 @@ def tagged(tag: str, content: bytes) -> bytes:
 def lookup_tag(lookup_key: bytes, scheme: str, identifier: str) -> str:
     """Computes the lookup tag under which a channel's ledger lists an operator's identifier.
 
-    `identifier` must be normalized: `client.aeo.find` does so, and gives the tag without the key.
+    `identifier` must already be normalized. Alternatively, `client.aeo.find` normalizes an identifier and
+    returns its tag, and needs no lookup key.
     """
     name = scheme.encode("ascii")
     content = b"precinto/lookup-tag" + len(name).to_bytes(4, "big") + name + identifier.encode()

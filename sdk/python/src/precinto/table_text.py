@@ -1,4 +1,4 @@
-"""Reads a published table as delimited text, when the node does not. New rules belong in the node."""
+"""Reads a published CSV table locally, as a fallback for the node. Add new rules only to the node."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def fold(heading: str) -> str:
 
 
 def name_lines(numbers: list[int]) -> str:
-    """Names the first of these lines: "line 2", "lines 2, 3"."""
+    """Formats up to `_MAX_NAMED` line numbers for a message, such as "line 2" or "lines 2, 3"."""
     more = " and others" if len(numbers) > _MAX_NAMED else ""
     return ("lines " if len(numbers) > 1 else "line ") + ", ".join(map(str, numbers[:_MAX_NAMED])) + more
 

@@ -328,7 +328,7 @@ class Tables:
         return read(Transaction, answer)
 
     def _check(self, content: bytes, **fields: object) -> Preview | None:
-        """Has the node check a file. Returns `None` if the node cannot, or does not know the `fields`."""
+        """Validates a file at the node. Returns `None` if the file is too large, or the node is too old."""
         if len(content) > MAX_FILE_BYTES:
             return None
         try:
@@ -387,7 +387,10 @@ def _has_layout(version: TableVersion) -> bool:
 
 @contextmanager
 def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
-    """Permits a local reading of CSV after the node's `error`. Only a node applies a layout."""
+    """Lets the block read the CSV file locally after the node's `error`, or else raises an error.
+
+    There is no fallback for a file with a layout, because only a node can apply the layout.
+    """
     is_old = error.code == "unknown-path"
     if is_old and _has_layout(version):
         detail = f"version {version.label} has a layout, which this node's release cannot read"

@@ -52,7 +52,7 @@ class Retries:
     def pause(self, failures: int, error: PrecintoError) -> float:
         """Returns the seconds to wait after this number of failures (from 1)."""
         bound = min(self.longest_pause, self.first_pause * 2 ** min(failures - 1, 64))
-        # Jitter against marching in step, no secret.
+        # The jitter only keeps clients from retrying together, so it needs no secure randomness.
         return (error.retry_after or 0.0) + random.uniform(bound / 2, bound)  # noqa: S311
 
 
@@ -76,7 +76,8 @@ class Transport:
             raise ValueError(message)
         self.retries = retries or Retries()
         self.reconnect_for = RECONNECT_SECONDS if retries is None else 0.0
-        """Default of `Client.events`. The caller's own `Retries` decide when a stream gives up."""
+        """Default time, in seconds, for which `Client.events` reconnects; 0 if the caller passed `retries`.
+        """
         self._route = _route(http)
         uses_tls = http is None and httpx.URL(base_url).scheme == "https"
         self._http = httpx.Client(
@@ -86,7 +87,7 @@ class Transport:
             transport=http,
             # Loading the default authorities is slow, so a client without TLS trusts none.
             verify=_authorities(ca_file) if uses_tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
-            # What HTTP_PROXY says must not send an administration's token elsewhere.
+            # Ignore HTTP_PROXY and similar variables, which could send the account's token to another host.
             trust_env=False,
         )
 
@@ -133,7 +134,7 @@ class Transport:
         query: Query | None = None,
         body: tuple[str, bytes] | None = None,
     ) -> Any:
-        """Sends a batch that the node only checks, repeated where that can help."""
+        """Sends a batch for validation only. The request has no effect, so retries are safe."""
         return self.request("POST", path, query=query, form=form, body=body, repeatable=True)
 
     def write(
@@ -181,7 +182,7 @@ class Transport:
             except PrecintoError as error:
                 if error.retry is not Retry.NEVER:
                     continue
-                # The refusal of the account says nothing about the first attempt.
+                # An authentication or permission error does not show whether the first attempt took effect.
                 if is_repeated and error.status not in (401, 403):
                     raise
                 break
@@ -267,7 +268,7 @@ class Transport:
         self, *path: str, query: Query | None = None, headers: Mapping[str, str] | None = None
     ) -> Iterator[Iterator[bytes]]:
         """Opens an event stream, and yields an iterator over its bytes as they arrive."""
-        # Compressed by a proxy, they would come late and unreadable.
+        # Disable compression: a proxy would delay the events, and `iter_raw` does not decompress them.
         asked = {"accept": "text/event-stream", "accept-encoding": "identity", **(headers or {})}
         with (
             _transport_errors(self._route),
@@ -282,11 +283,11 @@ class Transport:
 
 def _warn_of_outage(response: httpx.Response) -> None:
     since = response.headers.get("precinto-cut-off", "").partition(";")[0]
-    # That a document is unknown is a result too.
+    # A client error, such as an unknown document, is also a result that may be outdated.
     if since and not response.is_server_error:
         start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
         message = f"the node is cut off from the network since {start}; results may lack later changes"
-        # A mark that cannot be read must not pass for the absence of one.
+        # Record the outage even if its start cannot be parsed.
         observe(from_ms(int(since) if since.isdecimal() else 0))
         warnings.warn(message, CutOffWarning, stacklevel=1)
 
@@ -374,7 +375,7 @@ def _refusal(response: httpx.Response) -> PrecintoError:
         return problem_error(problem, status=status, retry_after=_retry_after(response))
     except (ValueError, PrecintoError):
         error = unexpected(f"HTTP status {status} without a problem document", status)
-        # A proxy between here and the node answers so while the node is away.
+        # A proxy responds with these statuses while the node is unreachable.
         if status in (502, 503, 504):
             error.retry = Retry.LATER
             error.maybe_done = True
@@ -382,6 +383,6 @@ def _refusal(response: httpx.Response) -> PrecintoError:
 
 
 def _retry_after(response: httpx.Response) -> float | None:
-    """Seconds of the header Retry-After; a date, which no node sends, counts as absent."""
+    """Returns the seconds in the Retry-After header. The date format, which no node sends, is ignored."""
     text = response.headers.get("retry-after", "")
     return float(text) if text.isdecimal() else None

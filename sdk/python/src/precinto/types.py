@@ -42,14 +42,14 @@ class Status(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CutOff:
-    """The outage of a node whose copy of the ledger no quorum confirms."""
+    """An outage: no quorum currently confirms that the node's copy of the ledger is up to date."""
 
     since: datetime
     """The time up to which the node has every change."""
     now: datetime
-    """The present by the node's clock, at which expiries and scheduled changes take effect."""
+    """The current time by the node's clock, which decides whether expiries and scheduled changes apply."""
     stale: bool
-    """Whether the outage has lasted for the age that the node's operator has configured."""
+    """Whether the outage has reached the duration limit that the node's operator has configured."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,7 +7,10 @@ LONGEST_WAIT = 30.0
 
 
 def wait_query(wait: float | None, until: str = "committed") -> dict[str, str | int | None]:
-    """Returns the query parameters for waiting up to `wait` seconds; `None` waits only for records."""
+    """Returns the query parameters for waiting up to `wait` seconds.
+
+    With `None`, the node's default applies: only requests that write records wait.
+    """
     if wait is None:
         return {}
     return {"wait": until, "timeout_ms": int(min(wait, LONGEST_WAIT) * 1000)}

@@ -1,4 +1,4 @@
-"""Waiting for a node that loads the rates of risk models, or an index, after its start."""
+"""Retries requests while a node that has just started is loading its risk rates or an index."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ from precinto.transport import Transport
 def when_loaded(transport: Transport, request: Callable[[], Any], code: str = "rates-loading") -> Any:
     """Repeats a request while the node responds with the error `code`.
 
-    The wait has the limit of a node's restart, five minutes. The caller's own `Retries` replace it.
+    Gives up after five minutes, which is enough for a node's restart. If the client has its own `Retries`,
+    only that policy applies.
     """
     deadline = time.monotonic() + transport.reconnect_for
     while True:

@@ -92,7 +92,7 @@ class FeatureTable:
     @property
     def csv_options(self) -> dict[str, Any]:
         """Arguments with which `read_csv` of pandas or Dask reads `csv` with the right types."""
-        # A node compares float32 values; wider ones would send some rows down another branch.
+        # A node compares float32 values. With float64, some rows would take another branch of a tree.
         types = _KEYS | dict.fromkeys(self.features, "float32")
         return {"dtype": types, "keep_default_na": False, "na_values": [""]}
 

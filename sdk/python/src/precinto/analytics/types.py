@@ -69,7 +69,7 @@ class AtStake:
     """A decimal number, such as `1234.50`."""
     currency: str
     basis: str
-    """`value`; a node of an earlier release also returns `taxes`."""
+    """The basis of the estimate: `value`. A node of an earlier release can also return `taxes`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -129,13 +129,13 @@ class Score:
     threats: tuple[ThreatScore, ...] = ()
     """One score for each threat that the model has a head for."""
     at_stake: AtStake | None = None
-    """`None` without a revenue head, or without declared amounts."""
+    """The money at stake; `None` if the model does not score revenue, or no amounts are declared."""
     absent: tuple[str, ...] = ()
     """Fields that the model relies on and the declaration lacks, such as `origin`."""
     unchecked: tuple[str, ...] = ()
     """Stated fields that the node could not compare, such as a `value` without an exchange rate."""
     later_results: bool = False
-    """Whether the rates include controls of later days than the declaration, which flatters a test."""
+    """Whether the rates include controls after the declaration's day, which makes a test too optimistic."""
     warnings: tuple[ModelWarning, ...] = ()
     """The warnings of `Models.health`, and those about the request's batch, such as `unknown-values`."""
     since_training: ModelStanding | None = None

@@ -239,7 +239,7 @@ def _write_folder(folder: Path, files: Mapping[str, str], found: AnnotationSet) 
     if any(folder.iterdir()):
         raise AnnotationError([f"{folder}: is not empty"])
     for name, text in files.items():
-        # Exclusive, because some file systems take `a.txt` and `A.txt` for one file.
+        # Refuse to overwrite, because some file systems treat `a.txt` and `A.txt` as one file.
         with (folder / name).open("x", encoding="utf-8") as file:
             file.write(text)
     return _written(found, folder)

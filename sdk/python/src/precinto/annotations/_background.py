@@ -12,7 +12,7 @@ from precinto.annotations.records import AnnotationSet, Review
 def without_doubtful_images(
     root: Value, holding: AnnotationSet, unsettled: Collection[int], annotators: int
 ) -> AnnotationSet:
-    """Returns the annotations that hold in the record `root`, without the doubtful images.
+    """Returns the consensus annotations (`holding`) of the record `root`, without the doubtful images.
 
     `unsettled` has the positions of the images with a contested object.
     """

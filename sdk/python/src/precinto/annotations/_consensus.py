@@ -1,6 +1,6 @@
 """The node's consensus rule, for the offline converters.
 
-`schemas/vectors/consensus.json` holds this module and `node/library` to the same results.
+The test vectors in `schemas/vectors/consensus.json` check that this module and `node/library` agree.
 """
 
 from __future__ import annotations
@@ -33,7 +33,8 @@ class ScanObject:
     def holding(self, stated: Collection[str] | None) -> list[Annotation] | None:
         """Returns the consensus annotations, one for each label; `None` if the object is undecided.
 
-        The consensus that the record has `stated` comes first, then the reviews, then the majority.
+        `stated` has the ids that the record lists as its consensus, and takes precedence. Without that
+        list, the reviews decide, and then the majority.
         """
         most_saw_nothing = self.can_be_outvoted and 2 * len(self.members) < self.annotators
         members = [it for it in self.members if it.review is not Review.REJECTED]
@@ -78,7 +79,7 @@ def objects_of(root: Value, drawn: AnnotationSet, least: Fraction = HALF) -> lis
     can_be_outvoted = root["answers"].value is None
     found = []
     for image in drawn.by_image():
-        # An agreement may have withheld the authors, and any two shapes may then be of two annotators.
+        # If an agreement withholds the authors, each shape is treated as the work of another annotator.
         owned = [(annotators > 1 and (it.author or at), it) for at, it in enumerate(image)]
         groups, overlaps = match_shapes(owned, least)
         for group in sorted(groups):

@@ -98,7 +98,7 @@ def standing(text: str | bytes) -> AnnotationSet:
         holding = found.holding(stated)
         said = [it for it in found.members if it.review is not Review.REJECTED]
         if stated is not None and not is_record:
-            # A file of `compare` has only the agreed shapes, so two of them are two objects.
+            # `compare` writes one agreed shape for each object, so overlapping shapes are distinct objects.
             holding = [it for it in said if it.id in stated] or holding
         elif holding is None and stated is None and found.annotators == 1:
             holding = said
@@ -118,7 +118,7 @@ def standing(text: str | bytes) -> AnnotationSet:
                 "%s: left out %s: most of %d annotators saw nothing", image, listed, found.annotators
             )
     if contested:
-        # A list may also omit an agreed object.
+        # The record's `consensus` can also omit an object on which all annotators agree.
         remedy = "adjudicate the scan at its node" if disputed else "they are not listed in `consensus`"
         LOG.warning("contested objects left out: %d; %s", contested, remedy)
     if unreviewed and is_record:

@@ -72,8 +72,10 @@ class Finding:
     overlap: Fraction
     """Mean overlap (IoU) over all pairs of annotators. A pair in which one drew nothing counts as 0."""
     proposed: Annotation | None
-    """The annotation with the label of more than half of all annotators that overlaps the others best. Its
-    shape is never an average. `None` if no label has such a majority."""
+    """The best-overlapping annotation among those with the majority's label.
+
+    The shape is never an average. `None` if no label was chosen by more than half of all annotators.
+    """
 
     @property
     def is_contested(self) -> bool:
@@ -175,7 +177,7 @@ def match_shapes(
     groups = [[it] for it in range(len(drawn))]
     for a, b in sorted(overlaps, key=lambda pair: (-overlaps[pair], pair)):
         one_group, other_group = (next(it for it in groups if place in it) for place in (a, b))
-        # Shapes of one annotator have no overlap here, so they never meet in a group.
+        # `overlaps` has no pair of shapes by the same annotator, so such shapes never share a group.
         if all((min(pair), max(pair)) in overlaps for pair in product(one_group, other_group)):
             one_group += other_group
             groups.remove(other_group)
@@ -188,7 +190,7 @@ def majority(
     annotators: int,
     overlaps: Mapping[tuple[int, int], Fraction],
 ) -> Annotation | None:
-    """Returns the annotation of an object with the majority's label that overlaps the others best."""
+    """Returns an object's best-overlapping annotation among those with the majority's label."""
     label, times = Counter(drawn[it][1].label for it in group).most_common(1)[0]
 
     def closeness(place: int) -> Fraction:

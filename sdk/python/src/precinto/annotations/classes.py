@@ -76,7 +76,8 @@ def _from_yaml(text: str) -> Classes:
     import yaml  # noqa: PLC0415 - few commands need it
 
     try:
-        # Nodes keep duplicate keys, and keep names such as `no` and `010` as text.
+        # Unlike `load`, `compose` preserves duplicate keys, and leaves names such as `no` and `010` as
+        # text.
         document = yaml.compose(text, Loader=yaml.BaseLoader)
     except (yaml.YAMLError, RecursionError) as error:
         raise AnnotationError([f"invalid YAML: {' '.join(str(error).split())}"]) from None

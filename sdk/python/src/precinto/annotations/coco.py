@@ -39,7 +39,7 @@ def to_coco(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) 
             for number, it in enumerate(annotations.annotations, 1)
         ],
     }
-    # ASCII, because pycocotools opens the file in the system's encoding.
+    # Write ASCII only, because pycocotools opens the file in the system's encoding.
     return json.dumps(document, indent=1) + "\n"
 
 
@@ -59,7 +59,10 @@ def coco_head(images: Sequence[Image], classes: Mapping[str, int]) -> dict[str, 
 def coco_annotation(
     id: int, it: Annotation, classes: Mapping[str, int], *, outline: bool
 ) -> dict[str, Any]:
-    """Returns a COCO annotation. With `outline`, a box gets one too: pycocotools fails on an empty one."""
+    """Returns a COCO annotation.
+
+    With `outline`, a box also gets a `segmentation`, because pycocotools fails if that field is empty.
+    """
     bounds = it.shape.bounds
     corners = [_json(number) for point in it.shape.points for number in (point.x, point.y)]
     return {
@@ -82,7 +85,7 @@ def area(shape: Shape) -> Decimal:
 
 
 def _json(number: Decimal) -> int | float:
-    """Exact: a float keeps any 15 digits, and a coordinate has at most 13."""
+    """Converts a decimal to a JSON number. A float holds 15 digits, and a coordinate has at most 13."""
     return int(number) if number == number.to_integral_value() else float(number)
 
 

@@ -14,7 +14,7 @@ from precinto.annotations.reading import LOG, AnnotationError
 from precinto.annotations.shapes import MAX_SIDE, Image
 
 PNG_AND_JPEG = (".png", ".jpg", ".jpeg")
-"""Suffixes of files that must be readable; other files are passed over if they are not."""
+"""Suffixes of files that must be readable images. Unreadable files with other suffixes are skipped."""
 
 _NOT_IMAGES = (
     ".txt",
@@ -33,9 +33,9 @@ _FORMATS = "PNG, JPEG, JPEG 2000, TIFF, BMP, PGM or WebP"
 _PNG = b"\x89PNG\r\n\x1a\n"
 _JPEG = b"\xff\xd8"
 _FRAMES = {0xC0, 0xC1, 0xC2, 0xC3, 0xC5, 0xC6, 0xC7, 0xC9, 0xCA, 0xCB, 0xCD, 0xCE, 0xCF}
-"""JPEG segments that begin a frame and tell its size (ITU T.81, table B.1)."""
+"""JPEG markers that begin a frame header, which has the image size (ITU T.81, table B.1)."""
 _HEAD_BYTES = 1 << 20
-"""Previews and colour profiles can stand before a JPEG's frame."""
+"""Number of bytes to search for a JPEG's frame header, which can follow previews and colour profiles."""
 _WIDTH = 256
 _HEIGHT = 257
 _ORIENTATION = 274

@@ -34,7 +34,10 @@ class Importer:
         self._detections = 0
 
     def accept(self, item: str) -> bool:
-        """Whether no problem was found since the last call. With `skip_invalid`, logs the item instead."""
+        """Whether an item is valid: no problem was found since the last call.
+
+        With `skip_invalid`, the item's problems are logged as a warning and then discarded.
+        """
         found = self.problems[self._checked :]
         if found and self._skip_invalid:
             LOG.warning("skipped %s: %s", item, "; ".join(it.removeprefix(f"{item}: ") for it in found))
@@ -75,9 +78,9 @@ class Importer:
         return None
 
     def scored(self, annotation: Annotation, score: Value, *, strict: bool = False) -> Annotation:
-        """Returns the annotation as a tool's detection with this confidence, if there is one.
+        """Returns the annotation as a tool's detection, with `score` (if any) as its confidence.
 
-        A score that is no confidence is logged; with `strict`, it is a problem.
+        A score that is not a number from 0 to 1 causes a warning, or an error if `strict` is set.
         """
         if score.value in (None, ""):
             return annotation

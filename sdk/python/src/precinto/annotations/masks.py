@@ -8,7 +8,7 @@ from precinto.annotations.reading import Value
 from precinto.annotations.shapes import Image
 
 _MAX_BITS = 45
-"""Bits of a run: the largest image has fewer than 2^40 pixels."""
+"""Maximum number of bits in an encoded run length. The largest image has fewer than 2^40 pixels."""
 
 
 def mask_corners(mask: Value, image: Image) -> list[Decimal] | None:
@@ -39,7 +39,10 @@ def mask_corners(mask: Value, image: Image) -> list[Decimal] | None:
 
 
 def _decompress(text: str) -> list[int] | None:
-    """Decodes signed numbers of five bits a character; from the fourth on, each is a difference."""
+    """Decodes compressed run lengths: signed numbers with five bits in each character.
+
+    From the fourth run on, the number is the difference from the run two positions earlier.
+    """
     runs: list[int] = []
     number = bits = 0
     for character in text:

@@ -11,7 +11,7 @@ from precinto.annotations.shapes import MICROPIXEL, Shape
 
 
 class _Edge(NamedTuple):
-    """A side that is not level, from top to bottom, in millionths of a pixel."""
+    """An edge that is not horizontal, directed downwards. Coordinates are in millionths of a pixel."""
 
     x: int
     top: int
@@ -59,7 +59,7 @@ def _edges(shape: Shape, number: int) -> Iterator[_Edge]:
 
 
 def _crossings(edges: list[_Edge]) -> Iterator[Fraction]:
-    """The levels at which two sides cross."""
+    """Yields the y coordinates at which two edges cross."""
     for a, b in combinations(edges, 2):
         top = max(a.top, b.top)
         bottom = min(a.bottom, b.bottom)
@@ -75,7 +75,7 @@ def _crossings(edges: list[_Edge]) -> Iterator[Fraction]:
 
 
 def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> tuple[Fraction, Fraction]:
-    """Half-way down a strip: the width within both shapes, and within either."""
+    """Returns the widths of the shapes' intersection and of their union, at half the height of a strip."""
     middle = Fraction(top + bottom) / 2
     sides = sorted(
         (it.x + (middle - it.top) * it.run / (it.bottom - it.top), it.shape)

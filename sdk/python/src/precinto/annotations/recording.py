@@ -126,7 +126,7 @@ def _report_unmatched(
 
 
 def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
-    """Returns an error for each pseudonym in several sets: a record identifies annotators by it."""
+    """Returns an error for each pseudonym that is in several sets, and would be counted twice."""
     times = Counter(
         author for drawn in sets for author in {it.author for it in drawn.annotations} if author
     )

@@ -76,7 +76,7 @@ Shape = Box | Polygon
 
 
 def whole_image(width: int, height: int) -> Box:
-    """Returns the box of a label that says what an image shows, and not where."""
+    """Returns a box that covers the whole image, for a label that has no position."""
     return Box(Decimal(0), Decimal(0), Decimal(width), Decimal(height))
 
 
@@ -186,7 +186,7 @@ def _clip(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]:
 
 
 def _on_image(source: Value, image: Image, coordinates: Sequence[Decimal]) -> list[Decimal] | None:
-    """These x, y, x, y, ... rounded, and cut off at the image's edges."""
+    """Rounds the coordinates (x, y, ...) and clips them to the image; `None` if one exceeds `SLACK`."""
     cut = []
     for index, it in enumerate(coordinates):
         side = image.height if index % 2 else image.width

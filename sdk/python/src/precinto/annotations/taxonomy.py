@@ -35,7 +35,7 @@ def read_taxonomy(text: str) -> Taxonomy:
         raise AnnotationError([f"invalid CSV: {error}"]) from None
     if rows and _COLUMN in rows[0]:
         at = rows[0].index(_COLUMN)
-        # The line of headings stays, so that lines are counted as in the file.
+        # An empty row replaces the headings, so that line numbers still match the file.
         rows = [[], *(row[at : at + 1] for row in rows[1:])]
     for number, row in enumerate(rows, 1):
         spellings = [it.strip() for it in row if it.strip()]

@@ -131,7 +131,7 @@ def _parse(source: Value) -> ET.Element | None:
         except AnnotationError as error:
             source.refuse(str(error))
             return None
-    # Entities that a document type declares can grow without bound, and no such file has one.
+    # Entities in a DOCTYPE can expand without limit, and Pascal VOC files never need a DOCTYPE.
     if "<!DOCTYPE" in text:
         source.refuse("has a DOCTYPE, which is not allowed in a Pascal VOC file")
         return None

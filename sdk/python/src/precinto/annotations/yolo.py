@@ -31,7 +31,7 @@ _STEP = Decimal(1).scaleb(-14)
 _BOX_NUMBERS = 4
 _TRIANGLE_NUMBERS = 6
 _NO_FRACTION = 2
-"""A coordinate from here on is a pixel or an id, and is never clipped."""
+"""A value this large or larger is not a fraction but a pixel position or an id, and is never clipped."""
 
 
 def to_yolo(annotations: AnnotationSet, *, labels: Sequence[str] | None = None) -> dict[str, str]:

@@ -9,8 +9,8 @@ from the total of these `sums`. `rounds` is the order of the messages. Flower ca
 import os
 
 MIN_SCANS = 10
-"""The smallest number of scans among which a plan may hide one."""
+"""The smallest group size that a plan may specify. A group hides each scan among the others."""
 
-# Flower reads these at its import. By default, it reports its use to its vendor.
+# Flower reads these variables when it is imported. By default, it sends telemetry to its vendor.
 os.environ["FLWR_TELEMETRY_ENABLED"] = "0"
 os.environ.setdefault("FLWR_LOG_LEVEL", "CRITICAL")

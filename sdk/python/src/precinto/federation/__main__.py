@@ -20,7 +20,7 @@ from precinto.records.options import add_node, seconds
 from precinto.training.__main__ import add_features, run
 
 _WAIT = 12 * 3600
-"""Another participant may need hours for its features."""
+"""Default wait for the other participants, in seconds. Computing their features can take hours."""
 
 
 def main(arguments: list[str]) -> int:

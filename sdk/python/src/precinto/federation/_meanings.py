@@ -13,7 +13,10 @@ from precinto.training.dataset import TrainingSet
 
 
 def declared_meanings(found: TrainingSet, plan: Plan) -> tuple[str, ...]:
-    """Returns `Counts.meanings`: digests, because the run's agreement does not share the label table."""
+    """Returns the value of `Counts.meanings`.
+
+    Only digests of the descriptions are sent, because the run's agreement does not share the label table.
+    """
     if found.meanings is None:
         return ()
     descriptions = (found.meanings.get(it) for it in plan.labels)

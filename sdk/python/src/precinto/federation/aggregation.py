@@ -29,12 +29,15 @@ if TYPE_CHECKING:
     from precinto.federation.server import Fleet
 
 _STEPS = 1 << 30
-"""Flower rounds to signed integers of 32 bits."""
+"""Number of quantization steps. Flower rounds the values to signed 32-bit integers."""
 _MODULUS = 2 * MAX_PARTICIPANTS * _STEPS
 
 
 def _masks(seed: bytes, modulus: int, shapes: Sequence[tuple[int, ...]]) -> list[Numbers]:
-    """Expands a secret into masks. Flower's own function keeps 32 bits of it, which can be searched."""
+    """Expands a seed into masks.
+
+    Flower's own function uses only 32 bits of the seed, which allows a brute-force search.
+    """
     streams = (
         hashlib.shake_256(n.to_bytes(4) + seed).digest(8 * math.prod(it)) for n, it in enumerate(shapes)
     )
@@ -60,15 +63,15 @@ def _is_agreed(asked: Mapping[str, Any], plan: Plan) -> bool:
             ranges = {Key.TARGET_RANGE: _STEPS, Key.MOD_RANGE: _MODULUS, Key.CLIPPING_RANGE: 1.0}
             return dict(asked) == {Key.STAGE: Stage.SETUP, Key.MAX_WEIGHT: 1.0, **counts, **ranges}
         case Stage.COLLECT_MASKED_VECTORS:
-            # Flower only counts the list, so a repeated partner could replace another one's mask.
+            # Flower checks only the list's length, so a duplicate could replace another partner's mask.
             partners = asked.get(Key.SOURCE_LIST, ())
             return len(set(partners)) == len(partners) == count - 1
-    # The key shares of a participant that is called dead would remove its masks.
+    # Refuse to treat any participant as dropped out: revealing its key shares would remove its masks.
     return bool(asked) and not asked.get(Key.DEAD_NODE_ID_LIST)
 
 
 class Addend:
-    """One participant's vector, between -1 and 1, which replies to the messages of `add`."""
+    """A participant's side of `add`. Holds the participant's vector, whose values are between -1 and 1."""
 
     def __init__(self, plan: Plan, vector: Vector) -> None:
         self._plan = plan

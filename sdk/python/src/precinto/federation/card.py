@@ -22,7 +22,7 @@ from precinto.training.train import CheckedImages, card_of, count, sources_of
 
 @dataclass(frozen=True, slots=True)
 class OwnData:
-    """What a participant has prepared before the run."""
+    """The data that a participant prepares before the run."""
 
     found: TrainingSet
     images: CheckedImages
@@ -35,7 +35,10 @@ class OwnData:
 def baselines(
     images: CheckedImages, labels: Sequence[str], known: Floats, unseen: Floats
 ) -> dict[str, Floats]:
-    """Scores the validation images with models of own images. Other labels count as guessing."""
+    """Scores the validation images with baseline models that are trained only on the member's images.
+
+    A label that these images cannot teach gets a constant score, which equals guessing.
+    """
     truth = truth_of(images.split()[0], labels)
     local = learnable(truth)
     histogram = np.zeros((len(unseen), len(labels)), np.float32)

@@ -31,7 +31,7 @@ def plan(asked: Namespace) -> None:
     """Writes a plan."""
     own = Key.read(asked.key)
     participants = {own.public, *map(Participant.read, asked.participants)}
-    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - takes seconds
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
 
     it = load_backbone(asked.backbone)
     backbone = PlannedBackbone(
@@ -88,7 +88,7 @@ def coordinate(asked: Namespace) -> None:
     with _client(asked) as client:
         _check_member(client, run, own.public)
         ledger.check_approved(client, run)
-        from precinto.federation import rounds  # noqa: PLC0415 - takes seconds
+        from precinto.federation import rounds  # noqa: PLC0415 - slow to import
 
         outcome = rounds.coordinate(
             run,
@@ -106,7 +106,7 @@ def join(asked: Namespace) -> None:
     own = Key.read(asked.key)
     with _client(asked) as client:
         _check_member(client, run, own.public)
-        from precinto.federation import participant  # noqa: PLC0415 - takes seconds
+        from precinto.federation import participant  # noqa: PLC0415 - slow to import
 
         card = participant.join(
             client, run, own, root=asked.set, out=asked.output, source=asked.backbone, wait=asked.wait

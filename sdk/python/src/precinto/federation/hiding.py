@@ -27,7 +27,10 @@ MAX_EARLIER = 10_000
 _GROUP = "group:"
 
 Summed = dict[str, tuple[str, ...]]
-"""The labels of each image, by `group:NAME/CONTENT/SHA256`; by `SCAN/SHA256` if there were no groups."""
+"""The labels of each contributed image.
+
+The key is `group:NAME/CONTENT/SHA256`, or `SCAN/SHA256` in a contribution that had no groups.
+"""
 _Contents = Mapping[str, str]
 
 
@@ -54,7 +57,7 @@ def grouped(
         group, content, sha256 = name.split("/")
         first_file[content] = sha256
         groups[group][content] = kind
-    # Of the files with equal contents, the one that was contributed first stays in the manifest.
+    # If several files have the same pixels, use the file that was contributed first.
     ordered = sorted(cases, key=lambda it: it.sha256 == first_file.get(contents[it.sha256]))
     images = {contents[it.sha256]: it for it in ordered}
     whole = [
@@ -78,7 +81,10 @@ def _kind(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
 
 
 def _hides(group: Summed, images: dict[str, Case], labels: Sequence[str], size: int) -> bool:
-    """Whether the group's images that had the same labels still do, and are of enough scans."""
+    """Whether an earlier group still hides its scans.
+
+    Images that had equal labels must still have equal labels, and each such subset must span `size` scans.
+    """
     scans: dict[object, set[Scan]] = defaultdict(set)
     for content, kind in group.items():
         scans[kind, _kind(images[content], labels)].add(images[content].scan)
@@ -102,7 +108,11 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], size: int) -> Iterator
 
 
 def _reserved(earlier: Sequence[Summed], size: int) -> set[str]:
-    """Returns the files that no group may have, because they hide the rest of a sum without groups."""
+    """Returns the files that must stay out of all groups.
+
+    A receiver can subtract the groups from an earlier contribution that had no groups. The reserved files
+    leave enough scans in that difference to hide each of them.
+    """
     alike: dict[object, dict[str, str]] = defaultdict(dict)
     for name in sorted({name for it in earlier for name in it if not name.startswith(_GROUP)}):
         scan, _, sha256 = name.partition("/")

@@ -106,7 +106,10 @@ class Key:
         return self.directory / _PUBLIC
 
     def certificate(self, host: str) -> str:
-        """Returns a self-signed TLS certificate. Only the agreement limits a run's days."""
+        """Returns a self-signed TLS certificate, valid for ten years.
+
+        Only the agreement limits the run's period.
+        """
         try:
             alternative: x509.GeneralName = x509.IPAddress(ipaddress.ip_address(host))
         except ValueError:

@@ -77,7 +77,7 @@ def check_approved(client: Client, plan: Plan) -> None:
 
 
 def check_scans(client: Client, member: str, cases: Sequence[Case]) -> None:
-    """Refuses a set that is out of date, because sums cannot be recalled."""
+    """Refuses a set with withdrawn or corrected scans, because sums cannot be withdrawn once sent."""
     found = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
     current = {(it.id, it.commitment) for it in found if not it.withdrawn}
     if stale := sorted({it.scan.id for it in cases if (it.scan.id, it.scan.commitment) not in current}):
@@ -94,7 +94,7 @@ class Registration:
     name: str
     sha256: str
     status: str
-    """On the ledger now."""
+    """The model's current status on the ledger."""
     run: dict[str, object]
     """The fields of the card that describe the run."""
 

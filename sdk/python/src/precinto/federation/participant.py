@@ -96,7 +96,7 @@ def join(
 
 
 def _own_part(found: TrainingSet, plan: Plan, member: str) -> TrainingSet:
-    """Drops the partners' scans, which their owners contribute or not."""
+    """Returns the set without the partners' scans. Only a scan's owner may contribute it."""
     if found.member != member:
         raise TrainingError(f"the set is of {found.member}, but the key is of {member}")
     if unknown := [it for it in plan.labels if it not in found.classes]:
@@ -135,7 +135,7 @@ def _load_backbone(plan: Plan, source: str | None) -> Backbone:
     planned = plan.backbone
     if not source and not planned.is_from_hub:
         raise TrainingError("the plan's backbone came from a directory; specify a copy with --backbone")
-    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - takes seconds
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
 
     say(f"Loading the backbone {source or planned.name}")
     backbone = load_backbone(source or planned.name, planned.sha256)

@@ -17,9 +17,12 @@ from precinto.training import TrainingError
 from precinto.training.images import MAX_SHRUNK_PIXELS, MIN_SIDE
 
 FORMAT = "precinto/federation-plan/2"
-"""Release 0.4, which sends sums of products, refuses this format. Its own plans run with today's sums."""
+"""The format of new plans. Release 0.4, which sends sums of products, refuses this format.
+
+Plans of release 0.4 are still accepted, and run with sums of squares.
+"""
 MAX_PARTICIPANTS = 16
-"""The limit of an agreement."""
+"""The maximum number of parties to an agreement."""
 MAX_LABELS = 100
 MAX_FEATURES = 3200
 """With this limit, the sums stay below 8 MB."""
@@ -44,7 +47,7 @@ class Plan:
 
     format: str
     name: str
-    """Also the id of the agreement that approves the plan."""
+    """Name of the run, which is also the id of the agreement that approves the plan."""
     participants: tuple[Participant, ...]
     """Sorted by member."""
     labels: tuple[str, ...]
@@ -106,11 +109,14 @@ class Plan:
 
     @property
     def is_secure(self) -> bool:
-        """Whether sums are masked. Of two members, each can subtract its own from the total."""
+        """Whether the sums are masked.
+
+        Masks are useless with two members, because each can subtract its own sums from the total.
+        """
         return len(self.participants) >= _SECURE_FROM
 
     def check_participant(self, own: Participant) -> None:
-        """Refuses a plan that lacks the member, or lets another key speak for it."""
+        """Refuses a plan that lacks the member, or lists a different key for the member."""
         if own.member not in self.members:
             raise TrainingError(f"{own.member} is not a participant of the run {self.name}")
         if own not in self.participants:

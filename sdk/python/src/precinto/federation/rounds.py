@@ -37,7 +37,10 @@ from precinto.training.model import Model
 _RECORD = "precinto"
 _FAREWELL_SECONDS = 30
 _SUMS = " squares"
-"""Release 0.4 runs the same plans with sums of products, and must refuse before it sends those."""
+"""A suffix of the plan's digest in the first message.
+
+Release 0.4 would send sums of products for the same plan. The suffix makes that release refuse the run.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +52,7 @@ class Outcome:
 
     @classmethod
     def of(cls, plan: Plan, totals: Totals, heads: bytes) -> Outcome:
-        """Completes the heads, each of which is a label's weights and its bias."""
+        """Builds the outcome from `heads`, which has the weights and the bias of each label as float32."""
         labels = list(totals.learnt(plan.labels))
         backbone = plan.backbone
         values = np.frombuffer(heads, "<f4")

@@ -52,7 +52,7 @@ _POLL_SECONDS = 0.05
 
 
 class Fleet:
-    """The participants as the coordinator sees them. Flower's workflows take this as their grid."""
+    """The coordinator's view of the participants. Flower's workflows use this object as their `Grid`."""
 
     def __init__(self, plan: Plan) -> None:
         self.factory = LinkStateFactory(
@@ -65,7 +65,7 @@ class Fleet:
             ): it.member
             for it in plan.participants
         }
-        """By Flower's node id."""
+        """The participants' member ids, by Flower's node id."""
         self.run_id: int = state.create_run(
             None, None, None, {}, NOOP_FEDERATION_ID, None, NOOP_FLWR_AID, TaskType.SERVER_APP
         )
@@ -137,7 +137,7 @@ class Fleet:
         return str(stored)
 
     def _inflate(self, reply: Message, node: int) -> Message | None:
-        """Returns the reply with its content, once all of that has arrived."""
+        """Returns the reply with its content; `None` until the whole content has arrived."""
         store = self._state.object_store
         name = reply.metadata.message_id
         member = self.members[node]
@@ -158,7 +158,7 @@ class Fleet:
 
 @contextmanager
 def serve(plan: Plan, key: Key, listen: str) -> Iterator[Fleet]:
-    """Listens while the block runs."""
+    """Serves the Fleet API at the address `listen` while the `with` block runs."""
     fleet = Fleet(plan)
     middleware = [
         Middleware(BaseHTTPMiddleware, dispatch=_limit_size),

@@ -28,20 +28,26 @@ _MAX_MARGIN = 8.0
 """Largest distance of the two classes' mean logits, so that scores do not round to 0 or 1."""
 _DIGIT = 2.0**24
 _PLACES = 2.0 ** np.array([[22], [-2], [-26]])
-"""A sum is sent as three digits, so its scale depends on nothing that the coordinator says."""
+"""The place values of the three base-2^24 digits in which a sum is sent.
+
+These values are fixed, so the coordinator cannot influence the scale.
+"""
 _STEP = 2.0**-29
-"""The smallest value that secure aggregation adds exactly. The digits of 16 members stay below 1."""
+"""The smallest value that secure aggregation adds exactly.
+
+Digits are multiplied by this step, so that the total of 16 members stays below 1.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Counts:
-    """All that a participant declares without a mask."""
+    """The counts and metadata that a participant sends unmasked."""
 
     scans: int
     natures: tuple[int, ...]
-    """Images of each of the `NATURES`."""
+    """Number of images for each of the `NATURES`."""
     positives: tuple[int, ...]
-    """Images of each label of the plan."""
+    """Number of images for each label of the plan."""
     exponent: int = 0
     """Deprecated, and unused."""
     bit_depths: tuple[int, ...] = ()
@@ -76,7 +82,7 @@ class Totals:
 
     @property
     def sizes(self) -> Vector:
-        """The number of all images, and of those of each label."""
+        """The total number of images, followed by the number of images with each label."""
         rows = [[it.images, *it.positives] for it in self.counts.values()]
         return np.asarray(np.sum(rows, axis=0), dtype=np.float64)
 
@@ -86,7 +92,7 @@ class Totals:
         return math.ldexp(1, max(it.exponent for it in self.counts.values()))
 
     def learnt(self, labels: Sequence[str]) -> dict[str, int]:
-        """Returns the labels that have both classes, with their numbers of images."""
+        """Returns the labels that have positive and negative images, with the number of positive images."""
         images, *positives = self.sizes.tolist()
         return {label: int(n) for label, n in zip(labels, positives, strict=True) if 0 < n < images}
 
@@ -96,14 +102,14 @@ class Sums:
     """One member's sums."""
 
     first: Vector
-    """By feature: the sum over all images, and over those of each label."""
+    """The sums of each feature: one row for all images, then one row for the images of each label."""
     second: Vector
-    """By feature: the sum of the squares over all images."""
+    """The sum of the squares of each feature over all images."""
     exponent: int = 0
 
     @classmethod
     def of(cls, features: Floats, truth: Flags) -> Sums:
-        """Adds up the images."""
+        """Sums the features of the images. `truth` states which labels each image has."""
         squares = np.einsum("ij,ij->j", features, features, dtype=np.float64)
         if not (squares < _DIGIT * _PLACES[0]).all():
             raise TrainingError("the backbone's features of an image are too large, or not finite")

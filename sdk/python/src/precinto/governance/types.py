@@ -20,7 +20,7 @@ class ProposalStatus(StrEnum):
     REJECTED = "rejected"
     EXPIRED = "expired"
     FAILED = "failed"
-    """The proposal was accepted, but another change overtook it."""
+    """The proposal was accepted, but could not be enacted because of another change."""
     WITHDRAWN = "withdrawn"
     """Withdrawn by its proposer, or cancelled by the proposal that `Proposal.failure` names."""
 
@@ -31,7 +31,7 @@ class Quorum:
 
     name: str
     percent: int | None
-    """`None` means two thirds."""
+    """The required share of the members; `None` means two thirds."""
     needed: int
 
 

@@ -43,7 +43,7 @@ class HeldTable:
         return table is not None and (table.owner, table.name) == (self.owner, self.name)
 
     def difference(self, labels: ScanLabels, codes: Iterable[str]) -> str | None:
-        """Returns why the first of a scan's `codes` that is not a class of this table differs."""
+        """Explains the first of a scan's `codes` that this table lacks or defines differently, if any."""
         for code in sorted(codes):
             if code not in self.meanings or labels.meanings.get(code) != self.meanings[code]:
                 return self._describe(labels, code)
@@ -75,7 +75,7 @@ def remedy(table: ScanTable | None) -> str:
 
 
 def _meant(descriptions: Mapping[str, str], code: str) -> str:
-    # A partner wrote the description, and a terminal shows it.
+    # Remove control characters, because a partner wrote this text and a terminal will display it.
     text = "".join(filter(str.isprintable, descriptions.get(code, "")[:200]))
     return f'"{text}"' if text else "without a description"
 
@@ -88,14 +88,14 @@ def find_held(client: Client, owner: str, name: str, version: str) -> HeldTable 
 
 
 class TableFetcher:
-    """Has the node fetch the tables of scans, and tries each table once."""
+    """Makes the node fetch the label tables that scans use. Each table is requested only once."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
         self._tried: dict[ScanTable, HeldTable | None] = {}
 
     def completed(self, labels: ScanLabels) -> ScanLabels:
-        """Returns a scan's labels with the meanings that the node reports once it holds their table."""
+        """Returns a scan's labels with their meanings, after fetching their table if the node lacks it."""
         table = labels.table
         if table is None or table.held:
             return labels

@@ -93,7 +93,7 @@ def _list(client: Client, selection: Selection, summary: Summary) -> list[Entry]
         key = scan.record.member, scan.record.id
         if key not in entries or entries[key].version < scan.record.version:
             entries[key] = selection.entry(scan)
-    # A record that arrived during the listing can have been passed over.
+    # The listing may have missed a record that arrived meanwhile, so the earlier count applies too.
     summary.not_arrived = before.missing() | _missing(client)
     if before.lost:
         summary.warnings.append(f"the set omits {lost_for_good(before.lost)}")
@@ -101,7 +101,7 @@ def _list(client: Client, selection: Selection, summary: Summary) -> list[Entry]
 
 
 def _update_images(client: Client, asked: Namespace, entries: Sequence[Entry], summary: Summary) -> None:
-    """Leaves exactly the images of the set in the directory, and in the entries' views."""
+    """Downloads and removes images, so that the directory and the entries' views match the set."""
     wanted: dict[str, list[tuple[Entry, View]]] = defaultdict(list)
     for entry in entries:
         for view in entry.views:
@@ -116,7 +116,10 @@ def _update_images(client: Client, asked: Namespace, entries: Sequence[Entry], s
 
 
 def _meanings(table: LabelTable, held: HeldTable) -> dict[str, str | None]:
-    """Returns the meaning of each class. An opaque meaning is `None`, because it is valid at one node."""
+    """Returns the meaning of each class.
+
+    A class without a description gets `None`, because its opaque meaning is valid only at this node.
+    """
     return {it: held.meanings[it] if it in held.descriptions else None for it in table.classes}
 
 

@@ -39,7 +39,7 @@ class Library:
         self._transport = transport
 
     def scans(self, **question: Unpack[ScanQuestion]) -> Iterator[ScanOutline]:
-        """Lists the matching scans, the newest capture first. The owners see no read.
+        """Lists the matching scans, the newest capture first. No read is reported to the owners.
 
         Raises `indexing` while the node builds its index, because the list would be incomplete.
         """
@@ -54,11 +54,14 @@ class Library:
         return _read_scan(self._transport.get(*_SCANS, id, query={"member": member}))
 
     def report(self, *, few: int | None = None) -> LibraryReport:
-        """Counts the library. A label can be a gap if the member has fewer than `few` images (20)."""
+        """Returns the library's statistics.
+
+        A label can be reported as a gap if the member has fewer than `few` images of it (default: 20).
+        """
         return read(LibraryReport, self._transport.get(*_LIBRARY, "report", query={"few": few}))
 
     def training_pages(self) -> Iterator[TrainingPage]:
-        """Lists the own records, and those that partners share for training. The owners see each read."""
+        """Lists the member's records and those shared for training. Each read is reported to the owner."""
         for page in self._pages((*_LIBRARY, "training"), {}):
             yield TrainingPage(scans=tuple(map(_read_scan, page["scans"])), excluded=page["excluded"])
 

@@ -25,7 +25,7 @@ def split_by_consignment(entries: Sequence[Entry], validation: Decimal) -> None:
     tag_of_file: dict[str, str] = {}
     identified = [it for it in entries if it.tags]
     for entry in identified:
-        # Two records with the same file show the same cargo, whatever they call it.
+        # Two records with the same file show the same cargo, even if their identifiers differ.
         copies = [tag_of_file.setdefault(it.sha256, entry.tags[0]) for it in entry.views]
         lowest, *others = sorted({root(it) for it in (*entry.tags, *copies)})
         parents.update(dict.fromkeys(others, lowest))

@@ -11,11 +11,11 @@ from pathlib import Path
 from precinto.library.plan import COPY, SPLITS, BuildError
 
 MARKER = ".precinto-training-set"
-"""The first file of a build. Only a directory with this file is ever changed."""
+"""The file that marks a training set. A build creates it first, and changes only marked directories."""
 MANIFEST = "manifest.jsonl"
 LEFT_OUT = "left-out.jsonl"
 ORIGINALS = "originals"
-"""The directory of the files that converted copies stand for."""
+"""The directory that holds the originals of converted images."""
 
 _IMAGE = re.compile(r"([0-9a-f]{64})\.(png|tiff|jpeg)")
 _DERIVED = re.compile(rf"[0-9a-f]{{64}}(\.(txt|npy)|{COPY}\.(png|txt|npy))|\.precinto-[0-9a-f]{{16}}\.\w+")
@@ -65,7 +65,10 @@ def remove_labels(root: Path) -> None:
 
 
 def keep_images(root: Path, digests: Container[str]) -> tuple[dict[str, Path], int]:
-    """Removes all images but one for each of these digests; returns the others, and the number removed."""
+    """Keeps one image file for each of these digests, and removes all other images.
+
+    Returns the remaining files by digest, and the number of removed files.
+    """
     kept: dict[str, Path] = {}
     removed = 0
     for folder in _image_folders(root):

@@ -20,7 +20,7 @@ from precinto.records.staging import staged
 DOWNLOADS = 4
 """Number of parallel downloads."""
 SLOW = 10.0
-"""Seconds from which a failed download counts as a timeout."""
+"""A failed download counts as a timeout if it took at least this many seconds."""
 MAX_TIMEOUTS = 8
 """Number of timeouts without a delivery, after which an owner's other files are not requested."""
 PAUSE = 1.0
@@ -96,7 +96,8 @@ class Fetcher:
             try:
                 return Fetched(self._download(entry, view), downloaded=True)
             except LeftOutError as error:
-                # A new exception has no traceback, which would keep the last chunk in memory.
+                # Copy the error without its traceback, because the traceback keeps the last chunk in
+                # memory.
                 errors.append(LeftOutError(error.reason, error.detail))
         return next((it for it in errors if it.reason is Reason.NOT_DELIVERED), errors[0])
 

@@ -46,9 +46,10 @@ class LabelTable:
 def find_labels(
     client: Client, member: str, table: str | None, version: str | None, *, prefer_common: bool = False
 ) -> LabelTable:
-    """Reads the table `OWNER/NAME` in a version; by default, the only label table as in force today.
+    """Reads a version of the label table `OWNER/NAME`.
 
-    With `prefer_common`, the only common table is the default even if the member has own tables.
+    The defaults are the only published label table, and its version in force today. With `prefer_common`,
+    the only common table is the default even if the member has its own tables.
     """
     owner, name = _choose_table(client, member, table, prefer_common=prefer_common).split("/", 1)
     if version is None:

@@ -24,7 +24,7 @@ _SATURATED = 65535
 
 
 class ImageError(Exception):
-    """The reason why a file cannot be used, as the rest of a sentence that starts with the file."""
+    """An unusable image file. The message is written to follow the file's name, as in `is damaged`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,19 +32,19 @@ class Levels:
     """The values of a 16-bit grey image."""
 
     counts: list[int]
-    """Number of pixels by the bits that their value needs, from 0 to 16; then the saturated pixels."""
+    """Number of pixels for each bit length from 0 to 16, followed by the number of saturated pixels."""
 
     def fits(self, bits: int) -> bool:
         """Whether the values agree with a stated bit depth. Saturated pixels agree with every depth."""
         return sum(self.counts[bits + 1 : -1]) <= OUTLIERS * sum(self.counts)
 
     def estimate(self) -> int:
-        """Returns the least usual depth that holds all values but the outliers."""
+        """Returns the smallest of `USUAL_DEPTHS` that holds all values except the outliers."""
         allowed = OUTLIERS * sum(self.counts)
         return next((it for it in USUAL_DEPTHS if sum(self.counts[it + 1 :]) <= allowed), WORD_BITS)
 
     def depth(self, *stated: int) -> int:
-        """Returns the least stated depth that fits, or else the estimate."""
+        """Returns the smallest stated depth that fits, or else the estimate."""
         return min((it for it in stated if 0 < it <= WORD_BITS and self.fits(it)), default=self.estimate())
 
 
@@ -71,11 +71,14 @@ class Picture:
         return Levels(self.image.convert("I").point(_bit_lengths(), "L").histogram()[: WORD_BITS + 2])
 
     def grey_bytes(self, depth: int) -> Image.Image:
-        """Returns a deep grey image in 8 bits, with the top of `depth` and all higher values as white."""
+        """Converts a deep grey image to 8 bits.
+
+        Values from the maximum of `depth` bits upwards are white.
+        """
         return self.image.convert("I").point(_bytes_of(depth, self.inverted), "L")
 
     def plain_bytes(self) -> Image.Image:
-        """Returns any other image as 8-bit grey or colour."""
+        """Converts an image that is not deep grey to 8-bit grey or colour."""
         colour = self.image.convert("L" if self.image.mode in ("1", "L", "LA") else "RGB")
         if self.bits > BYTE_BITS:
             # Pillow keeps the upper byte of each colour sample, and misreads uncompressed separate planes.
@@ -120,7 +123,7 @@ def open_picture(path: Path, *, decode: bool = True) -> Picture:
         image=image,
         format=kind,
         bits=bits,
-        # Pillow inverts a TIFF image in which zero is white only up to 8 bits.
+        # If zero means white in a TIFF file, Pillow inverts the image, but only for depths up to 8 bits.
         inverted=bits > BYTE_BITS and tags.get(TiffImagePlugin.PHOTOMETRIC_INTERPRETATION) == 0,
         planar=tags.get(TiffImagePlugin.PLANAR_CONFIGURATION, 1) != 1,
     )

@@ -31,10 +31,10 @@ def place(
     *,
     convert: bool = False,
 ) -> None:
-    """Reduces the views of each entry to those of the set, and moves the files to their splits.
+    """Removes the unusable views from each entry, and moves the remaining files to their splits.
 
-    A file of several records goes to the record that was recorded first, so a later copy displaces nothing.
-    With `convert`, copies stand for the files that image loaders misread.
+    A file that several records list is assigned to the earliest record, so a later duplicate changes
+    nothing. With `convert`, files that image loaders misread are replaced by converted copies.
     """
     owners: dict[str, Entry] = {}
     ordered = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
@@ -42,7 +42,7 @@ def place(
         views = entry.views
         entry.views = []
         earlier = (owners[it.sha256] for it in views if it.sha256 in owners)
-        # The other views of a copy show the same cargo, so they must not be in the other split either.
+        # If one view is already in the other split, omit all views, because they show the same cargo.
         across = next((it for it in earlier if it.split != entry.split), None)
         for view in views:
             file = files[view.sha256]

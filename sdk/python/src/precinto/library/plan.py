@@ -10,7 +10,7 @@ from enum import StrEnum
 
 SPLITS = ("train", "val")
 COPY = "-8bit"
-"""Follows the original's digest in the name of a converted copy."""
+"""The suffix after the original's digest in the name of a converted copy."""
 
 
 class BuildError(Exception):
@@ -50,7 +50,7 @@ class LeftOutError(Exception):
 
 @dataclass(slots=True, kw_only=True)
 class View:
-    """An image that its record qualifies for the set."""
+    """An image that qualifies for the set, according to its record."""
 
     position: int
     """Position in the record's `images`."""

@@ -21,7 +21,7 @@ from precinto.records import AnnotationState, Licence, Modality, Purpose, Refere
 
 _IMAGE_FIELDS = ("sha256", "bytes", "format", "width", "height")
 _DISPENSABLE = ("author", "method", "tool", "confidence")
-"""Fields of an annotation that an agreement can withhold without changing what is where."""
+"""Fields of an annotation that training does not need, so an agreement may withhold them."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -93,7 +93,7 @@ class Selection:
         return [it for _, share in self._shares(record) for it in share.withheld]
 
     def _agreement(self, record: ReferenceData) -> str | None:
-        """Returns the agreement that allows training. Of several, the node applies the widest."""
+        """Returns the agreement that allows training. If there are several, the node applies the widest."""
         allowing = (
             (bool(share.categories), len(share.withheld), name)
             for name, share in self._shares(record)
@@ -128,13 +128,16 @@ class Selection:
         if self.completed:
             labels = self.completed(labels)
         if held.is_table(labels.table):
-            # A label that only another version has costs just its image, as `unknown-label`.
+            # If this version lacks a label, only that image is left out later, as `unknown-label`.
             codes = codes & self.table.classes.keys()
         if cause := held.difference(labels, codes):
             raise LeftOutError(Reason.OTHER_TAXONOMY, cause + remedy(labels.table))
 
     def _check_negative(self, scan: Scan, document: dict[str, Any], *, has_objects: bool) -> None:
-        """An image without objects teaches background, so people or the record must say that it is."""
+        """Refuses an image without objects, unless the annotators or the record confirm that it is empty.
+
+        A model learns such an image as background.
+        """
         irregularities = (document.get("goods") or {}).get("irregularities")
         if irregularities or scan.record.categories:
             detail = "the scan has an irregularity that this image does not mark"
@@ -158,7 +161,7 @@ class Selection:
             {**it, "id": None, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
             for it in annotations
         )
-        # The record's order and ids depend on who answered first, and the set must not.
+        # Sort and renumber the annotations, so that the set does not depend on who answered first.
         ordered = sorted(
             anonymous, key=lambda it: json.dumps([it["label"], it["shape"], it], sort_keys=True)
         )
@@ -202,7 +205,7 @@ def _consensus_by_image(
 
 def _unsettled_images(scan: Scan) -> set[int]:
     """Returns the positions of the images that have an object without a decision."""
-    # The only annotator's objects are open because they lack a review, which --unreviewed waives.
+    # A single annotator's objects are unsettled only for lack of a review, which --unreviewed waives.
     if scan.review.state is ReviewState.PROPOSED:
         return set()
     return {it.image for it in scan.review.objects if not it.settled}
@@ -217,9 +220,9 @@ def _hides_annotations(withheld: Iterable[str]) -> bool:
 
 
 def _has_annotations_of(record: ReferenceData, document: dict[str, Any]) -> bool:
-    """Whether the document has the annotations that the ledger announces.
+    """Whether the document has the annotations that its ledger entry reports.
 
-    A copy that came under an earlier, narrower agreement can lack more than the present one withholds.
+    A copy that arrived under an earlier, narrower agreement can lack fields that are shared now.
     """
     annotations = document.get("annotations") or ()
     if not annotations:

@@ -83,7 +83,7 @@ class Summary:
 
     @property
     def is_incomplete(self) -> bool:
-        """Whether a later build can add something that this one should have had."""
+        """Whether records or files have not arrived, so that a later build can add them."""
         return bool(self.not_arrived or self.left_out[Reason.NOT_DELIVERED])
 
     def count(self, entries: Sequence[Entry], foreign: Sequence[Path]) -> None:

@@ -18,9 +18,9 @@ class ReviewState(StrEnum):
     PROPOSED = "proposed"
     """One person has answered, with or without shapes, and nobody has reviewed the answer."""
     CONTESTED = "contested"
-    """An object has neither a majority nor a decision, also if only a minority drew the object."""
+    """An object has neither a majority nor a decision. This includes objects that only a minority drew."""
     REVIEWED = "reviewed"
-    """The annotators agree, also that nothing is there, or a second person accepted the answer."""
+    """The annotators agree, possibly that the scan is empty, or a second person accepted the answer."""
     ADJUDICATED = "adjudicated"
     """A third person decided what the scan shows."""
 
@@ -94,7 +94,7 @@ class ScanReview:
 
     state: ReviewState
     annotators: int
-    """Number of people who have answered, also with no shapes. The adjudicator is not counted."""
+    """Number of people who have answered, with or without shapes. The adjudicator is not counted."""
     overlap: float | None
     """Mean overlap of all objects; `None` with fewer than two annotators."""
     consensus: tuple[str, ...]
@@ -142,7 +142,7 @@ class Scan:
     record: ReferenceData
     review: ScanReview
     labels: ScanLabels | None = None
-    """`None` at a node before 0.6."""
+    """The label table and the meanings of the labels; `None` from a node before 0.6."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -131,7 +131,7 @@ class Records(Generic[R]):
         found: dict[tuple[str, str], R] = {}
         pages = 0
         excluded = 0
-        # Sent only where it has an effect: earlier nodes refuse it, and so does a search by purpose.
+        # Send `withdrawn` only where it has an effect. Older nodes and searches by purpose refuse it.
         of_findings = any(question.get(it) for it in _OF_FINDINGS)
         include = withdrawn and of_findings and not incremental and not question.get("purpose")
         for pages, page in enumerate(self._pages(question, withdrawn=include or None), 1):
@@ -140,7 +140,8 @@ class Records(Generic[R]):
             excluded += page.get("excluded", 0)
             found |= {(it.member, it.id): it for it in map(self._read, page["records"])}
         if pages > 1 and not incremental:
-            # A correction can move a record to a page that was already read, and hides it until it arrives.
+            # A corrected record can move to a page that was already read, and is not listed until the new
+            # version arrives.
             missing = await_records()
             question["changed_since"] = resume
             for it in self.find(**question):
@@ -222,7 +223,7 @@ class Records(Generic[R]):
             yield self._transport.ask_bytes(*self._path, "proof", form={"records": some})
 
     def preview(self, content: bytes, *, mapping: Mapping[str, Any] | None = None) -> Preview:
-        """Has the node read and validate a table of up to 32 MiB, without filing it (docs/using/IMPORT.md).
+        """Validates a table of up to 32 MiB at the node, without filing it (docs/using/IMPORT.md).
 
         `mapping` has the keys of a mapping file. File the documents of control results with
         `file_each(..., complete=True)`.
@@ -262,8 +263,8 @@ class Records(Generic[R]):
         """Files documents like `file`, and yields the results as the responses arrive.
 
         With `complete`, the node fills in `entered` and `author.pseudonym` where a control result omits
-        them. Pass a list: in an iterator, the first of two different documents with one reference is sent
-        before the second is known.
+        them. Prefer a list to an iterator. If an iterator has two different documents with the same
+        reference, the first is sent before the conflict is detected.
         """
 
         def send(batch: bytes, versions: list[int | None]) -> list[Filing]:
@@ -357,7 +358,7 @@ class ControlResults(Records[ControlResult]):
         super().__init__(transport, "control-result", ControlResult)
 
     def left_out_of_rates(self, *, wait: float = ARRIVAL_WAIT) -> dict[str, int]:
-        """Returns the partners with results that must enter no rate, each with the number of those results.
+        """Counts, by partner, the results that must be excluded from hit rates.
 
         An agreement with categories delivers findings without the clean controls, so their hit rate would
         be 100 %. The call waits up to `wait` seconds for a node that is still counting after its start.
@@ -414,12 +415,12 @@ def _terms(question: RecordQuestion) -> dict[str, Any]:
 def _batches(
     documents: Iterable[tuple[Mapping[str, Any], int | None]],
 ) -> Iterator[tuple[bytes, list[int | None]]]:
-    """JSON documents with commas between them, as many as fit into a request, with their `follows`."""
+    """Yields batches that fit into one request: comma-separated JSON documents, and their `follows`."""
     batch: list[bytes] = []
     versions: list[int | None] = []
     size = 0
     for document, follows in documents:
-        # Half of a surrogate pair is no text: escaped, it is the node that says so, of this document.
+        # UTF-8 cannot encode a lone surrogate. Escape it, so that the node refuses only this document.
         text = json.dumps(document, ensure_ascii=False, allow_nan=False).encode(errors="backslashreplace")
         if batch and (len(batch) == MAX_BATCH or size + len(text) > MAX_BATCH_BYTES):
             yield b",".join(batch), versions

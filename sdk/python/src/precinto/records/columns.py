@@ -23,7 +23,10 @@ class Choice:
 
 
 Kind = str | Choice
-"""The type of a column; text is the name of a pandas type. Verifying a CSV table needs no pandas."""
+"""The type of a column: a `Choice`, or the name of a pandas type.
+
+Types are names, so that a CSV table can be verified without pandas.
+"""
 Cell = Callable[[Callable[[], object]], object]
 """A hook that receives the function that computes a cell, and returns the cell."""
 

@@ -31,9 +31,9 @@ COMPARED = ("commitment", "transaction", "finding")
 _KEY = ("member", "id", "version")
 _CONTRACT = "control-results"
 _MAX_TEXT = 80
-"""Characters of a value in a message."""
+"""Maximum number of characters of a value in a message."""
 _MAX_RANGES = 50
-"""Ranges of row numbers in a message."""
+"""Maximum number of row ranges in a message."""
 
 _ADDED = "not a column of the export"
 _CAUSE = "the exporting node's explanation"
@@ -53,12 +53,12 @@ class Notarized:
     commitment: str
     transaction: str
     finding: str | None
-    """`None` where nobody looked at the goods."""
+    """The control's finding; `None` if the goods were not inspected."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unchecked:
-    """Cells that the proofs do not cover for one reason: at most these columns of these rows."""
+    """Cells that the proofs do not cover, all for the same reason. They are within `columns` and `rows`."""
 
     reason: str
     columns: tuple[str, ...]
@@ -188,7 +188,7 @@ class _Expected:
     by_line: Mapping[object, _Cells] = field(default_factory=dict)
     """The rows by their `line`, if the lines are disclosed."""
     common: _Cells | None = None
-    """Otherwise, the proven cells of every row."""
+    """The proven cells that all rows share, if the lines are not disclosed."""
 
 
 class _Check:
@@ -293,7 +293,7 @@ def _named_version(
 
 
 def _value(cell: object, kind: columns.Kind) -> object:
-    """Returns the value of a cell; for a cell of another type, a value that equals no other."""
+    """Parses a cell. If the cell has the wrong type, returns a unique object that equals no value."""
     try:
         return typed(cell, kind)
     except ValueError:

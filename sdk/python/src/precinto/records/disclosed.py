@@ -80,7 +80,7 @@ def exported_fields(result: ControlResult, *, lines: bool) -> set[str]:
 
 @dataclass(frozen=True, slots=True)
 class Unproven:
-    """A cell that the disclosed fields give, and that an undisclosed field could change."""
+    """A cell that is computed from the disclosed fields, but that an undisclosed field could change."""
 
     value: object
 
@@ -101,7 +101,7 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
         reads.absent.clear()
 
     def cell(compute: Callable[[], object]) -> object:
-        # The reads between cells decide which rows there are.
+        # Fields that are read outside a cell determine the number of rows, so they must be proven.
         check_outside_cells()
         value = compute()
         unproven = any(map(gaps.may_hide, reads.absent))
@@ -125,7 +125,7 @@ class _Gaps:
         self._indexes = (-1, *shown.indexes, shown.most_fields)
 
     def may_hide(self, pointer: str) -> bool:
-        """Whether the record can have a field at or within a pointer at which nothing is disclosed."""
+        """Whether an undisclosed field may exist at or below `pointer`, which is not in the disclosure."""
         after = bisect_right(self._pointers, pointer)
         return self._indexes[after] - self._indexes[after - 1] > 1
 

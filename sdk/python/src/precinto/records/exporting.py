@@ -33,7 +33,7 @@ CHANGES_ONLY = (
 
 
 def export(client: Client, asked: Namespace) -> int:
-    """Writes the table and its proofs, then the state file. A failure before that changes none of them."""
+    """Writes the table and its proofs, then the state file. No file changes until all data is fetched."""
     _check_output(asked)
     results = client.control_results
     question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}

@@ -49,7 +49,8 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
 def _amounts(frame: pd.DataFrame) -> Sequence[str]:
     if EXPORT_COLUMN not in frame:
         return columns.AMOUNTS
-    # An import reads the number 1250.50 as 1250.5, which is another document.
+    # Amounts with trailing zeros stay text. An import would read 1250.50 as 1250.5, and change the
+    # document.
     numbers = filter(is_number_field, frame.columns)
     return [it for it in numbers if not frame[it].str.contains(r"\..*0$").any()]
 

@@ -129,7 +129,7 @@ def _mapping(asked: Namespace) -> dict[str, Any]:
             raise TableError(f"{asked.mapping}: put dates and times in quotes") from None
         except ValueError as error:
             raise TableError(f"{asked.mapping}: is not a valid mapping file: {error}") from None
-    # These answers describe one file, so a mapping file never supplies them.
+    # These two options apply to one input file only, so they are ignored in a mapping file.
     mapping = {name: it for name, it in mapping.items() if name not in ("typed_dates", "typed_numbers")}
     mapping |= {name: value for name in READING if (value := getattr(asked, name)) is not None}
     for key, more in (

@@ -21,7 +21,7 @@ MANIFEST = "manifest.jsonl"
 FORMAT = "precinto/table-proofs/2"
 
 _MAX_LINE = 2 * MAX_BYTES + 1024
-"""Bytes of a line: a disclosure fits into a bundle, and is written in hex."""
+"""Maximum length of a line in bytes. A disclosure is no larger than a bundle, and hex doubles its size."""
 
 
 def folder_of(table: Path) -> Path:

@@ -1,4 +1,4 @@
-"""A table as the node reads it, and the form in which a file is sent to the node."""
+"""Previews of imports: sends a table to the node, which parses and validates it."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ class Preview:
 
 
 def request_preview(transport: Transport, kind: str, content: bytes, **fields: object) -> Preview:
-    """Has the node read a file as an import of this `kind`. `fields` are added to the request body."""
+    """Previews a file as an import of this `kind`. `fields` are added to the request body."""
     if len(content) > PROBE_ABOVE:
         # A node that refuses the path or the role closes the connection during a long upload, and its
         # response would be lost.

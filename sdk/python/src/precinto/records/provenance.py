@@ -45,7 +45,7 @@ PAUSE = 0.2
 
 
 def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> None:
-    """Waits until proofs cover a record's version of the time `recorded`, and thus all earlier data.
+    """Waits until proofs cover the version that was recorded at `recorded`, and thus all earlier data.
 
     Raises:
         PrecintoError: `not-attested`, after `SIGNED_WITHIN` seconds.
@@ -61,7 +61,10 @@ def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: d
 
 
 def _is_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> bool:
-    """A node refuses an outdated proof; a node of an earlier release returns it."""
+    """Whether the newest signed state covers the time `recorded`.
+
+    If it does not, a node responds with `not-attested`. Older releases return an outdated proof instead.
+    """
     try:
         return claimed_time(next(records.prove_all([named]))) >= recorded
     except PrecintoError as error:
@@ -81,7 +84,8 @@ def fetch_manifest(
     def entry(result: ControlResult) -> Exported:
         disclosure = None
         if result.member == member and (fields := exported_fields(result, lines=lines)):
-            # The pointers of all fields can exceed the length of a URL: request more, and narrow it here.
+            # A URL cannot hold the pointers of all fields. Request their parents, and narrow the
+            # disclosure.
             parents = sorted({"/" + it.split("/")[1] for it in fields})
             bundle = records.prove(result.id, *parents, version=result.version)
             disclosure = narrow_disclosure(claimed_disclosure(bundle), fields)
@@ -107,7 +111,7 @@ def write_proofs(
     permissions of the file `mode_of`, by default the table.
     """
     folder = folder_of(table)
-    # All are fetched first: if a request fails, an earlier table keeps its proofs.
+    # Fetch all bundles first, so that a failed request leaves the proofs of an earlier table intact.
     bundles = {folder / f"{n:04}.precinto": it for n, it in enumerate(records.prove_all(named), 1)}
     folder.mkdir(exist_ok=True)
     with ExitStack() as files:
@@ -117,7 +121,7 @@ def write_proofs(
             private = files.enter_context(staged(folder / MANIFEST))
             shutil.copymode(mode_of or table, private)
             manifest.write(private)
-    # Those of an earlier table of the same name say nothing of this one.
+    # Remove leftover bundles of an earlier table with the same name.
     for old in set(folder.glob("*.precinto")) - set(bundles):
         old.unlink()
     if not manifest:

@@ -1,8 +1,8 @@
 """Incremental exports (`export --state`): the state file, and the rows of a pull.
 
-The node lists the records that changed themselves. Agreements, retention periods and memberships change
-what a full export has without changing a record. The state file therefore has a fingerprint of each
-delivered result, and each pull compares these with the outlines that match now.
+The node lists only the records that have changed. But agreements, retention periods and memberships can
+change the content of a full export without changing any record. The state file therefore has a fingerprint
+of each delivered result, and each pull compares the fingerprints with the current outlines.
 """
 
 from __future__ import annotations
@@ -106,7 +106,7 @@ def pull(
     wait: float | None,
     allow_incomplete: bool,
 ) -> Pull:
-    """Returns the rows that turn the results of the pulls up to `before` into those of a full export."""
+    """Returns the changes that bring the consumer's copy from the state `before` up to date."""
     results = client.control_results
     member = question.get("member")
     purpose = question.get("purpose")
@@ -127,7 +127,8 @@ def pull(
 
     delivered = {} if before is None else before.delivered
     if delivered is None:
-        # An earlier release may have delivered any partner's result. Own results change only by themselves.
+        # An earlier release stored no fingerprints, so any partner's result may have been delivered. The
+        # member's own results do not depend on agreements, so the node's list of changes covers them.
         own = client.status().member
         delivered = matching | {key: _UNKNOWN for key, it in held.items() if it.outline.member != own}
     again = {key for key, it in matching.items() if key not in rows and delivered.get(key) != it}
@@ -150,7 +151,7 @@ def _key(result: ControlResult | Gone) -> str:
 
 
 def _fingerprint(outline: ControlResult, held: _Held | None) -> str:
-    """Returns a hash of all that decides a result's rows."""
+    """Returns a hash of all inputs that determine a result's rows."""
     parts = (outline.version, outline.commitment, outline.partial, outline.sharing, held and held.digest)
     return hashlib.sha256(json.dumps(write(parts)).encode()).hexdigest()[:16]
 

@@ -1,4 +1,7 @@
-"""Detects rivals: different documents with one reference in one call. A node sees only one request."""
+"""Detects rivals: different documents that have the same reference within one call.
+
+The node cannot detect all of them, because a call can span several requests.
+"""
 
 from __future__ import annotations
 

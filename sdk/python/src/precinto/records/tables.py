@@ -29,7 +29,7 @@ _INTEGERS = re.compile(
 """Fields that are integers in the schemas of records."""
 
 _TRUTHS = re.compile(r"columns/\d+/key")
-"""Fields that are true or false there; every other value is text."""
+"""Fields that are booleans in the schemas of records. All remaining fields are text."""
 
 _DECIMALS = re.compile(
     r"(.+/)?(quantity|value)/amount|recovered/amount|selection/score|goods/weight|agreement/value"
@@ -61,7 +61,7 @@ _FORMULA = re.compile(_CELL_START + _FORMULA_START)
 _ESCAPED = re.compile(_CELL_START + "'" + _FORMULA_START)
 _SIGNED_NUMBER = re.compile(r"[+-][0-9]+(\.[0-9]+)?")
 _MAX_CELL = 1 << 21
-"""Characters of a CSV cell: more than a whole record has."""
+"""Maximum number of characters in a CSV cell, which exceeds the size of a whole record."""
 
 Tree = dict[str, Any]
 """Nested fields by name. The keys of a list's entries are the numbers in the column names."""
@@ -135,7 +135,7 @@ def read_table(path: Path) -> Iterator[Row]:
                     at = at.setdefault(name, {})
                 at[last] = written
         if fields.get("kind") == "dismissal":
-            # Nothing was controlled, which the record must say, and no cell can.
+            # A dismissal requires an empty list of controls, which a cell cannot express.
             fields.setdefault("controls", {})
         if fields:
             yield Row(number, fields)
@@ -176,7 +176,7 @@ def read_cells(
 def headed(
     path: Path, cells: Iterator[Sequence[object]], *, as_fields: bool = True
 ) -> tuple[list[str], Iterator[tuple[int, Sequence[object]]]]:
-    """Returns the result of `read_cells` for the rows of any file, of which the first has the names."""
+    """Splits any file's rows into column names (the first row) and numbered rows, like `read_cells`."""
     columns = [str(it) for it in next(cells, ())]
     if not columns:
         raise TableError(f"{path}: expected the names of columns in the first row")
@@ -221,7 +221,7 @@ def _separator(path: Path) -> str:
 def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
     csv.field_size_limit(max(csv.field_size_limit(), _MAX_CELL))
     try:
-        # With the mark that spreadsheets put before a text.
+        # `utf-8-sig` skips the byte order mark that spreadsheets write.
         with path.open(encoding="utf-8-sig", newline="") as file:
             rows = csv.reader(file, delimiter=_separator(path), strict=True)
             names = [it.strip() for it in next(rows, ())]
@@ -229,7 +229,7 @@ def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
                 names.pop()
             yield names
             for row in rows:
-                # Spreadsheets write what was emptied, too.
+                # Spreadsheets also write cells that the user has cleared, so ignore extra empty cells.
                 cells = row[: len(names)] + [it for it in row[len(names) :] if it]
                 yield [restored(it) for it in cells] if "".join(cells).strip() else ()
     except UnicodeDecodeError:
@@ -240,7 +240,7 @@ def _csv_cells(path: Path) -> Iterator[Sequence[object]]:
 
 def _parquet_cells(path: Path) -> Iterator[Sequence[object]]:
     try:
-        import pyarrow as pa  # noqa: PLC0415, an extra
+        import pyarrow as pa  # noqa: PLC0415, optional dependency
         import pyarrow.parquet as pq  # noqa: PLC0415
     except ImportError:
         raise TableError("Parquet files need pyarrow: pip install 'precinto[parquet]'") from None
@@ -277,22 +277,22 @@ def _check_columns(columns: Sequence[str]) -> None:
 
 def _written(column: str, value: object) -> str | int | None:
     """Returns a cell's value in the format of records; `None` if the cell is empty."""
-    # A float that is no number differs from itself.
+    # NaN is the only value that differs from itself.
     if value is None or value == "" or value != value:  # noqa: PLR0124
         return None
     if isinstance(value, int) and not _DECIMALS.fullmatch(column):
-        # A code that was taken for a number has lost its zeros: the node refuses it.
+        # A code that is stored as a number may have lost its leading zeros. Let the node refuse it.
         return value
     if isinstance(value, float | Decimal):
         value = plain_number(value)
     text = value.isoformat() if isinstance(value, date) else str(value)
     if _INTEGERS.fullmatch(column):
-        # Programs that know no empty integers make 3.0 of 3.
+        # Tools without nullable integers write 3 as 3.0.
         digits = text.removesuffix(".0")
         if digits.isascii() and digits.isdecimal() and len(digits) <= _MAX_DIGITS:
             return int(digits)
     if _TRUTHS.fullmatch(column):
-        # As spreadsheets write them, too.
+        # Ignore case, because spreadsheets write TRUE and FALSE.
         return {"true": True, "false": False}.get(text.lower(), text)
     return text
 

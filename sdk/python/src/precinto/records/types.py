@@ -322,7 +322,10 @@ class Comparison:
     """Values that are valid, but probably mistaken."""
 
     def follows(self, *, restore: bool = False) -> int | None:
-        """Returns the document's entry in `follows`. Only with `restore` can it undo a later version."""
+        """Returns the value to pass in `follows` when filing this document.
+
+        A document that repeats an earlier version can replace the newest version only with `restore`.
+        """
         return self.newest if restore or self.verdict != "earlier" else None
 
 

@@ -1,4 +1,4 @@
-"""Whole records as a table that imports again. docs/using/EXPORT.md defines the layout."""
+"""Exports complete records as a table that can be imported again (docs/using/EXPORT.md)."""
 
 from __future__ import annotations
 

@@ -20,12 +20,12 @@ if TYPE_CHECKING:
     import pandas as pd
 
 MAX_ROWS = 1_048_575
-"""Rows of a sheet below the headings."""
+"""Maximum number of rows in a sheet, without the headings."""
 MAX_COLUMNS = 16_384
 MAX_CELL = 32_767
-"""UTF-16 code units of a cell."""
+"""Maximum length of a cell, in UTF-16 code units."""
 _MAX_DIGITS = 15
-"""Digits that a spreadsheet keeps."""
+"""Number of significant digits that a spreadsheet preserves."""
 _PLAIN = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 _ESCAPE = re.compile(r"_x(00[0-9A-Fa-f]{2}|FFF[EF])_")
 
@@ -38,10 +38,10 @@ def is_workbook(path: Path) -> bool:
 def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) -> None:
     """Writes a sheet without formulas. Numeric columns and `amounts` are numbers, if none loses a digit."""
     _require("xlsxwriter")
-    import xlsxwriter  # noqa: PLC0415, an extra
+    import xlsxwriter  # noqa: PLC0415, optional dependency
 
     _check_size(frame)
-    # A column is never mixed, because a spreadsheet leaves text out of a sum without a warning.
+    # A column never mixes numbers and text, because a spreadsheet silently omits text from a sum.
     numeric = [
         all(map(math.isfinite, column.dropna()))
         if column.dtype.kind == "f"
@@ -103,7 +103,7 @@ def _check_size(frame: pd.DataFrame) -> None:
 def workbook_cells(path: Path) -> Iterator[Sequence[object]]:
     """Yields the rows of an exported workbook, with the text that its CSV file would have."""
     _require("openpyxl")
-    import openpyxl  # noqa: PLC0415, an extra
+    import openpyxl  # noqa: PLC0415, optional dependency
 
     try:
         with path.open("rb") as file, closing(openpyxl.load_workbook(file, read_only=True)) as book:

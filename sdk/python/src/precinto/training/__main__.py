@@ -33,7 +33,10 @@ def main(arguments: list[str]) -> int:
 
 
 def run(command: Callable[[], int], extra: str, *modules: str) -> int:
-    """Runs a command whose extra has `modules` beside those of training, and reports its failure."""
+    """Runs a command, and reports its failure.
+
+    First checks that the package extra `extra` is installed: the training dependencies and `modules`.
+    """
     if missing := [it for it in (*_MODULES, *modules) if find_spec(it) is None]:
         print(f"The extra precinto[{extra}] is needed; missing: {', '.join(missing)}.", file=sys.stderr)
         print(_INSTALL.format(extra=extra), file=sys.stderr)

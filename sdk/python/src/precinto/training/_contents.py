@@ -37,8 +37,11 @@ def content_of(case: Case) -> str:
 def stored_features(
     file: Path, images: Sequence[tuple[str, Case]], backbone: Backbone, pixels: int
 ) -> Floats:
-    """Returns the features of images with their contents. Afterwards, `file` has these and no others."""
-    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - takes seconds
+    """Returns the features of `images`, which are pairs of a content digest and an image.
+
+    `file` is a cache. Afterwards, it holds the features of exactly these images.
+    """
+    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
 
     method = json.dumps([ENGINE, backbone.sha256, backbone.settings, pixels], sort_keys=True)
     rows = _read(file, method)

@@ -42,7 +42,8 @@ class Backbone:
     def features(self, pixels: Floats) -> Floats:
         """Returns the maximum and the mean of each channel, at each stage of the network.
 
-        A small object disappears in a mean and in the coarse last stage, but not in an earlier maximum.
+        The maxima of the early stages preserve small objects, which the means and the coarse last stage
+        lose.
         """
         mean, std = (np.array(self.settings[it], np.float32).reshape(3, 1, 1) for it in ("mean", "std"))
         batch = torch.from_numpy((pixels - mean) / std)[None].contiguous(memory_format=torch.channels_last)
@@ -53,7 +54,10 @@ class Backbone:
 
 
 def load_backbone(source: str, sha256: str | None = None) -> Backbone:
-    """Loads a directory or a model of the Hugging Face Hub; with `sha256`, only these weights."""
+    """Loads a backbone from a directory or the Hugging Face Hub.
+
+    The weights must match `sha256`, if set.
+    """
     is_from_hub = not Path(source).is_dir()
     config, weights = (_download(source, it) if is_from_hub else _local(source, it) for it in _FILES)
     content = weights.read_bytes()

@@ -42,7 +42,10 @@ def of_baseline(comparisons: Sequence[Comparison]) -> Cautions:
 def of_pooling(
     comparisons: Sequence[Comparison], *, has_partners: bool, labels: Sequence[str], local: Sequence[str]
 ) -> Cautions:
-    """Warns unless pooling improves the result on own images. Own images teach the labels `local`."""
+    """Warns unless pooling improves the result on the member's own images.
+
+    `local` has the labels that can be learnt from those images alone.
+    """
     if not has_partners:
         yield "no-partner-images", "All training images are your own, so nothing was pooled."
         return

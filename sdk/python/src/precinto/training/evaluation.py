@@ -23,7 +23,10 @@ Draws = NDArray[np.float64]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Comparison:
-    """The methods on one part of the validation images, for one label or for the mean (`label` is None)."""
+    """The AUCs of all methods on a subset of the validation images.
+
+    If `label` is `None`, each AUC is the mean over the labels.
+    """
 
     owner: str
     nature: str
@@ -73,7 +76,7 @@ def scans_of(cases: Sequence[Case]) -> Numbers:
 def compare(
     cases: Sequence[Case], member: str, labels: Sequence[str], scores: Mapping[str, Floats]
 ) -> list[Comparison]:
-    """Compares the methods on each part of the images in which a label has both classes."""
+    """Compares the methods on each subset (by owner and nature) that has positive and negative images."""
     comparisons: list[Comparison] = []
     for owner in ("all", "own"):
         for nature in ("all", *NATURES):

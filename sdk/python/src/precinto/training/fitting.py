@@ -39,7 +39,7 @@ def learnable(truth: Flags) -> Flags:
 
 
 def with_floor(spread: Floats) -> Floats:
-    """Raises standard deviations, so that a feature that hardly varies cannot dominate on other images."""
+    """Increases standard deviations, so that a nearly constant feature cannot dominate on new images."""
     return np.asarray(spread + (0.1 * spread.mean() + 1e-3))
 
 
@@ -47,7 +47,8 @@ def fit_head(features: Floats, truth: Flags) -> Head:
     """Fits each label. A label that cannot be learnt gets the same score on every image."""
     mean = features.mean(axis=0)
     spread = with_floor(features.std(axis=0))
-    # This scaling equals the regularization parameter, whose name differs between releases of scikit-learn.
+    # Scaling the features replaces the regularization parameter, whose name depends on the scikit-learn
+    # release.
     spread /= _INVERSE_PENALTY**0.5
     scaled = features - mean
     scaled /= spread
@@ -70,7 +71,10 @@ def baseline_scores(histograms: Floats, truth: Flags, scans: Numbers, unseen: Fl
 
 
 def _spread_out(histograms: Floats) -> Floats:
-    """Adds the shares below and above each grey value. On a logarithmic scale, a few pixels count."""
+    """Adds the cumulative shares below and above each grey value, and takes the logarithm.
+
+    The logarithm makes even a few pixels significant.
+    """
     shares = np.hstack([histograms, histograms.cumsum(axis=1), histograms[:, ::-1].cumsum(axis=1)])
     return np.log1p(shares * 1e6).astype(np.float32)
 

@@ -15,9 +15,9 @@ from precinto.library.pixels import ImageError, Picture, open_picture
 from precinto.training import TrainingError
 
 MAX_SHRUNK_PIXELS = 4_000_000
-"""Bounds the memory of the backbone."""
+"""Maximum size of a shrunk image, which limits the memory that the backbone needs."""
 MIN_SIDE = 32
-"""The largest stride of the usual backbones."""
+"""Minimum width and height of an image, which is the largest stride of common backbones."""
 
 Floats = NDArray[np.float32]
 
@@ -31,7 +31,7 @@ class Decoded:
     histogram: Floats
     """Share of the pixels at each of 256 grey values, before shrinking."""
     depth: int | None = None
-    """For grey of more than 8 bits: the bit depth whose top became white."""
+    """For a grey image of more than 8 bits: the bit depth whose maximum value was mapped to white."""
     estimate: int | None = None
     """For grey of more than 8 bits: the bit depth that the values suggest."""
 
@@ -44,8 +44,8 @@ class Decoded:
 def read_image(path: Path, pixels: int, *depths: int) -> Decoded:
     """Reads the first page of a file, shrunk to about `pixels` pixels if it has more.
 
-    In grey of more than 8 bits, white is the top of the least of `depths` that fits the values. If none
-    does, the depth is estimated.
+    A grey image of more than 8 bits is scaled by the smallest of `depths` that fits its values. If none
+    fits, the depth is estimated.
     """
     try:
         picture = open_picture(path)

@@ -1,4 +1,4 @@
-"""The file model.safetensors: the head's weights, and as metadata all else that prediction needs."""
+"""The file model.safetensors: the head's weights, with the other settings for prediction as metadata."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 FILE = "model.safetensors"
 FORMAT = "precinto/image-classifier/1"
-"""The only key of the metadata. Another method of decoding or pooling needs another number."""
+"""The only key of the metadata. Increase its version if the decoding or the pooling changes."""
 FORMAT_WITH_DEPTHS = "precinto/image-classifier/2"
 """The key instead of `FORMAT` if the model has `bit_depths`."""
 
@@ -52,7 +52,7 @@ class Model:
 
     @classmethod
     def read(cls, path: Path) -> Model:
-        """Reads the file, or the file in this directory."""
+        """Reads a model. `path` is the model file, or the directory that contains it."""
         path = path / FILE if path.is_dir() else path
         if not path.is_file():
             raise TrainingError(f"{path}: no such file")
@@ -86,7 +86,7 @@ class Model:
         """Loads the backbone of the training, from `source` or else by its name."""
         if not (source := source or self.backbone):
             raise TrainingError("the model's backbone came from a directory; specify it with --backbone")
-        from precinto.training.backbone import load_backbone  # noqa: PLC0415 - takes seconds
+        from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
 
         backbone = load_backbone(source, self.backbone_sha256)
         if backbone.settings != self.backbone_settings:

@@ -58,7 +58,7 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     images = check_images(found.cases, pixels)
     training, validation = images.split()
     labels = _labels(found, training)
-    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - takes seconds
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - slow to import
 
     say(f"Loading the backbone {source}")
     backbone = load_backbone(source)
@@ -126,7 +126,7 @@ def card_of(
     warnings: Sequence[tuple[str, str]],
 ) -> dict[str, Any]:
     """Returns a card, with as many results as its schema allows."""
-    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - takes seconds
+    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - slow to import
 
     results, omitted = _results(comparisons)
     if omitted:
@@ -216,7 +216,7 @@ def sources_of(cases: Sequence[Case]) -> list[dict[str, Any]]:
 
 
 def _results(comparisons: Sequence[Comparison]) -> tuple[list[dict[str, Any]], int]:
-    """Returns the means and then the labels, as far as the card has room, and the number omitted."""
+    """Returns the results that fit into the card, the means first, and the number of omitted results."""
     ordered = sorted(comparisons, key=lambda it: it.label is not None)
     results = [result for it in ordered for result in it.results()]
     room = MAX_RESULTS - MAX_RESULTS % len(ordered[0].auc) if ordered else 0

@@ -80,7 +80,8 @@ def _passes(
         return False
     if isinstance(report, ListReport) or asked.known or not (asked.effective or given_parts(question)):
         return True
-    # Whoever holds the file chooses its times, so they alone must not pass the verifier's own question.
+    # The stored times are not signed, so the file's holder can choose them. A question from the command
+    # line must therefore also pass with all data up to the time of the proof.
     effective = report.effective if asked.effective else report.proof.time
     return Report.of(report.proof, effective, report.proof.time, question, key).is_yes()
 

@@ -13,7 +13,10 @@ from precinto.verify.reader import ProofError, Reader
 from precinto.verify.records import LogEntry, Record
 
 _AUTOMATIC = "not-published/from/"
-"""The start of the reference of an extension, and of its lifting together with its source."""
+"""The reference prefix of automatic decisions.
+
+These extend a withholding to a linked operator, or lift the extension when the original is lifted.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -34,7 +37,10 @@ class Withholding:
 
 
 def has_release(log: Iterable[Withholding]) -> bool:
-    """Whether a supervisor lifted an extension by itself, among one party's decisions on an operator."""
+    """Whether a supervisor lifted an automatic extension separately from the original withholding.
+
+    `log` has one party's decisions on one operator.
+    """
     kinds = ((it.action, it.reference.startswith(_AUTOMATIC)) for it in log)
     return (("withhold", True), ("lift", False)) in pairwise(kinds)
 

@@ -21,8 +21,8 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     """Answers a question, such as a changed copy of `proof.question`; `None` for a document or a table.
 
     Raises:
-        ProofError: the lookup key gives the question's identifier another tag; without the key, the
-            authorization publishes another identifier.
+        ProofError: the question's identifier does not match its tag under the lookup key. Without a key,
+            the error means that the identifier differs from the one that the authorization publishes.
 
     """
     if lookup_key is not None and question.identifier:

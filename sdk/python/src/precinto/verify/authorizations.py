@@ -94,7 +94,10 @@ def _standing(
 
 
 def _expired_since(counting: list[HistoryEntry]) -> datetime:
-    """Returns the start of an expiry. A last day counts only from the effective time of its terms."""
+    """Returns the time at which an authorization expired.
+
+    An amended last day applies only from the effective time of the amendment.
+    """
     since = datetime.max.replace(tzinfo=UTC)
     for it in reversed(counting):
         is_overridden = it.action is Action.AMEND and it.effective >= since

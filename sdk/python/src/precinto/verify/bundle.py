@@ -31,7 +31,10 @@ _TAGS = {
     "precinto/answer/1": "precinto/answer",
     "precinto/answer/2": "precinto/answer/2",
 }
-"""The tag of the hash for each label. A later version only keeps earlier verifiers from unknown entries."""
+"""The domain tag of the hash, by format label.
+
+The later versions exist only so that older verifiers refuse bundles with entries that they do not know.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,7 +62,9 @@ class Proof:
     disclosed: Disclosed | None
     """The disclosed fields of a private record whose commitment is in a listing."""
     signers_replaced: Replacement | None = None
-    """Set if the trust file shows that the signers were replaced later: retired keys can backdate."""
+    """Set if the trust file shows that the signers were replaced later. Retired keys could backdate a
+    proof.
+    """
     membership: Membership | None = None
     """The members that are proven to be present or removed. `verify` always sets this."""
     question: Question | None = None
@@ -167,7 +172,7 @@ def read_body(reader: Reader, trust: Trust) -> Proof:
 
 
 def _read_disclosed(reader: Reader, listings: tuple[Listing, ...]) -> Disclosed:
-    """Fields of a record, one of whose versions is listed."""
+    """Reads a disclosure, and finds its record version in the listings."""
     disclosure = read_disclosure(reader)
     for listing in listings:
         for version in (it for record in listing.records for it in versions(record, listing.contract)):
@@ -183,7 +188,10 @@ def _read_claim(reader: Reader, head: Head, trust: Trust) -> ProvenTransaction |
 
 
 def _check_order(claims: tuple[ProvenTransaction | Listing, ...]) -> None:
-    """Transactions by their leaves, then listings by their prefixes; none is twice or within another."""
+    """Checks the order of the claims: first transactions by leaf index, then listings by prefix.
+
+    No claim may be repeated, and no listing may contain another.
+    """
     places = [(0, it.leaf, "") if isinstance(it, ProvenTransaction) else (1, 0, it.prefix) for it in claims]
     for (kind, leaf, prefix), after in pairwise(places):
         if (kind, leaf, prefix) >= after or (kind and after[2].startswith(prefix)):

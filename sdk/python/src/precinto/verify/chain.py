@@ -24,7 +24,10 @@ class Replacement:
 
 
 def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Replacement | None]:
-    """Reads a bundle's seals and head. Returns the head, the set that signed it, and that set's end."""
+    """Reads a bundle's seals and head.
+
+    Returns the head, its signer set, and that set's replacement, if any.
+    """
     carried = reader.items(_item)
     encoded = _item(reader)
     block = claimed_block(Reader(encoded, "head"))

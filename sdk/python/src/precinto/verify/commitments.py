@@ -107,7 +107,7 @@ def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
 
 
 def _read_shown(reader: Reader) -> tuple[int, str, Scalar, bytes]:
-    """A field's index, pointer and value, and its leaf."""
+    """Reads a disclosed field, and returns its index, pointer, value and Merkle leaf."""
     reader.array(3)
     index = reader.number(MAX_U32)
     salt = reader.hash()
@@ -131,7 +131,7 @@ def _check_order(places: list[tuple[int, str]], size: int) -> None:
 
 
 def _levels(level: dict[int, bytes], size: int, beside: list[bytes]) -> list[dict[int, bytes]]:
-    """Returns the nodes that follow from some leaves and the hashes beside them, level by level."""
+    """Computes the Merkle nodes of each level from the disclosed leaves and their sibling hashes."""
     beside.reverse()
     levels = [level]
     while size > 1:

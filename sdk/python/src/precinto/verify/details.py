@@ -27,7 +27,7 @@ class Holder:
     """The disclosed identifiers, as the record writes them. The record may have more."""
 
     def spelt_by(self, entry: str) -> Iterator[Identifier]:
-        """Yields the identifiers that an entry spells."""
+        """Yields the holder's identifiers that match the text of an entry."""
         for it in self.identifiers:
             value = re.sub("[ .-]", "", text_of(it.value))
             if spells(entry, Identifier(scheme=it.scheme, value=value)):

@@ -104,7 +104,7 @@ class ProvenBenefit:
 
 
 def subject(listing: Listing, kind: bytes) -> bytes | None:
-    """Returns the tag or id whose records of this kind the listing has completely."""
+    """Returns the tag or id for which the listing has all records of this kind, or else `None`."""
     return (
         listing.components[1] if listing.contract == "aeo" and listing.components[:-1] == (kind,) else None
     )
@@ -223,7 +223,7 @@ class Inputs:
                         yield self.evaluate(mra, party, issuer, None)
 
     def reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
-        """Yields the authorizations to which the identifier leads `party`, or any member."""
+        """Yields the authorizations that a tag resolves to, for `party` or, if `None`, for any member."""
         aliases = self.aliases.get(tag, ())
         for operator in sorted({tag, *(it.operator for it in aliases)}):
             for history in self.histories.get(operator, ()):
@@ -290,7 +290,8 @@ class Inputs:
     ) -> set[str]:
         """Returns the tags under which a withholding stops an authorization's benefits.
 
-        An alias is no escape, so the other reached operators count too, unless the holder was released.
+        An alias must not bypass a withholding, so the tags of all `reached` operators apply too. The
+        exception is a holder for whom a supervisor lifted an extension (`has_release`).
         """
         log = self.withholdings.get(stood.operator, ())
         if has_release(it for it in log if it.party == party and it.recorded <= self.known):
@@ -300,13 +301,17 @@ class Inputs:
     def deciding(
         self, stood: StandingAuthorization, party: str, governing: Collection[str]
     ) -> Withholding | None:
-        """Returns the holder's withholding, else the first under `governing`, else the latest lifting."""
+        """Returns the decision of `party` that applies to an authorization.
+
+        A withholding of the holder comes first, then the first withholding under a tag in `governing`.
+        Without a withholding in force, the result is the latest decision to lift one.
+        """
         last = [self._last_decision(it, party) for it in (stood.operator, *sorted(governing))]
         latest = max(filter(None, last), key=lambda it: it.effective, default=None)
         return next((it for it in last if it and it.action == "withhold"), latest)
 
     def _last_decision(self, tag: str, party: str) -> Withholding | None:
-        """Returns the party's last decision under a tag that was recorded and effective by then."""
+        """Returns the party's last decision under a tag, as of the query's recorded and effective times."""
         own = (it for it in reversed(self.withholdings.get(tag, ())) if it.party == party)
         return next(
             (it for it in own if it.recorded <= self.known and it.effective <= self.effective), None

@@ -141,7 +141,7 @@ def _utf8(value: object) -> bytes:
 
 
 def _integer(digits: str) -> int | Unfit:
-    # Python refuses to read very long ones.
+    # Check the length first, because Python refuses to parse very long integers.
     fits = len(digits) <= _MAX_DIGITS and abs(int(digits)) <= MAX_INTEGER
     return int(digits) if fits else Unfit.LARGE_INTEGER
 

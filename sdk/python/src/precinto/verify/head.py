@@ -138,7 +138,7 @@ def _check_cosignatures(
     cosignatures: Sequence[_Cosignature], signers: SignerSet, note: str
 ) -> tuple[SignedBy, ...]:
     """Verifies that all signatures are valid and from distinct members, and returns the signers."""
-    # First, so that nobody is kept busy with a valid signature a thousand times.
+    # Check this first, so that a bundle cannot waste the verifier's time by repeating a valid signature.
     if any(a.node >= b.node for a, b in pairwise(cosignatures)):
         raise ProofError("the signatures are not sorted by node")
     known = {it.node: it for it in signers.signers}

@@ -23,7 +23,7 @@ MAX_LIST_BYTES = 128 * 1024 * 1024
 
 _DETAILED = "precinto/list/2"
 _TAGS = {"precinto/list/1": "precinto/list", _DETAILED: _DETAILED}
-"""The tag of the hash for each label. Only version 2 can have issuers' details."""
+"""The domain tag of the hash, by format label. Only version 2 can have issuers' details."""
 _MAX_ROWS = 10_000
 _MAX_SUBJECTS = 8
 _RANKS = {reason: rank for rank, reason in enumerate(REASONS)}

@@ -36,7 +36,7 @@ class Question:
     tag: str | None = None
     """Lookup tag of the operator."""
     identifier: Identifier | None = None
-    """The identifier for which the tag is said to stand; `Answer.tie` has the evidence."""
+    """The identifier that the officer claims for the tag. `Answer.tie` has the evidence for that claim."""
     party: str | None = None
     """The member that asked, or that would grant the benefit."""
     issuer: str | None = None

@@ -146,7 +146,10 @@ class Reader:
         return values[self.number(len(values) - 1)]
 
     def trailing(self, place: int, fields: int, read: Callable[[Reader], T]) -> T | None:
-        """Reads optional field `place` (from 1) of `fields`. If absent, it is null, or omitted if last."""
+        """Reads the optional field at position `place` (from 1) of an array of length `fields`.
+
+        An absent field is encoded as null, or is omitted if no field follows it.
+        """
         if place > fields:
             return None
         return read(self) if place == fields else self.optional(read)
@@ -188,7 +191,7 @@ class Reader:
             raise self._refused("unexpected trailing bytes")
 
     def _argument(self, kind: int, most: int = MAX_U64) -> int:
-        """The argument of an item of this major type: its value, or how long it is."""
+        """Reads the header of an item of this major type, and returns its argument: a value or a length."""
         first = self._peek()
         if first >> 5 != kind:
             raise self._refused(f"{_KINDS[first >> 5]} instead of {_KINDS[kind]}")
@@ -200,7 +203,7 @@ class Reader:
             raise self._refused("indefinite lengths are not allowed")
         size = 1 << (short - _ONE_BYTE_ARGUMENT)
         argument = int.from_bytes(self._take(size), "big")
-        # What fits in half of the bytes, or in the first one, has a shorter form.
+        # An argument has a shorter encoding if it fits into half of these bytes, or into the initial byte.
         if argument < (_ONE_BYTE_ARGUMENT if size == 1 else 1 << (4 * size)):
             raise self._refused("number or length is not in its shortest encoding")
         return self._at_most(argument, most)

@@ -145,7 +145,7 @@ class Report:
 
     def text(self) -> str:
         """Returns the report as text: the proven facts, their signers and time, and the limits."""
-        # Texts in a bundle can be anybody's: they must not steer a terminal.
+        # Texts in a bundle are untrusted, so their control characters must not reach a terminal.
         return "".join(f"{_printable(line)}\n" for line in self._lines())
 
     def _authorizations(self, listing: Listing) -> list[dict[str, Any]] | None:
@@ -192,7 +192,7 @@ class Report:
             yield "This file stores no question, so it does not show what the officer asked."
 
     def _present_lines(self) -> Iterator[str]:
-        """Yields how the last question shown relates to the time of the proof."""
+        """Yields a notice if the question is about the future, or if the answer has changed since."""
         asked = self.question
         now = self.proof.time
         if asked is None:

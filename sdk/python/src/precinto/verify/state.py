@@ -153,10 +153,11 @@ def _check_climb(root: bytes, key: bytes, start: bytes, steps: Sequence[Step]) -
 
 def _subtree_hash(leaves: Sequence[Leaf]) -> bytes:
     """Hash of the tree of exactly these leaves, in the order of their keys."""
-    # Branches whose right side is not complete: their bit, and hash and count of their left side.
+    # A stack of the branches whose right subtree is incomplete. Each entry has the branch's bit, and the
+    # hash and the leaf count of its left subtree.
     waiting: list[tuple[int, bytes, int]] = []
     reached = b""
-    # After the last leaf all are complete.
+    # The final -1 completes all remaining branches after the last leaf.
     differences = [*(_first_difference(a.key, b.key) for a, b in pairwise(leaves)), -1]
     for leaf, next_bit in zip(leaves, differences, strict=True):
         reached = leaf.hash
@@ -180,7 +181,7 @@ def _padded(key: bytes) -> bytes:
 
 
 def _bit(key: bytes, index: int) -> bool:
-    """A bit of a key; beyond its end they are 0."""
+    """Returns one bit of a key. Bits beyond the end of the key are 0."""
     byte, place = divmod(index, 8)
     return byte < len(key) and bool(key[byte] << place & 0x80)
 

@@ -63,7 +63,7 @@ def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
     leaf, outcome = head.read_leaf(reader, _read_outcome)
     included = reader.optional(lambda it: _read_included(it, head))
     block = included or head.block
-    # One form for each: the head's own block is not shown again.
+    # The encoding must be unique, so a claim must not repeat the head's own block.
     if block.height != outcome.height or (included and included.height == head.block.height):
         raise ProofError(f"the block that executed transaction {outcome.id.hex()} is missing or duplicated")
     call = _read_statement(reader, outcome)

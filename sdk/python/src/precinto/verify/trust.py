@@ -139,7 +139,7 @@ class Trust:
         """Reads a trust file."""
         try:
             content = json.loads(text)
-            # A misspelt `members` would be a demand that nobody makes.
+            # Refuse unknown fields, because a misspelt `members` would silently drop that requirement.
             unknown = set(content) - {it.name for it in fields(cls)} if isinstance(content, dict) else set()
             if not unknown:
                 return read(cls, content)

@@ -29,7 +29,7 @@ class UnsupportedError(ProofError):
 
 
 def check_supported(file: bytes) -> None:
-    """Raises `UnsupportedError` if a file begins like one of a kind that this verifier does not check."""
+    """Raises `UnsupportedError` if the file is of a known kind that this verifier cannot check."""
     for kind, beginning in _KINDS.items():
         if re.match(beginning, file, re.DOTALL):
             raise UnsupportedError(kind)

@@ -15,11 +15,11 @@ from precinto.annotations.reading import LOG
 from precinto.library.intake.collection import Item
 
 ADDITIONS = ("file_name", "answers")
-"""A scan that differs from the input only in these fields is on record as the input states it."""
+"""The added fields. A difference in only these fields is not reported as a difference from the input."""
 
 _MAX_NAME = 500
 _MINORITY_FROM = 3
-"""Number of annotators from which some of them can be a minority."""
+"""The smallest number of annotators that allows a minority."""
 _REFUSED = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
 """Invisible characters, and the surrogates that stand for bytes of a name that is not UTF-8."""
 
@@ -61,7 +61,7 @@ def omit_if_refused(client: Client, items: Sequence[Item]) -> None:
     used = [name for name in ADDITIONS if any(name in it.document for it in items)]
     if not used:
         return
-    # Problems of the annotations could fill the node's limited list of validation errors.
+    # Omit the annotations, because their errors could fill the node's limited list of validation errors.
     probe = {name: it for name, it in items[0].document.items() if name not in ("annotations", *ADDITIONS)}
     (checked,) = client.reference_data.file([probe | {"file_name": "scan.png"}], mode=BatchMode.CHECK)
     if not any(it.pointer == "/file_name" for it in checked.faults):

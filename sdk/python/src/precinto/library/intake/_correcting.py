@@ -1,4 +1,4 @@
-"""Builds the next version of a scan on record from the input, and finds what forbids filing it."""
+"""Builds the next version of a stored scan from the input, and checks whether it may be filed."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _NEEDS_REVIEW = "its labels are reviewed, so --correct replaces them only with -
 
 
 class Merge:
-    """One scan on record, merged with its item. The node is asked only about a scan that would change."""
+    """Merges an input item into its stored scan. The node is queried only if the scan would change."""
 
     def __init__(
         self, item: Item, old: Document, past: _edits.Past, asked: Namespace, *, is_endorsed: bool
@@ -49,8 +49,8 @@ class Merge:
         return merging.changed_fields(self._old, self._new)
 
     def correction(self) -> Document:
-        """Returns the version to file. Unchanged fields keep their persons and times."""
-        # The ids of the annotations change with the irregularities, and the answers with the authors.
+        """Returns the version to file. Unchanged fields keep their authors and times."""
+        # Always replace these two: annotation ids depend on the irregularities, and answers on the authors.
         replaced = (*self.changed_fields(), "annotations", "answers")
         new = {name: it if name in replaced else self._old[name] for name, it in self._new.items()}
         has_table = "taxonomy" in new and "taxonomy" in self._old
@@ -59,7 +59,10 @@ class Merge:
         return new
 
     def _takes_stated_version(self) -> bool:
-        """New labels can need the newest version of the scan's own table, but never another table."""
+        """Whether the scan moves to the input's version of its label table.
+
+        New labels may need a newer version of the same table, but never move the scan to another table.
+        """
         if "taxonomy" not in self._old or self._new["taxonomy"] == self._old["taxonomy"]:
             return False
         present = _moving.present_taxonomy(self._old, self._labels())
@@ -83,7 +86,7 @@ class Merge:
             self._new.pop("file_name", None)
 
     def _apply_labels(self) -> bool:
-        """Returns whether the new version's labels are those of the input."""
+        """Applies the input's labels where allowed, and returns whether the new version has them."""
         old = self._old
         stated = self._item.document
         is_relabelled = merging.states_other_labels(old, stated)

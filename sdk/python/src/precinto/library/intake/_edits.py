@@ -1,6 +1,6 @@
-"""The past of a scan on record, and the facts that were corrected after filing.
+"""Reads the history of a stored scan, to find the facts that were corrected after filing.
 
-A version does not name the client that wrote it, so every such change counts as work at the node.
+A version does not name the client that wrote it, so every correction is treated as an edit at the node.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Versions = Sequence[Document | None]
 
 @dataclass(frozen=True, slots=True)
 class Past:
-    """Reads what the node knows of a scan beside its newest document. A proposal has no past."""
+    """Reads a scan's earlier versions and label meanings from the node. A proposed scan has neither."""
 
     client: Client | None = None
     id: str = ""
@@ -43,7 +43,7 @@ def identifiers_of(scan: Document, scheme: str) -> set[str]:
 
 
 def changed_schemes(old: Document, stated: Document) -> list[str]:
-    """Returns the schemes of which the input states other identifiers than the scan has."""
+    """Returns the schemes for which the input's identifiers differ from those of the stored scan."""
     schemes = sorted({it["scheme"] for it in stated.get("identifiers", ())})
     return [it for it in schemes if identifiers_of(old, it) != identifiers_of(stated, it)]
 
@@ -61,7 +61,7 @@ def repeats_identifiers(stated: Document, earlier: Versions, scheme: str) -> boo
 def had_other_threats(old: Document, earlier: Versions) -> bool:
     """Whether the threats of a scan without annotations may have been corrected.
 
-    The ids of imported annotations reveal such a correction of any other scan.
+    An annotated scan does not need this check, because its annotation ids reveal such a correction.
     """
     threats = old["goods"].get("irregularities")
     return any(

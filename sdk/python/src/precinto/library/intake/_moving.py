@@ -1,4 +1,4 @@
-"""The label table of a scan on record: it changes only if the user names another."""
+"""Moves a stored scan to another label table, which happens only if the user names that table."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ def taxonomy_of(table: LabelTable) -> Document:
 def moved_taxonomy(table: LabelTable, scan: Document) -> Document:
     """Returns the `taxonomy` that moves a scan to a table.
 
-    The node files no unchanged document, so a name that the scan has from another table gets its owner.
+    If the old and the new table have the same name, the result uses `OWNER/NAME`. Otherwise the document
+    would be unchanged, and the node would not file it.
     """
     taxonomy = taxonomy_of(table)
     return taxonomy | {"table": table.path} if taxonomy == scan["taxonomy"] else taxonomy
@@ -28,7 +29,8 @@ def moved_taxonomy(table: LabelTable, scan: Document) -> Document:
 def present_taxonomy(scan: Document, labels: ScanLabels | None) -> Document:
     """Returns the `taxonomy` that denotes a scan's table now.
 
-    An own table that was published since can have taken the name of the common table that the scan uses.
+    The stored name can be outdated: the member may have published its own table with the same name as the
+    common table that the scan uses.
     """
     if labels is None or labels.table is None:
         return dict(scan["taxonomy"])
@@ -50,7 +52,10 @@ def changed_meaning(table: LabelTable, scan: Document, labels: ScanLabels | None
 def unstated_meanings(
     table: LabelTable, old: Document, new: Document, labels: ScanLabels | None, asked: Namespace
 ) -> str | None:
-    """Returns the codes that both versions use and that change their meaning unasked, with the remedies."""
+    """Describes each code whose meaning would change without the user's confirmation, with the remedies.
+
+    Only codes that both `old` and `new` use are checked.
+    """
     stored = _codes(old)
     # The validation refuses a code that the table lacks.
     kept = stored & _codes(new) & table.classes.keys()

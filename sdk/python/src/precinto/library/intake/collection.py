@@ -75,7 +75,7 @@ class Item:
 
     @property
     def would_be_corrected(self) -> bool:
-        """Whether the scan is on record, and its valid correction is not filed."""
+        """Whether the scan is already stored, and has a valid correction that is not filed yet."""
         return self.result is Result.NEW and self.correction is not None
 
     def note(self, remark: str) -> None:
@@ -132,9 +132,9 @@ class Collection:
         self.items.append(Item(path=self.root, name=name, result=Result.INVALID, details=[problem]))
 
     def find(self, name: str, source: Path) -> Item | None:
-        """Returns the image that the file `source` calls `name`; records the problem if there is none.
+        """Returns the image that the file `source` refers to as `name`, or records a problem.
 
-        A path may be longer or shorter at its start than the image's, but no directory may differ.
+        `name` may have more or fewer leading directories than the image's path. The rest must match.
         """
         parts = [it for it in folded(name).split("/") if it not in ("", ".", "..")] or [""]
         found = [it for it in self._by_file_name.get(parts[-1], ()) if _ends_alike(parts, it)]
@@ -230,7 +230,7 @@ def read_images(collection: Collection, bit_depth: int | None, on_record: Contai
 
 
 def _depth(item: Item, picture: Picture, stated: int | None, *, is_decoded: bool) -> int:
-    """A 16-bit file does not say how many of its bits the scanner uses."""
+    """Returns an image's bit depth. A 16-bit file needs `stated`, because scanners may use fewer bits."""
     if picture.bits <= BYTE_BITS:
         # The samples of a palette image are only positions in a table of 8-bit colours.
         return BYTE_BITS if picture.image.mode == "P" else picture.bits

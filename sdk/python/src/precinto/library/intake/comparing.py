@@ -23,7 +23,7 @@ class Stored:
     document: Document
     version: int
     result: Result
-    """The outcome for a file that this scan has."""
+    """The outcome to report for an input file that belongs to this scan."""
     endorsed_by: tuple[str, ...] = ()
     """The partners that agree with this version's annotations."""
     past: Past = field(default_factory=Past)
@@ -36,7 +36,8 @@ class OnRecord:
         self.by_digest: dict[str, Stored] = {}
         self.by_reference: dict[str, Stored] = {}
         with status_line("listing the scans on record"):
-            # In this order, a proposal that is approved meanwhile is in one of the lists.
+            # List the proposals first, so that a proposal that is approved meanwhile is in at least one
+            # list.
             proposals = [
                 it.document for it in client.reference_data.pending() if it.document and not it.withdrawal
             ]
@@ -61,7 +62,10 @@ class OnRecord:
         table: LabelTable | None = None,
         default: LabelTable | None = None,
     ) -> None:
-        """Decides on an item whose file or reference is on record. The tables are as in `compare`."""
+        """Compares an item with the stored scan that has its file or reference.
+
+        `table` and `default` are as in the function `compare`.
+        """
         digest = item.file["sha256"]
         named = self.by_reference.get(str(item.reference))
         stored = named if named and has_file(named.document, digest) else self.by_digest.get(digest)
@@ -71,7 +75,7 @@ class OnRecord:
             and stored.result is Result.WITHDRAWN
             and item.reference != derived_reference(item)
         ):
-            stored = None  # A reference of the user's own files a withdrawn image again.
+            stored = None  # With a new, explicit reference, a withdrawn image can be filed again.
         if stored:
             compare(item, stored, asked, correct=asked.correct, table=table, default=default)
         elif named:
@@ -79,7 +83,7 @@ class OnRecord:
 
 
 def has_file(document: Document, digest: str) -> bool:
-    """Whether a scan has an image."""
+    """Whether a scan has the image with this digest."""
     return any(it["sha256"] == digest for it in document.get("images", ()))
 
 

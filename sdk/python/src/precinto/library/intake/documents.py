@@ -21,7 +21,7 @@ from precinto.library.plan import BuildError
 
 
 def derived_reference(item: Item) -> str:
-    """Returns a reference that is the same for everybody, whatever the file is called."""
+    """Returns a reference that depends only on the file's content, not on its name or the user."""
     return f"scan-{item.file['sha256'][:24]}"
 
 

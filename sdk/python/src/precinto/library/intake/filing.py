@@ -64,7 +64,7 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
 
 
 def _recorded_codes(items: Sequence[Item], on_record: OnRecord) -> dict[str, set[str]]:
-    """Returns the labels of the items' files that are annotated on record, by digest."""
+    """Returns the labels that the node already stores for the items' files, by digest."""
     digests = {it.file["sha256"] for it in items} & on_record.by_digest.keys()
     drawn = {it: on_record.by_digest[it].document.get("annotations", ()) for it in digests}
     return {digest: {it["label"] for it in found} for digest, found in drawn.items() if found}
@@ -109,7 +109,7 @@ def _attach(client: Client, item: Item) -> None:
 
 
 def _file_each(client: Client, member: str, items: Sequence[Item], asked: Namespace) -> Iterator[Item]:
-    """Uploads first, so that no partner sees a record without its file."""
+    """Files the items in batches. Uploads come first, so that no partner sees a record without its file."""
     rest = iter(items)
     while batch := list(islice(rest, BATCH)):
         yield from in_parallel(batch, lambda it: _attach(client, it))

@@ -18,12 +18,12 @@ SCHEMES = ("container", "mrn", "parcel", "ucr")
 """The schemes of consignment identifiers, which are also the headings of their columns."""
 _COLUMNS = ("file", "label", "captured", "reference", *SCHEMES)
 _REWRITTEN = re.compile(r"\d+[.,]0|\d([.,]\d+)?[eE]\+\d+")
-"""An identifier that a data frame or a spreadsheet took for a number."""
+"""Matches an identifier that a data frame or a spreadsheet has converted to a number."""
 TIME_EXAMPLE = "a time with its zone, such as 2026-03-14T09:30:00-03:00"
 
 
 def record_time(text: str) -> str | None:
-    """Returns an ISO 8601 time as records write it; `None` if the text is no time with a zone."""
+    """Converts an ISO 8601 time to the format of records; `None` if it is invalid or has no time zone."""
     with suppress(ValueError):
         if (time := datetime.fromisoformat(text)).tzinfo:
             return time.isoformat(timespec="seconds")

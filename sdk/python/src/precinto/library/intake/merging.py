@@ -18,9 +18,9 @@ _LABELS = ("taxonomy", "annotations", "answers")
 
 
 def with_import_ids(document: Document) -> Document:
-    """Returns a scan whose annotation ids hold a digest of its labels, reviews and irregularities.
+    """Returns a scan whose annotation ids contain a digest of its labels, reviews and irregularities.
 
-    The ids reveal any later edit of these, by whatever client. They reveal the imported labels too.
+    A later run uses the ids to detect edits by any client, and to recognize the labels that it imported.
     """
     if not (drawn := document.get("annotations")):
         return document
@@ -43,7 +43,7 @@ def is_edited(scan: Document) -> bool:
 
 
 def states_other_labels(old: Document, stated: Document) -> bool:
-    """Whether the input has labels, or calls a scan clean, other than when the scan was filed."""
+    """Whether the input's labels, or its claim that the scan is clean, differ from what was filed."""
     before = old.get("annotations", [])
     if drawn := stated.get("annotations"):
         prefix = _prefix(drawn)

@@ -150,7 +150,7 @@ def _read_yolo(collection: Collection, asked: Namespace) -> None:
                     item.annotations = list((found.boxes() if asked.boxes else found).annotations)
     if not labelled:
         raise BuildError(f"{asked.yolo}: has no label file of an image below {collection.root}")
-    # An image without objects needs no label file, but a directory without any was not annotated.
+    # An image without objects needs no label file. A directory without any label files is not annotated.
     for key, items in images.items():
         if key[:-1] in labelled and items[0].annotations is None:
             items[0].annotations = []
@@ -164,7 +164,7 @@ def _yolo_key(name: str) -> tuple[str, ...]:
 
 @contextmanager
 def _converting(item: Item, source: Path) -> Iterator[None]:
-    """Makes a converter's problems those of the item, and names the item in the converter's warnings."""
+    """Records a converter's errors in the item, and adds the item's name to the converter's warnings."""
 
     def name_item(record: logging.LogRecord) -> bool:
         record.item = item.name
