@@ -10,7 +10,8 @@ NODES = [Signer(3), Signer(4)]
 STATEMENT = statement(cbor(CALL))
 LOG = [b"leaf %d" % n for n in range(5)] + [STATEMENT] + [b"leaf %d" % n for n in range(6, 13)]
 INDEX = LOG.index(STATEMENT)
-INCLUSION, CONSISTENCY = b"\x20", b"\x21"  # -1 and -2
+INCLUSION = b"\x20"  # -1
+CONSISTENCY = b"\x21"  # -2
 
 
 def pairs(*encoded):

@@ -68,7 +68,8 @@ def recovered(difference, features):
     ahead = rotation = rotation * np.sign(basis.sum(axis=0) @ rotation)
     for _ in range(1500):
         left, _, right = np.linalg.svd(basis.T @ np.maximum(basis @ ahead, 0))
-        rotation, ahead = left @ right, left @ right + 0.95 * (left @ right - rotation)
+        ahead = left @ right + 0.95 * (left @ right - rotation)
+        rotation = left @ right
     return min(
         np.linalg.norm((basis @ rotation).T - it, axis=1).min() / np.linalg.norm(it) for it in features
     )

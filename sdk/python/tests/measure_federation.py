@@ -79,7 +79,7 @@ def federate(labels, data):
     """Returns the head, and the bytes that all participants sent and received."""
     with tempfile.TemporaryDirectory() as directory:
         plan, keys = plan_of(Path(directory), labels, data[0][0].shape[1])
-        (host, port) = split_address(plan.address)
+        host, port = split_address(plan.address)
         sizes = []
         threading.Thread(
             target=relay, args=(socket.create_server((host, port)), port + 1, sizes), daemon=True

@@ -72,7 +72,8 @@ def test_a_lifting_under_the_own_tag_leaves_another_withholding() -> None:
 
 def test_another_issuers_authorization_governs_a_row_but_no_benefit() -> None:
     inputs = aliased(VALID, [SILENT], decision(SILENT))
-    [alias], [history] = inputs.aliases[VALID], inputs.histories[SILENT]
+    [alias] = inputs.aliases[VALID]
+    [history] = inputs.histories[SILENT]
     entries = tuple(
         replace(it, authorization=replace(it.authorization, member="br-rfb")) for it in history.history
     )

@@ -98,7 +98,8 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
     """
 
     def values(row: CheckedRow) -> tuple[object, ...]:
-        it, due = row.authorization, "+".join(it.mra for it in row.arrangements if it.due)
+        it = row.authorization
+        due = "+".join(result.mra for result in row.arrangements if result.due)
         identifier = row.read_as or (it and it.identifier)
         return (
             *(row.entry, row.match.value, row.eligible, row.reason, due),

@@ -50,7 +50,7 @@ def baselines(
 
 def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     """Evaluates the model, and returns the card."""
-    (training, validation) = own.images.split()
+    training, validation = own.images.split()
     member = own.found.member
     labels = outcome.model.labels
     counts = outcome.totals.counts
