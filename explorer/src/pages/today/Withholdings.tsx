@@ -54,7 +54,11 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
                   {t("source")} <OperatorLink of={it.source} /> {it.source.name}
                 </small>
               )}
-              {kind === "extensions" && <small className={css.detail}>{t("extensionHint")}</small>}
+              {kind === "extensions" && (
+                <small className={css.detail}>
+                  {t(it.action === "withhold" && it.extends ? "extensionHint" : "pastExtensionHint")}
+                </small>
+              )}
               {it.unrecorded && <small className={css.detail}>{t("unrecorded")}</small>}
             </>
           ),

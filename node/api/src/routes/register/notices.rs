@@ -6,7 +6,9 @@ use precinto_protocol::{
     aeo::withholding::RecordedWithholding,
     agreements::{Agreement, Party},
 };
-use precinto_register::{ANNOUNCED_MS, ArrangementChange, Cause, Change, PastLoss, View};
+use precinto_register::{
+    ANNOUNCED_MS, ArrangementChange, Cause, Change, PastLoss, View, without_repetitions,
+};
 use precinto_wire::changes::AgreementNotice;
 
 use super::{watch, withholdings};
@@ -99,20 +101,32 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
-/// Returns the logs whose last entry extends one of this member's withholdings and is not
-/// dismissed, newest first.
+/// Whether a log ends with an extension that had already ended when it was recorded.
+fn ends_with_past_extension(log: &[RecordedWithholding]) -> bool {
+    let last_ms = log.last().map(|entry| entry.recorded_ms);
+    let mut newest = without_repetitions(log).filter(|entry| Some(entry.recorded_ms) == last_ms);
+    [true, false].into_iter().all(|is_withheld| {
+        let decision = newest.next().map(|entry| &entry.decision);
+        decision.is_some_and(|it| it.is_automatic() && it.is_withheld == is_withheld)
+    })
+}
+
+/// Returns the logs with a new extension of the member's withholdings, the newest first.
 pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withholdings::Log<'a>> {
     let is_open = |last: &RecordedWithholding| {
         last.decision.party == view.party
-            && last.decision.is_withheld
-            && last.decision.is_automatic()
             && watch
                 .withholdings
                 .get(&withholdings::key(last))
                 .is_none_or(|ms| *ms < last.recorded_ms)
     };
     let mut open = withholdings::logs(view.removals.withholdings());
-    open.retain(|log| log.last().is_some_and(is_open));
+    open.retain(|log| {
+        log.last().filter(|last| is_open(last)).is_some_and(|last| {
+            (last.decision.is_withheld && last.decision.is_automatic())
+                || ends_with_past_extension(log)
+        })
+    });
     open.sort_by_key(|log| Reverse(log.last().map(|it| it.recorded_ms)));
     open
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use clap::Args;
 use precinto_client::{Client, Request};
 
+use precinto_wire::withholdings::WithholdingRow;
 use precinto_wire::{
     changes::{AgreementNotice, ChangesAnswer, StatusChange},
     findings::{FindingAnswer, Unpermitted},
@@ -210,7 +211,10 @@ fn print_changes(open: &ChangesAnswer) {
         output::line(format_args!(
             "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`."
         ));
-        withholding::print(&open.extensions, false);
+        // The last entry alone would not show the days of an extension that has ended.
+        let is_ended =
+            |row: &WithholdingRow| row.last.action == "lift" || row.last.extends.is_none();
+        withholding::print(&open.extensions, open.extensions.iter().any(is_ended));
     }
     for AgreementNotice { agreement, partner, change, changed_ms } in &open.agreements {
         output::line(format_args!(

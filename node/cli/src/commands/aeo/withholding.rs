@@ -85,7 +85,7 @@ fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Opt
     for row in rows {
         let is_open = row.last.action == "withhold";
         let is_lifted_too = |it: &WithholdingAnswer| {
-            it.action == "lift" && it.extends.as_ref() == source && Some(it.recorded_ms) == time_ms
+            it.action == "lift" && it.extends.as_ref() == source && Some(it.recorded_ms) >= time_ms
         };
         let was_lifted = row.earlier.iter().chain([&row.last]).any(is_lifted_too);
         let operator = titles(&row.authorizations);
