@@ -2,6 +2,9 @@
 
 use std::{io, path::PathBuf};
 
+/// The operating system's text for `EACCES`.
+pub(crate) const PERMISSION_DENIED: &str = "Permission denied";
+
 /// A failed storage operation. A missing key is not an error: reads return `None`.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
@@ -104,6 +107,11 @@ impl StorageError {
     pub(crate) fn corrupt(table: &'static str, key: &[u8], reason: impl Into<String>) -> Self {
         let key = key.iter().map(|byte| format!("{byte:02x}")).collect();
         StorageError::Corrupt { table, key, reason: reason.into() }
+    }
+
+    /// Whether the operating system denied access to a file.
+    pub(crate) fn is_permission_denied(&self) -> bool {
+        matches!(self, StorageError::Io(message) if message.contains(PERMISSION_DENIED))
     }
 
     /// Classifies an I/O error message: RocksDB reports the operating system's errors as text.

@@ -100,7 +100,10 @@ impl RocksEngine {
         }
         let opened = DB::open_cf_descriptors(&database, path, families);
         let db = opened.map_err(|error| match error.kind() {
-            rocksdb::ErrorKind::IOError if error.as_ref().contains(LOCK_FILE) => {
+            rocksdb::ErrorKind::IOError
+                if error.as_ref().contains(LOCK_FILE)
+                    && !error.as_ref().contains(crate::error::PERMISSION_DENIED) =>
+            {
                 StorageError::InUse { path: path.into() }
             }
             _ => error.into(),

@@ -378,6 +378,8 @@ fn identify_store(
     match read {
         Ok(store) => Ok(Some(store)),
         Err(error @ StorageError::InUse { .. }) => Err(error),
+        // A store that this user may not open is not damaged.
+        Err(error) if error.is_permission_denied() => Err(error),
         Err(error @ StorageError::Missing { .. }) => {
             findings.add_store(Problem::StoreMissing, table, name, error);
             Ok(None)
@@ -386,5 +388,20 @@ fn identify_store(
             findings.add_store(Problem::StoreUnreadable, table, name, error);
             Ok(None)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_denied_permission_is_an_error_and_not_damage() {
+        let is_finding = |errno| {
+            let opened = Err(std::io::Error::from_raw_os_error(errno).into());
+            identify_store(opened, Table::Meta, "ledger", &mut Findings::default()).is_ok()
+        };
+        assert!(!is_finding(13), "EACCES");
+        assert!(is_finding(5), "EIO");
     }
 }
