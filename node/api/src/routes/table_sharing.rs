@@ -90,7 +90,7 @@ pub(crate) struct TableReceiversAnswer {
 
 /// Lists the members that receive the file of a table that the caller's member publishes.
 ///
-/// Requires the role `analyst`, `annotator`, `officer` or `supervisor`.
+/// Requires the role `analyst`, `annotator`, `inspector`, `officer` or `supervisor`.
 #[utoipa::path(
     get, path = "/v1/table-files/{sha256}/receivers", operation_id = "table_receivers", tag = "tables",
     params(("sha256" = String, Path, description = "SHA-256 of the version's file, 64 hexadecimal characters"), ReceiversParams),

@@ -69,7 +69,7 @@ impl Decision {
             results.gather(answer, "results", |it| &mut it.results);
         }
         if results.iter().any(super::file::is_pending) {
-            let hint = "check the records with `precinto record list` after five minutes";
+            let hint = "check the records with `precinto record find` after five minutes";
             return Err(Failure::retry(
                 "not-final",
                 "the approved records are not final yet",

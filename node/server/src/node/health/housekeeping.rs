@@ -44,10 +44,6 @@ const IDENTITIES_EVERY: Duration = Duration::from_secs(60);
 /// Number of identities read per page.
 const IDENTITIES_PAGE: usize = 256;
 
-/// Maximum number of registry identities that are examined. Keys beyond this limit must be
-/// monitored in another way.
-const MAX_IDENTITIES: usize = 16 * 1024;
-
 /// Time for which a peer may be offline before a problem is reported. It allows for a restart.
 const PEER_OFFLINE_GRACE: Duration = Duration::from_secs(300);
 
@@ -279,10 +275,8 @@ fn identities_of(
     let registry = Registry::new(&state);
     let mut found = Vec::new();
     let mut after = None;
-    let mut seen = 0;
-    while seen < MAX_IDENTITIES {
+    loop {
         let page = registry.identities(after.as_ref(), IDENTITIES_PAGE)?;
-        seen += page.len();
         let Some(last) = page.last() else { break };
         after = Some(KeyId::of(&last.public_key));
         let ours = |identity: &Identity| {

@@ -403,7 +403,8 @@ pub(super) fn print_limited<T>(
 /// # Errors
 /// If the file cannot be written.
 pub fn write_errors(file: &Path, errors: &[RowError]) -> anyhow::Result<()> {
-    let extension = file.extension().and_then(|extension| extension.to_str());
+    let extension = file.extension().unwrap_or_default().to_ascii_lowercase();
+    let extension = extension.to_str();
     let is_json = matches!(extension, Some("json" | "jsonl" | "ndjson"));
     let mut out = ErrorFile::create(file, is_json, errors.iter().any(|it| it.position.is_some()))?;
     errors.iter().try_for_each(|it| out.add(it))?;

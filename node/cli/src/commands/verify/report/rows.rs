@@ -119,7 +119,7 @@ pub(super) fn is_evidence(path: &Path) -> bool {
     let is_json = ["\"precinto/record/", "\"precinto/audit/"].iter().any(|it| text.contains(it));
     // macOS stores a file's attributes under that file's name with this prefix.
     let is_attributes = path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"._"));
-    (path.extension().is_some_and(|it| it == "precinto") && !is_attributes)
+    (path.extension().is_some_and(|it| it.eq_ignore_ascii_case("precinto")) && !is_attributes)
         || start.starts_with(RECEIPT)
         || is_labelled
         || starts
