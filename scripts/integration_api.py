@@ -55,7 +55,7 @@ def sentences(*texts: str | None) -> str:
     return " ".join(it.rstrip(".") + "." for it in dict.fromkeys(texts) if it)
 
 
-def beside(schema: Json, **keywords: Any) -> Json:
+def with_keywords(schema: Json, **keywords: Any) -> Json:
     """Adds the keywords that are set. OpenAPI 3.0 ignores the siblings of `$ref`, so `allOf` wraps it."""
     keywords = {key: it for key, it in keywords.items() if it or (key == "default" and it is not None)}
     return ({"allOf": [schema]} if keywords and "$ref" in schema else schema) | keywords
@@ -83,7 +83,7 @@ def flatten(schema: Json, scope: Scope) -> Json:
         return target | result | {"description": texts}
     if variants := schema.get("oneOf") or schema.get("anyOf"):
         others = [flatten(it, scope) for it in variants if it.get("type") != "null"]
-        return unite(others) | result | ({"nullable": True} if len(others) < len(variants) else {})
+        return merge_union(others) | result | ({"nullable": True} if len(others) < len(variants) else {})
     if parts := [flatten(it, scope) for it in schema.get("allOf", []) if "if" not in it]:
         fields = {key: field for it in parts for key, field in it["properties"].items()}
         required = [key for it in parts for key in it.get("required", [])]
@@ -94,7 +94,7 @@ def flatten(schema: Json, scope: Scope) -> Json:
     return ({"type": "string"} if "enum" in result else {}) | result
 
 
-def unite(variants: list[Json]) -> Json:
+def merge_union(variants: list[Json]) -> Json:
     """Merges a union into one type.
 
     A union of a string and a number becomes the string. A union of objects gets the fields of all variants.
@@ -159,7 +159,7 @@ class Types:
         result |= {key: schema[key] for key in LIMITS if key in schema}
         if not scope.request:
             result = {key: it for key, it in result.items() if key not in LIMITS}
-        return beside(
+        return with_keywords(
             result, description=text, default=schema.get("default"), nullable=schema.get("nullable")
         )
 
@@ -175,7 +175,7 @@ class Types:
             else:
                 field = self.convert(source, scope, name + pascal(key))
             fields[key] = field if key in required else optional(field, source, scope)
-        result = beside({"type": "object"}, description=schema.get("description"), required=required)
+        result = with_keywords({"type": "object"}, description=schema.get("description"), required=required)
         return result | {"properties": fields} | ({"additionalProperties": False} if scope.request else {})
 
     def document(self, source: Json, scope: Scope, name: str, file: str) -> Json:
@@ -184,7 +184,7 @@ class Types:
         result = self.convert(root, replace(scope, definitions=root["$defs"], document=name), name)
         if source["type"] == "array":
             return {"type": "array", "items": result, "description": source["description"]}
-        return beside(result, description=source["description"], nullable=True)
+        return with_keywords(result, description=source["description"], nullable=True)
 
 
 def optional(field: Json, source: Json, scope: Scope) -> Json:
@@ -200,7 +200,7 @@ def optional(field: Json, source: Json, scope: Scope) -> Json:
         return {"default": False} | field
     has_zero = kind in ("boolean", "integer", "number") or field.get("format") == "date"
     unset = "default" not in field and (has_zero or (kind == "array" and scope.request))
-    return beside(field, nullable=unset)
+    return with_keywords(field, nullable=unset)
 
 
 def parameter(source: Json, operation: Json, types: Types) -> Json:

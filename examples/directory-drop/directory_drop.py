@@ -19,7 +19,7 @@ from typing import Any
 from precinto import Client, ControlResult, PrecintoError
 from precinto.feed import Gone, RecordItem, Reset, Synced
 
-LOOK_EVERY = 5.0
+POLL_INTERVAL = 5.0
 """Seconds between two passes. A long update of `out` pauses at this interval to process `in`."""
 
 DOCUMENTS = (".json", ".jsonl")
@@ -28,7 +28,7 @@ UNFINISHED = (".part", ".tmp")
 """Extensions of files that are still being written, and need no message."""
 
 REFUSED = 1
-UNDONE = 3
+INCOMPLETE = 3
 """Exit codes, which match those of `precinto`."""
 TEMPORARY = re.compile(
     r"\[(budget-exceeded|clock-wrong|disk-full|expired|expired-by-clock|history-disputed|index-incomplete"
@@ -50,33 +50,31 @@ def main() -> int:
     parser.add_argument("--mapping", type=Path, help="mapping file for all tables")
     parser.add_argument("--precinto", default="precinto", help="the binary (default: the one in PATH)")
     parser.add_argument("--once", action="store_true", help="run one pass, then exit")
-    asked = parser.parse_args()
-    folder = asked.folder.absolute()  # No file name may look like an option.
+    args = parser.parse_args()
+    folder = args.folder.absolute()  # No file name may look like an option.
     for name in ("in", "filed", "refused", "out"):
         (folder / name).mkdir(parents=True, exist_ok=True)
-    node, _, channel = asked.node.rstrip("/").partition("/channels/")
-    command = [asked.precinto, "--json", f"--url={node}", f"--channel={channel or 'main'}"]
+    node, _, channel = args.node.rstrip("/").partition("/channels/")
+    command = [args.precinto, "--json", f"--url={node}", f"--channel={channel or 'main'}"]
     command += [
-        f"--token-file={asked.token_file}",
-        *([f"--ca-file={asked.ca_file}"] if asked.ca_file else []),
+        f"--token-file={args.token_file}",
+        *([f"--ca-file={args.ca_file}"] if args.ca_file else []),
     ]
     with (folder / ".lock").open("a") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             print(f"{folder}: another adapter is using this directory", file=sys.stderr)
-            return UNDONE
-        with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
-            return run(
-                client, Inbox(folder, command, asked.mapping), Outbox(folder / "out"), once=asked.once
-            )
+            return INCOMPLETE
+        with Client.from_token_file(args.node, args.token_file, ca_file=args.ca_file) as client:
+            return run(client, Inbox(folder, command, args.mapping), Outbox(folder / "out"), once=args.once)
 
 
 def run(client: Client, inbox: Inbox, outbox: Outbox, *, once: bool) -> int:
     """Exchanges files in both directions. With `once`, returns the exit code when `out` is current."""
     while True:
         outbox.remove_expired()
-        is_done = inbox.take_in()
+        is_done = inbox.process_files()
         try:
             if not outbox.update(client):
                 continue
@@ -88,11 +86,11 @@ def run(client: Client, inbox: Inbox, outbox: Outbox, *, once: bool) -> int:
             return (
                 REFUSED
                 if "refused" in inbox.used
-                else UNDONE
+                else INCOMPLETE
                 if "proposed" in inbox.used or not is_done
                 else 0
             )
-        time.sleep(LOOK_EVERY)
+        time.sleep(POLL_INTERVAL)
 
 
 class PostponedError(Exception):
@@ -110,7 +108,7 @@ class Inbox:
         self.used: set[str] = set()
         """The directories to which this run has moved files."""
 
-    def take_in(self) -> bool:
+    def process_files(self) -> bool:
         """Submits the files of the directory `in`, oldest first. Returns `False` if some must wait."""
         present = set((self.folder / "in").iterdir())
         files = {it for it in present if it.suffix.lower() in READABLE and it.is_file()}
@@ -141,7 +139,7 @@ class Inbox:
         Raises `PostponedError` if the command fails for a reason other than the file's content.
         """
         verb = ["file"] if file.suffix.lower() in DOCUMENTS else ["import", *self.table_options]
-        ended = subprocess.run(  # noqa: S603
+        process = subprocess.run(  # noqa: S603
             [*self.command, "record", *verb, *options, "control-result", file],
             env={name: it for name, it in os.environ.items() if name != "PRECINTO_AT"},
             capture_output=True,
@@ -149,13 +147,13 @@ class Inbox:
             errors="replace",
             check=False,
         )
-        report = json.loads(ended.stdout) if ended.stdout and ended.returncode in (0, REFUSED) else {}
-        lines = ended.stderr.splitlines()
+        report = json.loads(process.stdout) if process.stdout and process.returncode in (0, REFUSED) else {}
+        lines = process.stderr.splitlines()
         has_error = bool(lines) and lines[-1].startswith('{"error":')
         error = json.loads(lines.pop())["error"] if has_error else None
         lines += describe(report)
         lines += [f"{error['detail']} [{error['code']}] {error.get('hint', '')}"] if error else []
-        if ended.returncode == 0:
+        if process.returncode == 0:
             for line in lines:
                 print(f"{file}: {line}", file=sys.stderr)
             return report, []
@@ -165,9 +163,9 @@ class Inbox:
             or error["code"] in ("bad-records", "bad-rows")
             or f"{file.parent}/" in error["detail"]
         )
-        if ended.returncode == REFUSED and blames_file and not any(map(TEMPORARY.search, lines)):
+        if process.returncode == REFUSED and blames_file and not any(map(TEMPORARY.search, lines)):
             return report, lines or ["the node refused a record"]
-        raise PostponedError(f"{file.name}: {'; '.join(lines[-3:])} (exit code {ended.returncode})")
+        raise PostponedError(f"{file.name}: {'; '.join(lines[-3:])} (exit code {process.returncode})")
 
     def move(self, file: Path, directory: str, problems: list[str]) -> None:
         """Moves a file to a name that is free in `directory`. The lock keeps that name free."""
@@ -253,13 +251,15 @@ class Outbox:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.cursor: str | None = None
-        self.heads: dict[str, dict[str, Any]] = {}
+        self.metadata_by_file: dict[str, dict[str, Any]] = {}
         """The content of each file except the document, by the file's name."""
         self.unlisted: set[str] = set()
         """Files that the current listing has not named yet."""
         for file in folder.glob("*.json"):
             if content := self.load(file.name):
-                self.heads[file.name] = {name: it for name, it in content.items() if name != "document"}
+                self.metadata_by_file[file.name] = {
+                    name: it for name, it in content.items() if name != "document"
+                }
 
     def load(self, name: str) -> dict[str, Any] | None:
         """Returns the content of a file; `None` if the file is missing or damaged."""
@@ -277,18 +277,20 @@ class Outbox:
 
     def remove_expired(self) -> None:
         """Removes the files whose retention period has ended, also while the node is unreachable."""
-        for name in [name for name, it in self.heads.items() if is_expired(it)]:
+        for name in [name for name, it in self.metadata_by_file.items() if is_expired(it)]:
             self.remove(name)
 
     def update(self, client: Client) -> bool:
         """Applies the feed's items since the last call; returns `False` if it interrupts a long load."""
-        until = time.monotonic() + LOOK_EVERY
+        until = time.monotonic() + POLL_INTERVAL
         own = client.status().member
-        there = {file.name for file in self.folder.glob("*.json")}
-        if there != self.heads.keys() | self.unlisted:
+        existing = {file.name for file in self.folder.glob("*.json")}
+        if existing != self.metadata_by_file.keys() | self.unlisted:
             # Somebody added or removed a file, which only a complete listing corrects.
             self.cursor = None
-            self.heads = {name: it for name, it in self.heads.items() if name in there}
+            self.metadata_by_file = {
+                name: it for name, it in self.metadata_by_file.items() if name in existing
+            }
         for page in client.feed(after=self.cursor, types=["control-result"]):
             for item in page.items:
                 match item:
@@ -309,11 +311,11 @@ class Outbox:
     def store(self, client: Client, item: RecordItem) -> None:
         """Writes a record's file, unless the file is current."""
         name = file_name(item.record)
-        head = head_of(item)
+        metadata = metadata_of(item)
         self.unlisted.discard(name)
-        if self.heads.get(name) == head:
+        if self.metadata_by_file.get(name) == metadata:
             return
-        old = self.load(name) if name in self.heads else None
+        old = self.load(name) if name in self.metadata_by_file else None
         if old and (
             old.get("digest") == item.digest
             or item.is_whole_copy(old["commitment"], partial=old["partial"])
@@ -324,14 +326,14 @@ class Outbox:
             self.remove(name)
             return
         draft = self.folder / f"{name}.part"
-        draft.write_text(json.dumps({**head, "document": document}), encoding="utf-8")
+        draft.write_text(json.dumps({**metadata, "document": document}), encoding="utf-8")
         draft.replace(self.folder / name)
-        self.heads[name] = head
+        self.metadata_by_file[name] = metadata
 
     def remove(self, name: str) -> None:
         """Removes a file, if it exists."""
         (self.folder / name).unlink(missing_ok=True)
-        self.heads.pop(name, None)
+        self.metadata_by_file.pop(name, None)
         self.unlisted.discard(name)
 
 
@@ -340,13 +342,13 @@ def file_name(record: ControlResult | Gone) -> str:
     return f"{record.member}-{record.id}.json"
 
 
-def is_expired(head: dict[str, Any]) -> bool:
+def is_expired(metadata: dict[str, Any]) -> bool:
     """Whether a file's retention period has ended. Files of earlier releases state none."""
-    until = head.get("keep_until")
+    until = metadata.get("keep_until")
     return until is not None and datetime.fromisoformat(until) <= datetime.now(UTC)
 
 
-def head_of(item: RecordItem) -> dict[str, Any]:
+def metadata_of(item: RecordItem) -> dict[str, Any]:
     """Returns the content of a record's file except the document."""
     record: ControlResult = item.record
     sharing = record.sharing

@@ -29,7 +29,7 @@ REMARKS = (
 )
 """The limits of the data. Every control result includes them, because records are shared one by one."""
 
-NOBODY = "0" * 32
+UNKNOWN_OFFICER = "0" * 32
 """A placeholder for the officer's pseudonym, because the source names no officer."""
 NO_COUNTRY = "ZZ"
 TRANSPORT = {"10": "1", "20": "2", "30": "3", "40": "4", "50": "5", "90": "9"}
@@ -111,7 +111,7 @@ def control_result(row: Mapping[str, str]) -> dict[str, Any]:
         "controls": ["40"],
         "result": result,
         "lines": [_line(row)],
-        "author": {"pseudonym": NOBODY, "method": "goods", "remarks": REMARKS},
+        "author": {"pseudonym": UNKNOWN_OFFICER, "method": "goods", "remarks": REMARKS},
     }
     if severity:
         note = "The source tells no kind."
@@ -180,7 +180,7 @@ def _number(row: Mapping[str, str], column: str) -> Decimal:
     return number.quantize(Decimal("0.01"))
 
 
-MAKERS = {"declarations": declaration, "control-results": control_result}
+CONVERTERS = {"declarations": declaration, "control-results": control_result}
 """The function that converts a row, by output type."""
 
 
@@ -203,7 +203,7 @@ def convert(
     for line, row in read(path, report):
         if offices is None or _office(row) in offices:
             try:
-                yield MAKERS[what](row)
+                yield CONVERTERS[what](row)
             except RowError as error:
                 report(f"{path}, line {line}: {error}")
 
@@ -233,26 +233,26 @@ def main() -> int:
         description="Convert the open Korean data set to declarations or control results (JSON Lines).",
         epilog="Exit status 1 if some rows could not be converted; those rows are reported and skipped.",
     )
-    parser.add_argument("what", choices=MAKERS, help="type of record to generate")
+    parser.add_argument("what", choices=CONVERTERS, help="type of record to generate")
     parser.add_argument("files", type=Path, nargs="+", help="df_syn_train_eng.csv and others")
     parser.add_argument(
         "--part", type=_part, metavar="K/N", help="write only the K-th of N groups of customs offices"
     )
     bad: list[str] = []
-    asked = parser.parse_args()
+    args = parser.parse_args()
     try:
         offices = None
-        if asked.part:
-            number, count = asked.part
+        if args.part:
+            number, count = args.part
             rows_by_office: Counter[str] = Counter()
-            for path in asked.files:
+            for path in args.files:
                 # A file with other columns would change the groups, so nothing is written.
                 rows_by_office.update(_office(row) for _, row in read(path, sys.exit))
             if count > len(rows_by_office):
                 parser.error(f"--part: cannot split {len(rows_by_office)} offices into {count} groups")
             offices = split(rows_by_office, count)[number - 1]
-        for path in asked.files:
-            for record in convert(asked.what, path, bad.append, offices):
+        for path in args.files:
+            for record in convert(args.what, path, bad.append, offices):
                 print(json.dumps(record))
     except (OSError, ValueError, csv.Error) as error:
         bad.append(f"{path}: {error}")

@@ -8,7 +8,7 @@ from http import HTTPStatus
 from itertools import islice
 from typing import LiteralString
 
-from following import READERS, Connection, Part, Row
+from following import READERS, Connection, FeedMirror, Row
 from psycopg.types.json import Jsonb
 
 from precinto import Authorization, HistoryEntry, PrecintoError, Retry
@@ -16,7 +16,7 @@ from precinto.decode import write
 from precinto.feed import AuthorizationItem, AuthorizationState, FeedItem
 
 
-class Authorizations(Part):
+class Authorizations(FeedMirror):
     """The tables `aeo_answer`, `aeo_authorization` and `aeo_transition`."""
 
     name = "aeo"

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from typing import Any, LiteralString, NamedTuple
 
-from following import READERS, Connection, Part, Row
+from following import READERS, Connection, FeedMirror, Row
 from psycopg.types.json import Jsonb
 
 from precinto import ControlResult
@@ -18,7 +18,7 @@ from precinto.feed import FeedItem, Gone, RecordItem
 from precinto.records import Purpose
 
 
-class Stored(NamedTuple):
+class StoredVersion(NamedTuple):
     """The columns of a row that decide whether its documents are current."""
 
     commitment: str
@@ -28,7 +28,7 @@ class Stored(NamedTuple):
     training_digest: str | None
 
 
-class ControlResults(Part):
+class ControlResults(FeedMirror):
     """The table `control_result`."""
 
     name = "results"
@@ -41,7 +41,7 @@ class ControlResults(Part):
         gone = [(it.member, it.id) for it in items if isinstance(it, Gone)]
         records = {(it.record.member, it.record.id): it for it in items if isinstance(it, RecordItem)}
         keys = [[member for member, _ in records], [record for _, record in records]]
-        stored = {row[:2]: Stored(*row[2:]) for row in connection.execute(SELECT_STORED, keys)}
+        stored = {row[:2]: StoredVersion(*row[2:]) for row in connection.execute(SELECT_STORED, keys)}
         with ThreadPoolExecutor(READERS) as readers:
             fetched = list(readers.map(self.fetch, records.values(), map(stored.get, records)))
         # If a record has changed meanwhile, a later item of the feed reports that change.
@@ -53,7 +53,7 @@ class ControlResults(Part):
             cursor.executemany(UPDATE_TRAINING, [it for it in rows if "training_document" in it])
             cursor.executemany(UPDATE_OUTLINE, rows)
 
-    def fetch(self, item: RecordItem, stored: Stored | None) -> Row | None:
+    def fetch(self, item: RecordItem, stored: StoredVersion | None) -> Row | None:
         """Returns an item's row with only the documents that changed; `None` if one is no longer there."""
         results = self.client.control_results
         row = outline_row(item)
@@ -138,5 +138,5 @@ def outline_row(item: RecordItem) -> Row:
 
 def identifiers(document: dict[str, Any]) -> list[str]:
     """Returns the consignment's identifiers without separators. An agreement can withhold parts."""
-    whole = (it for it in document.get("identifiers", ()) if it and "scheme" in it and "value" in it)
-    return [f"{it['scheme']} {re.sub('[^0-9A-Z]', '', it['value'].upper())}" for it in whole]
+    complete = (it for it in document.get("identifiers", ()) if it and "scheme" in it and "value" in it)
+    return [f"{it['scheme']} {re.sub('[^0-9A-Z]', '', it['value'].upper())}" for it in complete]

@@ -43,7 +43,7 @@ class MirrorError(Exception):
     """A permanent error."""
 
 
-class Part(ABC):
+class FeedMirror(ABC):
     """The tables that one feed fills."""
 
     name: ClassVar[str]

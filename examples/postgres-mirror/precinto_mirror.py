@@ -19,7 +19,7 @@ from threading import Thread
 import psycopg
 from authorizations import Authorizations
 from control_results import ControlResults
-from following import Connection, MirrorError, Part, check_channel, log, take_lock
+from following import Connection, FeedMirror, MirrorError, check_channel, log, take_lock
 
 from precinto import Client, PrecintoError, Retry
 
@@ -55,7 +55,7 @@ class Mirror:
         retrying(self.database, self.prepare)
         failures = SimpleQueue[Exception]()
 
-        def follow(part: Part) -> None:
+        def follow(part: FeedMirror) -> None:
             try:
                 retrying(self.database, part.follow)
             except Exception as error:

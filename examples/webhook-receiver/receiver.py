@@ -22,7 +22,7 @@ TOLERANCE_S = 300
 MAX_BODY_BYTES = 1 << 20
 
 
-def signed(secret: str, headers: Message, body: bytes) -> bool:
+def is_authentic(secret: str, headers: Message, body: bytes) -> bool:
     """Whether the delivery is recent, and is signed with the secret (Standard Webhooks, v1)."""
     delivery = headers.get("webhook-id", "")
     timestamp = headers.get("webhook-timestamp", "")
@@ -31,11 +31,11 @@ def signed(secret: str, headers: Message, body: bytes) -> bool:
     key = base64.b64decode(secret.removeprefix("whsec_"))
     digest = hmac.new(key, f"{delivery}.{timestamp}.".encode() + body, hashlib.sha256).digest()
     expected = "v1," + base64.b64encode(digest).decode()
-    given = headers.get("webhook-signature", "").split()
-    return any(hmac.compare_digest(expected, one) for one in given)
+    signatures = headers.get("webhook-signature", "").split()
+    return any(hmac.compare_digest(expected, signature) for signature in signatures)
 
 
-def place(event: dict[str, str]) -> tuple[int, int]:
+def position(event: dict[str, str]) -> tuple[int, int]:
     """Returns the event's block height and index, which define the order of events."""
     height, index = event["id"].split("-")
     return int(height), int(index)
@@ -43,15 +43,15 @@ def place(event: dict[str, str]) -> tuple[int, int]:
 
 class Receiver(BaseHTTPRequestHandler):
     secret = ""
-    seen = (0, -1)
+    last_position = (0, -1)
 
     def do_POST(self) -> None:
         length = int(self.headers.get("content-length", 0))
         if length > MAX_BODY_BYTES:
-            return self.answer(413)
+            return self.respond(413)
         body = self.rfile.read(length)
-        if not signed(self.secret, self.headers, body):
-            return self.answer(401)
+        if not is_authentic(self.secret, self.headers, body):
+            return self.respond(401)
         delivery = json.loads(body)
         if "missed" in delivery:
             # The node was offline for too long and missed events. Read them from another node, or compare
@@ -61,12 +61,12 @@ class Receiver(BaseHTTPRequestHandler):
             # A page of the feed: store each item by its key, or delete the key. A repetition does no harm.
             print(json.dumps(item), flush=True)
         for event in delivery.get("events", []):
-            if place(event) > Receiver.seen:
+            if position(event) > Receiver.last_position:
                 print(json.dumps(event), flush=True)
-                Receiver.seen = place(event)
-        self.answer(204)
+                Receiver.last_position = position(event)
+        self.respond(204)
 
-    def answer(self, status: int) -> None:
+    def respond(self, status: int) -> None:
         self.send_response(status)
         self.end_headers()
 

@@ -43,7 +43,7 @@ def authorization(agreed, status, effective_ms, recorded_ms, terms_ms):
     return [OPERATOR, "uy-dna", "UY-OEC-0001", FIRST_DAY, agreed, status, effective_ms, recorded_ms, terms_ms]
 
 
-def play(*steps):
+def build_history(*steps):
     """The history of (recorded_ms, action, effective_ms, terms): [(recorded_ms, transition)]."""
     history = []
     now = None
@@ -64,7 +64,7 @@ def play(*steps):
 
 LAST_DAY = FIRST_DAY + 400
 T = TIME_MS
-HISTORY = play(
+HISTORY = build_history(
     (T, CERTIFY, START, terms(LAST_DAY)),
     (T + 10, SUSPEND, T + 100, None),  # takes effect later
     (T + 20, AMEND, T + 50, terms(LAST_DAY, consent=False)),
@@ -79,7 +79,7 @@ AS_OF = [(T, T - 1), (START - 1, T), (START, T), (T + 49, T + 20), (T + 50, T + 
 STANDINGS = ["not-yet-valid", "valid", "suspended", "expired", "revoked", "withdrawn", "annulled"]
 
 
-def stood(history, effective_ms, recorded_ms):
+def status_at(history, effective_ms, recorded_ms):
     """Returns [authorization, status, since, terms since] at these times; None if nothing was recorded."""
     known = [(at, t) for at, t in history if at <= recorded_ms]
     if not known:
@@ -182,7 +182,7 @@ def benefit_vectors():
               (((FIRST_DAY + 301) * DAY_MS, T + 250), "br-rfb", "uy-dna", 1, 1)]
     vectors = []
     for as_of, member, partner, role, aeo_type in asked:
-        standing = stood(HISTORY, *as_of)
+        standing = status_at(HISTORY, *as_of)
         why, since = benefit(as_of, member, partner, role, aeo_type, standing)
         query = fields("mercosur", member, partner, OPERATOR, role, aeo_type, list(as_of))
         decided = standing if REASONS.index(why) > REASONS.index("unknown-operator") else None
@@ -261,7 +261,7 @@ def aeo_vectors():
         "alias": enc(alias).hex(), "pending": enc(pending).hex(), "mra": enc(MRA).hex(),
         "standings": [{"effective_ms": e, "recorded_ms": r, "standing": s and STANDINGS[s[1]],
                        "since_ms": s and s[2], "encoded": s and enc(s).hex()}
-                      for e, r in AS_OF for s in [stood(HISTORY, e, r)]],
+                      for e, r in AS_OF for s in [status_at(HISTORY, e, r)]],
         "benefits": benefit_vectors(),
         "check_digits": check_digit_vectors(),
     }

@@ -13,15 +13,15 @@ BANK = Signer(12)
 ISSUE, REVOKE, REPLACE, TRANSFER, SURRENDER = range(5)
 
 
-def hand_over(giver, taker, number):
+def title_transfer(sender, receiver, number):
     """Returns the vector of a title transfer. None stands for the issuer, which has no key and does not
     sign.
     """
-    parties = [party.public if party else ISSUER for party in (giver, taker)]
+    parties = [party.public if party else ISSUER for party in (sender, receiver)]
     message = tagged("precinto/title", b"".join([CHANNEL, FILE, *parties, u32(number)]))
     return {
         "from": parties[0].hex(), "to": parties[1].hex(), "number": number, "message": message.hex(),
-        "signature": giver and giver.sign(message).hex(), "acceptance": taker and taker.sign(message).hex(),
+        "signature": sender and sender.sign(message).hex(), "acceptance": receiver and receiver.sign(message).hex(),
     }
 
 
@@ -31,7 +31,7 @@ def document(status, title, reason=None, replaces=None, replaced_by=None):
 
 
 def arguments():
-    issued, handed, back = (hand_over(*it) for it in ((None, CARRIER, 0), (CARRIER, BANK, 1), (BANK, None, 2)))
+    issued, handed, back = (title_transfer(*it) for it in ((None, CARRIER, 0), (CARRIER, BANK, 1), (BANK, None, 2)))
     signed = {name: bytes.fromhex(it[name]) for it, name in ((handed, "signature"), (handed, "acceptance"))}
     first = [CARRIER.public, bytes.fromhex(issued["acceptance"])]
     return {
@@ -48,7 +48,7 @@ def document_vectors():
     return {
         "channel": CHANNEL.hex(), "document": FILE.hex(), "time_ms": TIME_MS, "day": TODAY,
         "seeds": {"carrier": CARRIER.seed.hex(), "bank": BANK.seed.hex()},
-        "hand_overs": [hand_over(None, CARRIER, 0), hand_over(CARRIER, BANK, 1), hand_over(BANK, None, 2)],
+        "hand_overs": [title_transfer(None, CARRIER, 0), title_transfer(CARRIER, BANK, 1), title_transfer(BANK, None, 2)],
         "arguments": {name: enc(value).hex() for name, value in arguments().items()},
         "changes": [enc(change).hex() for change in (
             [ISSUE, document(0, [CARRIER.public, 0, TIME_MS])],

@@ -64,7 +64,7 @@ TORSION = mul(L, next(point for point in (recover(y, 0) for y in range(2, 99))
 SMALL = [mul(n, TORSION) for n in range(8)]  # SMALL[n] has the order 8 / gcd(n, 8)
 
 # Non-canonical encodings of points of small order: y is not reduced, or x = 0 has the sign bit.
-SECOND_FORMS = [raw(P, 0), raw(P, 1), raw(P + 1, 0), raw(P + 1, 1), raw(1, 1), raw(P - 1, 1)]
+NON_CANONICAL = [raw(P, 0), raw(P, 1), raw(P + 1, 0), raw(P + 1, 1), raw(1, 1), raw(P - 1, 1)]
 
 
 def wide(r, a, message):
@@ -158,10 +158,10 @@ def small_commitment(why, r):
 def small_order():
     return ([small_key(f"key of small order, {n} times the generator of order 8", compress(point))
              for n, point in enumerate(SMALL)]
-            + [small_key("key of small order, not its canonical encoding", a) for a in SECOND_FORMS]
+            + [small_key("key of small order, not its canonical encoding", a) for a in NON_CANONICAL]
             + [small_commitment(f"R of small order, {n} times the generator of order 8", compress(point))
                for n, point in enumerate(SMALL)]
-            + [small_commitment("R of small order, not its canonical encoding", r) for r in SECOND_FORMS])
+            + [small_commitment("R of small order, not its canonical encoding", r) for r in NON_CANONICAL])
 
 
 def large_scalars():
@@ -179,7 +179,7 @@ def refused_keys():
     off_curve = [raw(y, 0) for y in range(2, 40) if not recover(y, 0)][:3]
     return ([{"why": "large order, y not below the field's prime", "public_key": key.hex()} for key in twice]
             + [{"why": "small order", "public_key": compress(point).hex()} for point in SMALL]
-            + [{"why": "small order, not the canonical encoding", "public_key": key.hex()} for key in SECOND_FORMS]
+            + [{"why": "small order, not the canonical encoding", "public_key": key.hex()} for key in NON_CANONICAL]
             + [{"why": "no point of the curve", "public_key": key.hex()} for key in off_curve])
 
 

@@ -34,7 +34,7 @@ TABLE = (
 ).encode("windows-1252")
 
 
-def look(network: Network, node: int, folder: Path, *options: str, status: int = 0) -> str:
+def run_pass(network: Network, node: int, folder: Path, *options: str, status: int = 0) -> str:
     """Runs one pass, checks its exit code, and returns its standard error."""
     arguments = ["--node", network.url(node), "--token-file", str(network.token_file(node)), "--once"]
     command: list[str | Path] = [
@@ -91,14 +91,14 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     bad = {**rice, "reference": "DROP-2", "result": "Z9"}
     (ours / "in/bad.jsonl").write_text(json.dumps(rice) + "\n" + json.dumps(bad))
     (ours / "in/unfinished.part").write_text("{")
-    assert "bad.jsonl: refused" in look(network, 1, ours, status=1)
+    assert "bad.jsonl: refused" in run_pass(network, 1, ours, status=1)
     assert [it.name for it in (ours / "filed").iterdir()] == ["good.json"]
     problems = (ours / "refused/bad.jsonl.problems.txt").read_text()
     assert problems.startswith("line 2: /result ")
     assert (ours / "in/unfinished.part").exists()
 
     def arrived() -> list[Path]:
-        assert look(network, 2, theirs) == ""
+        assert run_pass(network, 2, theirs) == ""
         return list((theirs / "out").iterdir())
 
     (file,) = eventually("the file at the partner's", arrived)
@@ -132,7 +132,7 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     (ours / "in/1.json").write_text(json.dumps({**rice, "office": "OTHER"}))
     time.sleep(0.02)
     (ours / "in/2.json").write_text(json.dumps(rice))
-    look(network, 1, ours, status=1)
+    run_pass(network, 1, ours, status=1)
     assert "[earlier-version]" in (ours / "refused/2.json.problems.txt").read_text()
 
     withdrawn = network.run(
@@ -169,7 +169,7 @@ def test_a_long_load_delays_neither_filings_nor_the_next_pass(
     clock.monotonic.return_value = 0
     clock.sleep.side_effect = InterruptedError
     monkeypatch.setattr(directory_drop, "time", clock)
-    inbox = Mock(take_in=lambda: filings.append(clock.monotonic()))
+    inbox = Mock(process_files=lambda: filings.append(clock.monotonic()))
     pages: list[list[object]] = [[Mock(spec=Reset)], [], [Mock(spec=Synced)]]
 
     def feed(after: str | None, **_: object) -> Iterator[Mock]:
@@ -200,7 +200,7 @@ def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: 
         (tmp_path / "in" / name).write_text(json.dumps(document), encoding="utf-8-sig")
         time.sleep(0.02)
     os.utime(tmp_path / "in/backdated.json", (0, 0))
-    assert "notes.txt: not read" in look(network, 1, tmp_path, status=1)
+    assert "notes.txt: not read" in run_pass(network, 1, tmp_path, status=1)
 
     def offices(reference: str) -> list[tuple[int, str]]:
         found = network.run("--json", "record", "find", "control-result", "--reference", reference)
@@ -223,7 +223,7 @@ def test_files_wait_in_their_order_until_they_are_committed(network: Network, tm
         # `precinto` retries a pending filing for two minutes, so a script simulates that case below.
         with network.client(1) as client, warnings.catch_warnings(action="ignore"):
             eventually("the outage", lambda: client.status().cut_off)
-        assert "files are waiting" in look(network, 1, tmp_path, status=3)
+        assert "files are waiting" in run_pass(network, 1, tmp_path, status=3)
         assert names(tmp_path / "in") == ["later.jsonl", "seizure.jsonl"]
         table = tmp_path / "table.csv"
         table.write_bytes(TABLE.replace(b"TABLE-1", b"SZ-3"))
@@ -232,7 +232,7 @@ def test_files_wait_in_their_order_until_they_are_committed(network: Network, tm
     finally:
         for it in others:
             it.send_signal(signal.SIGCONT)
-    eventually("the filing", inbox.take_in)
+    eventually("the filing", inbox.process_files)
     assert names(tmp_path / "filed") == ["later.jsonl", "seizure.jsonl"]
     assert len(on_record(network, "SZ-1") + on_record(network, "SZ-2")) == 2
 
@@ -241,7 +241,7 @@ def test_no_file_is_replaced(network: Network, tmp_path: Path, capsys: pytest.Ca
     inbox = inbox_of(network, tmp_path)
     for reference, result in [("MO-1", "Z9"), ("TU-1", "Z8"), ("WE-1", "A1"), ("TH-1", "A1")]:
         drop(tmp_path, "--results.jsonl", {"reference": reference, "result": result})
-        assert inbox.take_in()
+        assert inbox.process_files()
         assert ("refused" in capsys.readouterr().err) == (result != "A1")
     kept = [json.loads(it.read_text())["reference"] for it in tmp_path.glob("*/*.jsonl")]
     assert sorted(kept) == ["MO-1", "TH-1", "TU-1", "WE-1"]
@@ -260,7 +260,7 @@ def test_tables_are_read_by_the_import(network: Network, tmp_path: Path) -> None
     os.utime(tmp_path / "in/backdated.csv", (0, 0))
     for name in ("empty.json", "empty.csv", "x" * 250 + ".xlsx"):
         drop(tmp_path, name, b"PK\3\4" if "xlsx" in name else b"")
-    assert inbox_of(network, tmp_path, mapping=mapping).take_in()
+    assert inbox_of(network, tmp_path, mapping=mapping).process_files()
     assert (names(tmp_path / "in"), names(tmp_path / "filed")) == ([], ["good.csv"])
     (record,) = on_record(network, "TABLE-1")
     assert [it["description"] for it in record["lines"]] == ["piña", "mango"]
@@ -272,11 +272,11 @@ def test_a_bad_setup_refuses_no_file(network: Network, tmp_path: Path) -> None:
     drop(tmp_path, "results.csv", TABLE)
     (tmp_path / "token").write_text("wrong")
     for token in ("token", "missing"):
-        assert not inbox_of(network, tmp_path, f"--token-file={tmp_path / token}").take_in()
-    assert not inbox_of(network, tmp_path, mapping=tmp_path / "token").take_in()
+        assert not inbox_of(network, tmp_path, f"--token-file={tmp_path / token}").process_files()
+    assert not inbox_of(network, tmp_path, mapping=tmp_path / "token").process_files()
     with (tmp_path / ".lock").open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        assert "another adapter" in look(network, 1, tmp_path, status=3)
+        assert "another adapter" in run_pass(network, 1, tmp_path, status=3)
     assert names(tmp_path / "in") == ["results.csv"]
 
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import jsonschema_rs
 import pytest
-from korean_declarations import COLUMNS, MAKERS, REMARKS
+from korean_declarations import COLUMNS, CONVERTERS, REMARKS
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = Path(__file__).resolve().parents[1] / "korean_declarations.py"
@@ -144,7 +144,7 @@ def test_other_files_are_refused(tmp_path: Path) -> None:
     assert convert("declarations", tmp_path / "none.csv")[0] == 1
 
 
-@pytest.mark.parametrize("what", MAKERS)
+@pytest.mark.parametrize("what", CONVERTERS)
 def test_parts_hold_whole_offices_and_together_all_rows(tmp_path: Path, what: str) -> None:
     offices = ["13"] * 2 + ["10"] * 3 + ["40"] * 5 + ["20"] * 3 + ["30"]
     rows = [{**ROW, "Declaration ID": f"{n:08}", "Office ID": it} for n, it in enumerate(offices)]
@@ -182,7 +182,7 @@ def test_impossible_parts_are_refused(tmp_path: Path) -> None:
         assert error.startswith(f"{unusable}: ")
 
 
-@pytest.mark.parametrize("what", MAKERS)
+@pytest.mark.parametrize("what", CONVERTERS)
 def test_the_whole_data_set_is_valid(what: str) -> None:
     files = [DATA / f"df_syn_{part}_eng.csv" for part in ("train", "valid")]
     if not all(it.exists() for it in files):

@@ -51,7 +51,7 @@ def fill(client: Client) -> None:
     assert all(isinstance(it, Transaction) and it.status == "committed" for it in results)
 
 
-def news(client: Client, database: str) -> None:
+def measure_latency(client: Client, database: str) -> None:
     """Measures the time from a suspension at one node to its row in the mirror of another node."""
     arrived = []
     with psycopg.connect(database, autocommit=True) as connection:
@@ -87,7 +87,7 @@ def main() -> None:
                         time.sleep(0.05)
 
                 measure("loaded into PostgreSQL", load, AUTHORIZATIONS)
-                news(uruguay, postgres.url)
+                measure_latency(uruguay, postgres.url)
         finally:
             if mirror is not None:
                 mirror.kill()

@@ -19,9 +19,9 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(description="Summarize all authorizations.")
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
-    asked = parser.parse_args(arguments)
+    args = parser.parse_args(arguments)
     try:
-        with Client.from_token_file(asked.node, asked.token_file) as client:
+        with Client.from_token_file(args.node, args.token_file) as client:
             frame = client.aeo.frame()
     except PrecintoError as error:
         print(f"error: {error}", file=sys.stderr)

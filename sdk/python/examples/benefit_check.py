@@ -20,16 +20,16 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--token-file", required=True)
     for name in ("mra", "partner", "scheme", "identifier", "role", "type"):
         parser.add_argument(name)
-    asked = parser.parse_args(arguments)
+    args = parser.parse_args(arguments)
     try:
-        with Client.from_token_file(asked.node, asked.token_file) as client:
+        with Client.from_token_file(args.node, args.token_file) as client:
             answer = client.aeo.benefit(
-                asked.mra,
-                asked.partner,
-                asked.scheme,
-                asked.identifier,
-                role=asked.role,
-                type=asked.type,
+                args.mra,
+                args.partner,
+                args.scheme,
+                args.identifier,
+                role=args.role,
+                type=args.type,
             )
     except PrecintoError as error:
         print(f"error: {error}", file=sys.stderr)

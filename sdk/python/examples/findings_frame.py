@@ -19,8 +19,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description="Show how often controls find an irregularity.")
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
-    asked = parser.parse_args()
-    with Client.from_token_file(asked.node, asked.token_file) as client:
+    args = parser.parse_args()
+    with Client.from_token_file(args.node, args.token_file) as client:
         frame = client.control_results.frame()
         left_out = client.control_results.left_out_of_rates()
     # A partner that shares only its findings would have a rate of 100 %.

@@ -18,7 +18,7 @@ from pathlib import Path
 from precinto import Client, Event, PrecintoError
 
 
-def act(event: Event) -> None:
+def handle_suspension(event: Event) -> None:
     """Prints a suspension. A national system would update its own data here."""
     if event.transition is None:
         return
@@ -31,11 +31,11 @@ def act(event: Event) -> None:
     )
 
 
-def keep(cursor: str, file: Path) -> None:
+def save_cursor(cursor: str, file: Path) -> None:
     """Replaces the cursor file atomically, so that a crash leaves the old or the new cursor."""
-    written = file.with_suffix(".new")
-    written.write_text(cursor)
-    os.replace(written, file)
+    temporary = file.with_suffix(".new")
+    temporary.write_text(cursor)
+    os.replace(temporary, file)
 
 
 def main(arguments: list[str]) -> int:
@@ -43,15 +43,15 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--node", required=True)
     parser.add_argument("--token-file", required=True)
     parser.add_argument("--cursor-file", required=True, type=Path)
-    asked = parser.parse_args(arguments)
-    file: Path = asked.cursor_file
+    args = parser.parse_args(arguments)
+    file: Path = args.cursor_file
     after = file.read_text() if file.exists() else None
     since = None if after else 0
     try:
-        with Client.from_token_file(asked.node, asked.token_file) as client:
+        with Client.from_token_file(args.node, args.token_file) as client:
             for event in client.events(after=after, since=since, topic="aeo.suspended"):
-                act(event)
-                keep(event.cursor, file)
+                handle_suspension(event)
+                save_cursor(event.cursor, file)
     except PrecintoError as error:
         print(f"error: {error}", file=sys.stderr)
         return 1

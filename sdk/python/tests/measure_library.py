@@ -85,10 +85,10 @@ def main() -> None:
     parser.add_argument("--images", type=int, default=10_000, help="size of the large set (default: 10000)")
     parser.add_argument("--program", type=Path, default=networks.PROGRAM, help="the node's binary")
     parser.add_argument("--out", type=Path, help="write the results as JSON for precinto-bench-report")
-    asked = parser.parse_args()
-    if asked.images < 20 or asked.images % 20:
+    args = parser.parse_args()
+    if args.images < 20 or args.images % 20:
         parser.error("--images must be a positive multiple of 20")
-    networks.PROGRAM = asked.program
+    networks.PROGRAM = args.program
     builds = {what: [] for what, _ in BUILDS}
     with tempfile.TemporaryDirectory() as directory:
         network = Network(Path(directory))
@@ -98,7 +98,7 @@ def main() -> None:
             agree(network, "pool", MEMBERS, "--purpose", "risk-model-training")
             filed = 0
             # Each size is built at another member, whose node has not fetched any partner's file yet.
-            for node, images in ((1, asked.images // 10), (2, asked.images)):
+            for node, images in ((1, args.images // 10), (2, args.images)):
                 fill(network, range(filed // 2, images // 2))
                 filed = images
                 for what, output in BUILDS:
@@ -108,9 +108,9 @@ def main() -> None:
                     print(f"{images} images, {what}: {figures}", flush=True)
         finally:
             network.close()
-    if asked.out:
+    if args.out:
         results = {"builds": list(builds.items())}
-        asked.out.write_text(json.dumps(results, indent=1))
+        args.out.write_text(json.dumps(results, indent=1))
 
 
 if __name__ == "__main__":

@@ -52,12 +52,12 @@ def collected(*items: Item) -> Collection:
 def stated(labels: list[str], table: LabelTable, *options: str) -> tuple[Item, Namespace]:
     parser = ArgumentParser()
     add_options(parser)
-    asked = parser.parse_args(["in", *FACTS, *options])
+    args = parser.parse_args(["in", *FACTS, *options])
     drawn = [Annotation("", 0, it, Box(*map(Decimal, (n, 0, 5, 5)))) for n, it in enumerate(labels)]
     item = Item(path=Path("a.png"), name="a.png", file={"sha256": "ab" * 32}, annotations=drawn)
-    documents.translate_labels(collected(item), table, asked)
-    documents.write_documents(collected(item), table, asked, "a1" * 16)
-    return item, asked
+    documents.translate_labels(collected(item), table, args)
+    documents.write_documents(collected(item), table, args, "a1" * 16)
+    return item, args
 
 
 def on_record(labels: list[str], *options: str) -> Stored:
@@ -70,8 +70,8 @@ def on_record(labels: list[str], *options: str) -> Stored:
 
 
 def moved(stored: Stored, labels: list[str], *options: str) -> Item:
-    item, asked = stated(labels, COMMON, *options)
-    compare(item, stored, asked, correct=True, table=COMMON)
+    item, args = stated(labels, COMMON, *options)
+    compare(item, stored, args, correct=True, table=COMMON)
     return item
 
 
@@ -125,11 +125,11 @@ def test_redefine_leaves_the_labels_of_other_people() -> None:
 
 
 def test_new_labels_do_not_bring_in_another_meaning_with_the_newest_version() -> None:
-    item, asked = stated(["T1", "T3"], NEWER)
-    compare(item, on_record(["T1"]), asked, correct=True, default=NEWER)
+    item, args = stated(["T1", "T3"], NEWER)
+    compare(item, on_record(["T1"]), args, correct=True, default=NEWER)
     assert (item.result, '"Shuriken" in pe/labels 2' in item.details[0]) == (Result.DIFFERS, True)
-    item, asked = stated(["T1", "T3"], NEWER, "--redefine", "T1")
-    compare(item, on_record(["T1"]), asked, correct=True, default=NEWER)
+    item, args = stated(["T1", "T3"], NEWER, "--redefine", "T1")
+    compare(item, on_record(["T1"]), args, correct=True, default=NEWER)
     assert item.correction
     assert item.correction["taxonomy"] == {"table": "labels", "version": "2"}
 

@@ -166,7 +166,7 @@ def test_the_log_is_shown_to_have_only_grown(network: Network, keys: list[bytes]
 
 @pytest.fixture(name="witness")
 def running_witness(network: Network, tmp_path: Path) -> Iterator[str]:
-    """Starts a witness at the log's newest checkpoint, and provides its entry for a node's configuration."""
+    """Starts a witness at the log's newest checkpoint, and yields its entry for `node.toml`."""
     policy = [line.split() for line in network.run("network", "policy").stdout.splitlines()]
     origin, size, root = ask(network, "/v1/checkpoint").text.splitlines()[:3]
     log = {

@@ -22,7 +22,7 @@ from precinto.records import TableError, read_table
 from precinto.records.importing import run_import
 from precinto.records.options import TYPES, parse
 from precinto.records.preview import upload
-from precinto.records.tables import _DECIMALS, _INTEGERS, _TRUTHS
+from precinto.records.tables import _BOOLEANS, _DECIMALS, _INTEGERS
 from test_records import cells_of
 
 SCHEMAS = Path(__file__).parents[3] / "schemas/records"
@@ -47,7 +47,7 @@ def kinds(schema: dict[str, Any], form: dict[str, Any], place: str = "") -> Iter
 def test_what_is_no_text_is_that_of_the_schema(record_type: str) -> None:
     schema = json.loads(max((SCHEMAS / record_type).glob("*.json")).read_text())
     fields = dict(kinds(schema, schema))
-    other = {"integer": _INTEGERS, "boolean": _TRUTHS, "decimal": _DECIMALS}
+    other = {"integer": _INTEGERS, "boolean": _BOOLEANS, "decimal": _DECIMALS}
     for kind, columns in other.items():
         assert {it for it in fields if columns.fullmatch(it)} == {it for it in fields if fields[it] == kind}
     assert set(fields.values()) <= {"string", *other}

@@ -42,12 +42,12 @@ class Outage:
         return marked
 
 
-_WATCHED: ContextVar[Outage | None] = ContextVar("outage", default=None)
+_CURRENT_OUTAGE: ContextVar[Outage | None] = ContextVar("outage", default=None)
 
 
 def observe(since: datetime) -> None:
     """Records the start of an outage that a response reported. Has no effect outside `watching`."""
-    if (outage := _WATCHED.get()) and outage.since is None:
+    if (outage := _CURRENT_OUTAGE.get()) and outage.since is None:
         outage.since = since
 
 
@@ -55,11 +55,11 @@ def observe(since: datetime) -> None:
 def watching() -> Iterator[Outage]:
     """Captures the first outage that a response reports to this thread while the block runs."""
     outage = Outage()
-    token = _WATCHED.set(outage)
+    token = _CURRENT_OUTAGE.set(outage)
     try:
         yield outage
     finally:
-        _WATCHED.reset(token)
+        _CURRENT_OUTAGE.reset(token)
 
 
 def marks_outage(read: Callable[P, pd.DataFrame]) -> Callable[P, pd.DataFrame]:

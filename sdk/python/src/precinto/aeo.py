@@ -54,7 +54,7 @@ _AEO = ("v1", "aeo")
 _AUTHORIZATIONS = (*_AEO, "authorizations")
 _OPERATORS = (*_AEO, "operators")
 _MRAS = (*_AEO, "mras")
-_OF_EVERY_PAGE = ("limit", "consistency")
+_REPEATED_PARAMETERS = ("limit", "consistency")
 
 Row = Certification | Amendment | tuple[Action, Change]
 """A row of a bulk import. A status change is a pair of the action and the `Change`."""
@@ -178,7 +178,7 @@ class Aeo:
             if page.next is None:
                 return
             # The cursor includes the filters and the times.
-            query = {**{name: query.get(name) for name in _OF_EVERY_PAGE}, "cursor": page.next}
+            query = {**{name: query.get(name) for name in _REPEATED_PARAMETERS}, "cursor": page.next}
 
     @marks_outage
     def frame(self, **question: Unpack[ListQuestion]) -> pd.DataFrame:
@@ -384,7 +384,7 @@ def _row(row: Row) -> dict[str, Any]:
 
 
 def _pair(alias: tuple[str, str], operator: tuple[str, str]) -> dict[str, object]:
-    def written(it: tuple[str, str]) -> dict[str, str]:
+    def to_json(it: tuple[str, str]) -> dict[str, str]:
         return {"scheme": it[0], "identifier": it[1]}
 
-    return {"alias": written(alias), "operator": written(operator)}
+    return {"alias": to_json(alias), "operator": to_json(operator)}

@@ -219,11 +219,11 @@ class Client:
 
     def wait(self, id: str, timeout: float = LONGEST_WAIT, *, attested: bool = False) -> Transaction:
         """Returns a transaction once it is final (and `attested`, if set), or after `timeout` seconds."""
-        asked = "attested" if attested else "committed"
+        target_status = "attested" if attested else "committed"
         until = time.monotonic() + timeout
         while True:
             left = min(max(until - time.monotonic(), 0.0), LONGEST_WAIT)
-            answer = self._transport.get("v1", "transactions", id, query=wait_query(left, asked))
+            answer = self._transport.get("v1", "transactions", id, query=wait_query(left, target_status))
             transaction = read(Transaction, answer)
             done = transaction.status.is_final and (transaction.attested is not False or not attested)
             if done or time.monotonic() >= until:

@@ -24,21 +24,21 @@ class Correlation:
             encoding = "utf-8"
         head, rows = read_lines(content, encoding, lambda it, _: {"from", "to"} <= set(map(fold, it.cells)))
         columns = [_column(head.cells, name) for name in (("to", "from") if backwards else ("from", "to"))]
-        self._became: dict[str, set[str]] = {}
-        self._unread: list[int] = []
+        self._successors: dict[str, set[str]] = {}
+        self._invalid_lines: list[int] = []
         for row in rows:
             fits = row.width <= head.width <= len(row.cells)
             # Excel keeps the leading zero of ="0305.10".
             cells = (re.sub(r'^=?"(.*)"$', r"\1", row.cells[at].strip()) for at in columns)
             old, new = (it and _digits(it) for it in cells) if fits else (None, None)
             if old is None or new is None:
-                self._unread.append(row.number)
+                self._invalid_lines.append(row.number)
             elif old or new:
-                self._became.setdefault(old, set()).update({new} - {""})
-        if not self._became and not self._unread:
+                self._successors.setdefault(old, set()).update({new} - {""})
+        if not self._successors and not self._invalid_lines:
             raise PrecintoError("no-codes", "the correlation table has no codes", _REPUBLISH)
-        self._became.pop("", None)
-        self._parents = {it[:end]: it for it in self._became for end in range(2, len(it))}
+        self._successors.pop("", None)
+        self._parents = {it[:end]: it for it in self._successors for end in range(2, len(it))}
 
     def of(self, text: str) -> tuple[str, ...]:
         """Returns a code's successors: none if it was discontinued, or the same code if unchanged."""
@@ -46,15 +46,15 @@ class Correlation:
         if code is None:
             hint = "Write one code with all its zeros, such as 0803, 080390 or 0803.90.00."
             raise PrecintoError("bad-code", f"{text!r} is not an HS code, or has lost a zero", hint)
-        if code in self._became:
-            return tuple(sorted(self._became[code]))
-        shorter = (code[:end] for end in range(2, len(code)) if code[:end] in self._became)
+        if code in self._successors:
+            return tuple(sorted(self._successors[code]))
+        shorter = (code[:end] for end in range(2, len(code)) if code[:end] in self._successors)
         if listed := self._parents.get(code) or next(shorter, None):
             detail = f"{code} is not listed, but the table lists {listed} as changed"
             hint = f"Write codes with {len(listed)} digits, as the table does."
             raise PrecintoError("bad-code", detail, hint)
-        if self._unread:
-            detail = f"{code} may have changed: cannot read {name_lines(self._unread)} of the table"
+        if self._invalid_lines:
+            detail = f"{code} may have changed: cannot read {name_lines(self._invalid_lines)} of the table"
             raise PrecintoError("bad-codes", detail, _REPUBLISH)
         return (code,)
 

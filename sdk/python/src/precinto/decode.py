@@ -24,7 +24,7 @@ Reader = Callable[[Any], Any]
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
-_OUTCOME_OPEN = frozenset({"request-timeout", "outcome-unknown"})
+_UNKNOWN_OUTCOME_CODES = frozenset({"request-timeout", "outcome-unknown"})
 """Codes after which a command may have taken effect."""
 
 
@@ -100,7 +100,7 @@ def problem_error(
         retry_after=retry_after if retry is Retry.AFTER else None,
         status=status or problem.get("status"),
         transaction=problem.get("transaction"),
-        maybe_done=code in _OUTCOME_OPEN,
+        maybe_done=code in _UNKNOWN_OUTCOME_CODES,
         remedy=read(Remedy, problem["remedy"]) if problem.get("remedy") else None,
     )
 

@@ -65,19 +65,19 @@ def follow(
     reconnect_for: float | None = None,
 ) -> Iterator[Event]:
     """Yields events in order; raises `PrecintoError` if the node refuses or stays unreachable."""
-    follower = _Follower(after=after, since=since)
-    patience = transport.reconnect_for if reconnect_for is None else reconnect_for
+    position = _StreamPosition(after=after, since=since)
+    retry_seconds = transport.reconnect_for if reconnect_for is None else reconnect_for
     failures = 0
     give_up_at = 0.0
     while True:
         try:
-            query = {"contract": contract, "topic": topic, "from": follower.begin}
-            with transport.stream("v1", "events", query=query, headers=follower.headers()) as pieces:
+            query = {"contract": contract, "topic": topic, "from": position.begin}
+            with transport.stream("v1", "events", query=query, headers=position.headers()) as chunks:
                 parser = Parser()
-                for piece in pieces:
+                for chunk in chunks:
                     failures = 0
-                    for message in parser.push(piece):
-                        event = follower.take(message)
+                    for message in parser.push(chunk):
+                        event = position.take(message)
                         if event is not None:
                             yield event
             detail = "the node ended the event stream"
@@ -85,7 +85,7 @@ def follow(
         except PrecintoError as error:
             failures += 1
             if failures == 1:
-                give_up_at = time.monotonic() + patience
+                give_up_at = time.monotonic() + retry_seconds
             # Report an outage beyond the client's `max_age` early, or it would look like an idle ledger.
             is_late = error.code == "cut-off" or time.monotonic() >= give_up_at
             exhausted = failures >= transport.retries.attempts and is_late
@@ -94,7 +94,7 @@ def follow(
             time.sleep(transport.retries.pause(failures, error))
 
 
-class _Follower:
+class _StreamPosition:
     """The position of a stream."""
 
     def __init__(self, after: str | None, since: int | None) -> None:

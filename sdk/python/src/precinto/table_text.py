@@ -16,7 +16,7 @@ from precinto.errors import PrecintoError
 
 _SAMPLE_ROWS = 100
 _MAX_NAMED = 10
-_SAVE = "Upgrade the node and omit `encoding`, or get the file with `tables.read`."
+_UNREADABLE_HINT = "Upgrade the node and omit `encoding`, or get the file with `tables.read`."
 _OTHER_FORMATS = {
     r"PK\x03\x04": "an XLSX or ODS workbook",
     r'\s*(\{\s*["}]|\[\s*([\[\]{"]|[-\w.]+\s*(,|\]\s*\Z)))': "JSON",
@@ -65,7 +65,7 @@ def read_lines(
     for separator in declared[1] if declared else ",;\t|":
         sample = list(islice(_split(lines, separator), _SAMPLE_ROWS))
         if not sample:
-            raise PrecintoError("bad-file", "the table is empty", _SAVE)
+            raise PrecintoError("bad-file", "the table is empty", _UNREADABLE_HINT)
         known = next((it for at, it in enumerate(sample) if is_heading(it, sample[:at])), None)
         median = median_high(it.width for it in sample)
         head = known or next(it for it in sample if it.width * 2 > median)
@@ -90,7 +90,9 @@ def _decode(content: bytes, encoding: str) -> str:
     start = content[:4096].decode(encoding, "replace")
     for pattern, name in _OTHER_FORMATS.items():
         if re.match(pattern, start, re.DOTALL):
-            raise PrecintoError("bad-file", f"the table is {name}, which only a node can read", _SAVE)
+            raise PrecintoError(
+                "bad-file", f"the table is {name}, which only a node can read", _UNREADABLE_HINT
+            )
     try:
         return content.decode(encoding).rstrip("\x1a")
     except UnicodeDecodeError:

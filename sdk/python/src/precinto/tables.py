@@ -42,8 +42,8 @@ COMMON = "common"
 
 _TABLES = ("v1", "tables")
 _MAX_TITLES = 10
-_CODES_AT_ONCE = 1000
-_NOT_READ = ("unknown-path", "bad-file", "bad-rows", "too-many-items")
+_CODES_PER_REQUEST = 1000
+_FALLBACK_CODES = ("unknown-path", "bad-file", "bad-rows", "too-many-items")
 """Errors of a node that is too old to read tables, or that refuses CSV which this client can read."""
 
 _log = logging.getLogger(__name__)
@@ -228,8 +228,8 @@ class Tables:
         wanted = list(dict.fromkeys(codes))
         path = (*_TABLES, owner, name, "versions", str(version.number), "correlate")
         found: list[tuple[str, ...]] = []
-        for start in range(0, len(wanted), _CODES_AT_ONCE):
-            form = {"codes": wanted[start : start + _CODES_AT_ONCE], "from": int(since), "to": int(to)}
+        for start in range(0, len(wanted), _CODES_PER_REQUEST):
+            form = {"codes": wanted[start : start + _CODES_PER_REQUEST], "from": int(since), "to": int(to)}
             try:
                 answer = self._transport.post(*path, form=form, repeatable=True)
             except PrecintoError as error:
@@ -395,7 +395,7 @@ def _fallback(version: TableVersion, error: PrecintoError) -> Iterator[None]:
     if is_old and _has_layout(version):
         detail = f"version {version.label} has a layout, which this node's release cannot read"
         raise PrecintoError("bad-layout", detail, "Upgrade the node.") from None
-    if error.code not in _NOT_READ or _has_layout(version):
+    if error.code not in _FALLBACK_CODES or _has_layout(version):
         raise error
     try:
         yield

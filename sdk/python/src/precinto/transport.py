@@ -32,7 +32,7 @@ READ_SECONDS = 50.0
 RECONNECT_SECONDS = 300.0
 """Default time for which an event stream reconnects: enough to restart a node, or its machine."""
 
-_REFUSED_UNREAD = frozenset(
+_NOT_SUBMITTED_CODES = frozenset(
     {"overloaded", "queue-full", "no-leader", "budget-exceeded", "clock-wrong", "not-caught-up"}
 )
 """Codes with which a node refuses before anything is submitted: a command may be sent again."""
@@ -78,7 +78,7 @@ class Transport:
         self.reconnect_for = RECONNECT_SECONDS if retries is None else 0.0
         """Default time, in seconds, for which `Client.events` reconnects; 0 if the caller passed `retries`.
         """
-        self._route = _route(http)
+        self._proxy_description = _proxy_description(http)
         uses_tls = http is None and httpx.URL(base_url).scheme == "https"
         self._http = httpx.Client(
             base_url=base_url,
@@ -113,7 +113,7 @@ class Transport:
 
     def get_whatever(self, *path: str) -> Any:
         """Sends a GET request once, and returns the JSON response whatever its HTTP status."""
-        with _transport_errors(self._route):
+        with _transport_errors(self._proxy_description):
             response = self._http.get(_url(path))
         return _json(response)
 
@@ -160,7 +160,9 @@ class Transport:
                 method, path, query=query, form=form, body=body, repeatable=False, key=key
             )
         except PrecintoError as error:
-            repeat = partial(self._once, method, path, query, form, body, seconds=READ_SECONDS, key=key)
+            repeat = partial(
+                self._send_once, method, path, query, form, body, seconds=READ_SECONDS, key=key
+            )
             response = self._repeat_write(repeat, error, started)
         return _json(response)
 
@@ -174,7 +176,9 @@ class Transport:
             is_repeated = False
             try:
                 # An earlier release ignores the key, and does not have this route.
-                period = self._once("GET", ("v1", "idempotency"), None, None, None, seconds=CONNECT_SECONDS)
+                period = self._send_once(
+                    "GET", ("v1", "idempotency"), None, None, None, seconds=CONNECT_SECONDS
+                )
                 if _json(period).get("remembered_ms", 0) <= (time.monotonic() - started) * 1000:
                     break
                 is_repeated = True
@@ -227,16 +231,16 @@ class Transport:
         failures = 0
         while True:
             try:
-                return self._once(method, path, query, form, body, seconds=seconds, key=key)
+                return self._send_once(method, path, query, form, body, seconds=seconds, key=key)
             except PrecintoError as error:
                 failures += 1
-                helps = error.retry is not Retry.NEVER and failures < self.retries.attempts
-                safe = repeatable or error.code == "unreachable" or error.code in _REFUSED_UNREAD
-                if not (helps and safe) or (seconds > READ_SECONDS and _timed_out(error)):
+                can_retry = error.retry is not Retry.NEVER and failures < self.retries.attempts
+                safe = repeatable or error.code == "unreachable" or error.code in _NOT_SUBMITTED_CODES
+                if not (can_retry and safe) or (seconds > READ_SECONDS and _timed_out(error)):
                     raise
                 time.sleep(self.retries.pause(failures, error))
 
-    def _once(
+    def _send_once(
         self,
         method: str,
         path: tuple[str, ...],
@@ -248,11 +252,11 @@ class Transport:
         key: str | None = None,
     ) -> httpx.Response:
         headers = {"content-type": body and body[0], "idempotency-key": key}
-        with _transport_errors(self._route):
+        with _transport_errors(self._proxy_description):
             response = self._http.request(
                 method,
                 _url(path),
-                params=_present(query),
+                params=_without_none(query),
                 json=form,
                 content=body and body[1],
                 headers={name: value for name, value in headers.items() if isinstance(value, str)},
@@ -269,10 +273,12 @@ class Transport:
     ) -> Iterator[Iterator[bytes]]:
         """Opens an event stream, and yields an iterator over its bytes as they arrive."""
         # Disable compression: a proxy would delay the events, and `iter_raw` does not decompress them.
-        asked = {"accept": "text/event-stream", "accept-encoding": "identity", **(headers or {})}
+        request_headers = {"accept": "text/event-stream", "accept-encoding": "identity", **(headers or {})}
         with (
-            _transport_errors(self._route),
-            self._http.stream("GET", _url(path), params=_present(query), headers=asked) as response,
+            _transport_errors(self._proxy_description),
+            self._http.stream(
+                "GET", _url(path), params=_without_none(query), headers=request_headers
+            ) as response,
         ):
             if not response.is_success:
                 response.read()
@@ -304,7 +310,7 @@ def _url(path: tuple[str, ...]) -> str:
     return "/" + "/".join(quote(part, safe="") for part in path)
 
 
-def _present(query: Query | None) -> dict[str, str | int]:
+def _without_none(query: Query | None) -> dict[str, str | int]:
     return {name: value for name, value in (query or {}).items() if value is not None}
 
 
@@ -328,7 +334,7 @@ def _authorities(ca_file: str | Path | None) -> ssl.SSLContext | bool:
         raise PrecintoError("bad-certificate-file", detail, hint) from error
 
 
-def _route(http: httpx.BaseTransport | None) -> str:
+def _proxy_description(http: httpx.BaseTransport | None) -> str:
     """Returns the words that name a transport's proxy in an error, without its credentials."""
     # httpx has no public accessor for the proxy.
     proxy = getattr(getattr(http, "_pool", None), "_proxy_url", None)

@@ -54,19 +54,19 @@ MAX_SHOWN = 50
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
-    asked = parse(arguments)
+    args = parse(arguments)
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(logging.Formatter("warning: %(message)s"))
     LOG.addHandler(handler)
-    if asked.deprecation:
-        print(f"warning: {asked.deprecation}", file=sys.stderr)
+    if args.deprecation:
+        print(f"warning: {args.deprecation}", file=sys.stderr)
     try:
-        print(_COMMANDS[asked.command](asked))
+        print(_COMMANDS[args.command](args))
     except AnnotationError as error:
         print(*error.problems[:MAX_SHOWN], sep="\n", file=sys.stderr)
         if len(error.problems) > MAX_SHOWN:
             print(f"... and {len(error.problems) - MAX_SHOWN} more", file=sys.stderr)
-        if hint := _hint(asked, error):
+        if hint := _hint(args, error):
             print(f"hint: {hint}", file=sys.stderr)
         return 1
     except OSError as error:
@@ -77,16 +77,16 @@ def main(arguments: list[str]) -> int:
     return 0
 
 
-def _hint(asked: Namespace, error: AnnotationError) -> str:
+def _hint(args: Namespace, error: AnnotationError) -> str:
     """Returns the options that let an import continue after these problems."""
-    if not asked.command.startswith("from-"):
+    if not args.command.startswith("from-"):
         return ""
     remedies = (
-        (asked.clip, (" is outside ",), "--clip cuts shapes at the image's edges"),
-        (asked.images, (".width: ", ".height: "), "--images measures the images"),
-        (not hasattr(asked, "columns"), ("the confidence ",), "--columns specifies what the columns mean"),
+        (args.clip, (" is outside ",), "--clip cuts shapes at the image's edges"),
+        (args.images, (".width: ", ".height: "), "--images measures the images"),
+        (not hasattr(args, "columns"), ("the confidence ",), "--columns specifies what the columns mean"),
         (
-            asked.skip_invalid,
+            args.skip_invalid,
             ("annotations[", ": object ", ".txt, line "),
             "--skip-invalid omits invalid items",
         ),
@@ -99,97 +99,97 @@ def _hint(asked: Namespace, error: AnnotationError) -> str:
 # --- Conversion ---------------------------------------------------------------------------------------
 
 
-def _from_coco(asked: Namespace) -> str:
-    options = _import_options(asked)
-    return _imported(
-        asked, read_file(asked.source, lambda text: from_coco(text, boxes=asked.boxes, **options))
+def _from_coco(args: Namespace) -> str:
+    options = _import_options(args)
+    return _finish_import(
+        args, read_file(args.source, lambda text: from_coco(text, boxes=args.boxes, **options))
     )
 
 
-def _from_voc(asked: Namespace) -> str:
-    files = {it.name: it.read_bytes() for it in _files(asked.source, ".xml")}
-    return _imported(
-        asked, from_voc(files, edges=asked.edges, xml_names=asked.xml_names, **_import_options(asked))
+def _from_voc(args: Namespace) -> str:
+    files = {it.name: it.read_bytes() for it in _files(args.source, ".xml")}
+    return _finish_import(
+        args, from_voc(files, edges=args.edges, xml_names=args.xml_names, **_import_options(args))
     )
 
 
-def _from_yolo(asked: Namespace) -> str:
-    paths = _files(asked.source, ".txt")
-    classes = read_classes(asked.classes) if asked.classes else find_classes(asked.source)
+def _from_yolo(args: Namespace) -> str:
+    paths = _files(args.source, ".txt")
+    classes = read_classes(args.classes) if args.classes else find_classes(args.source)
     files = {
         it.name: read_file(it, str)
         for it in paths
-        if it.name != CLASSES and not (asked.classes and it.samefile(asked.classes))
+        if it.name != CLASSES and not (args.classes and it.samefile(args.classes))
     }
-    columns = asked.columns
+    columns = args.columns
     if classes.keypoints and not columns:
         LOG.warning("the data set has keypoints; only the boxes were imported")
         columns = "box"
-    return _imported(
-        asked, from_yolo(files, classes=classes.names, columns=columns, **_import_options(asked))
+    return _finish_import(
+        args, from_yolo(files, classes=classes.names, columns=columns, **_import_options(args))
     )
 
 
-def _import_options(asked: Namespace) -> dict[str, Any]:
+def _import_options(args: Namespace) -> dict[str, Any]:
     images: tuple[Image, ...] = ()
-    if asked.images and asked.images.is_file():
-        images = read_file(asked.images, from_json).images
-    elif asked.images:
-        images = measure_images(asked.images, skip_invalid=asked.skip_invalid)
-    return {"images": images, "tool": asked.tool, "clip": asked.clip, "skip_invalid": asked.skip_invalid}
+    if args.images and args.images.is_file():
+        images = read_file(args.images, from_json).images
+    elif args.images:
+        images = measure_images(args.images, skip_invalid=args.skip_invalid)
+    return {"images": images, "tool": args.tool, "clip": args.clip, "skip_invalid": args.skip_invalid}
 
 
-def _imported(asked: Namespace, found: AnnotationSet) -> str:
-    if asked.skip_invalid and not found.images:
-        raise AnnotationError([f"{asked.source}: no valid image is left"])
-    if asked.boxes:
+def _finish_import(args: Namespace, found: AnnotationSet) -> str:
+    if args.skip_invalid and not found.images:
+        raise AnnotationError([f"{args.source}: no valid image is left"])
+    if args.boxes:
         found = found.boxes()
-    if asked.taxonomy:
-        found = with_labels_of(read_file(asked.taxonomy, read_taxonomy), found)
-    told = (replace(it, author=asked.author or it.author) for it in found.annotations)
-    found = replace(found, annotations=tuple(told))
-    asked.target.write_text(to_json(found), encoding="utf-8")
-    return _written(found, asked.target)
+    if args.taxonomy:
+        found = with_labels_of(read_file(args.taxonomy, read_taxonomy), found)
+    attributed = (replace(it, author=args.author or it.author) for it in found.annotations)
+    found = replace(found, annotations=tuple(attributed))
+    args.target.write_text(to_json(found), encoding="utf-8")
+    return _summary(found, args.target)
 
 
-def _to_coco(asked: Namespace) -> str:
-    found, labels = _exported(asked)
-    asked.target.write_text(to_coco(found, labels=labels), encoding="utf-8")
-    _warn_of_numbers(labels)
-    return _written(found, asked.target)
+def _to_coco(args: Namespace) -> str:
+    found, labels = _prepare_export(args)
+    args.target.write_text(to_coco(found, labels=labels), encoding="utf-8")
+    _warn_of_class_numbers(labels)
+    return _summary(found, args.target)
 
 
-def _to_voc(asked: Namespace) -> str:
-    found, _ = _exported(asked)
-    return _write_folder(asked.target, to_voc(found, edges=asked.edges), found)
+def _to_voc(args: Namespace) -> str:
+    found, _ = _prepare_export(args)
+    return _write_folder(args.target, to_voc(found, edges=args.edges), found)
 
 
-def _to_yolo(asked: Namespace) -> str:
-    found, labels = _exported(asked)
-    written = _write_folder(asked.target, to_yolo(found, labels=labels), found)
-    _warn_of_numbers(labels)
+def _to_yolo(args: Namespace) -> str:
+    found, labels = _prepare_export(args)
+    written = _write_folder(args.target, to_yolo(found, labels=labels), found)
+    _warn_of_class_numbers(labels)
     return written
 
 
-def _warn_of_numbers(labels: list[str] | None) -> None:
+def _warn_of_class_numbers(labels: list[str] | None) -> None:
     if labels is None:
         LOG.warning("the class numbers apply to this export only; --taxonomy makes them the same in all")
 
 
-def _exported(asked: Namespace) -> tuple[AnnotationSet, list[str] | None]:
+def _prepare_export(args: Namespace) -> tuple[AnnotationSet, list[str] | None]:
     """Returns the annotations to export, and the taxonomy's labels if one is specified."""
-    found = read_file(asked.source, from_json if asked.rejected else standing)
-    if asked.boxes:
+    found = read_file(args.source, from_json if args.rejected else standing)
+    if args.boxes:
         found = found.boxes()
-    if asked.images:
-        found = replace(found, images=_oriented(found.images, asked.images))
-    if not asked.taxonomy:
+    if args.images:
+        found = replace(found, images=_with_orientations(found.images, args.images))
+    if not args.taxonomy:
         return found, None
-    taxonomy = read_file(asked.taxonomy, read_taxonomy)
+    taxonomy = read_file(args.taxonomy, read_taxonomy)
     return with_labels_of(taxonomy, found), labels_of(taxonomy)
 
 
-def _oriented(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
+def _with_orientations(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
     """Returns the images with the orientations of their files, found by name or by digest."""
     digests = read_digests(folder)
     names = list(digests)
@@ -197,8 +197,8 @@ def _oriented(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
     index = NameIndex(names)
     oriented = []
     for it in images:
-        place = index.find(it.name)
-        name = by_digest.get(Path(it.name).stem) if place is None else names[place]
+        position = index.find(it.name)
+        name = by_digest.get(Path(it.name).stem) if position is None else names[position]
         file = measure_image(folder / name) if name else None
         if file and (file.width, file.height) == (it.width, it.height):
             oriented.append(replace(it, orientation=file.orientation))
@@ -210,7 +210,7 @@ def _oriented(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
     return tuple(oriented)
 
 
-def _written(found: AnnotationSet, target: Path) -> str:
+def _summary(found: AnnotationSet, target: Path) -> str:
     labels = Counter(it.label for it in found.annotations)
     counts = ", ".join(f"{label} {times}" for label, times in labels.most_common())
     return (
@@ -242,27 +242,27 @@ def _write_folder(folder: Path, files: Mapping[str, str], found: AnnotationSet) 
         # Refuse to overwrite, because some file systems treat `a.txt` and `A.txt` as one file.
         with (folder / name).open("x", encoding="utf-8") as file:
             file.write(text)
-    return _written(found, folder)
+    return _summary(found, folder)
 
 
 # --- Annotators ---------------------------------------------------------------------------------------
 
 
-def _annotate(asked: Namespace) -> str:
-    sets = [part for it in asked.annotations for part in read_file(it, from_json).by_author()]
-    digests = read_digests(asked.images) if asked.images else {}
-    record = read_file(asked.record, lambda text: annotate(text, sets, digests, partial=asked.partial))
-    _warn_of_orientations(sets, asked.images, list(digests))
-    asked.record.write_text(record, encoding="utf-8")
-    return _written(from_json(record), asked.record)
+def _annotate(args: Namespace) -> str:
+    sets = [part for it in args.annotations for part in read_file(it, from_json).by_author()]
+    digests = read_digests(args.images) if args.images else {}
+    record = read_file(args.record, lambda text: annotate(text, sets, digests, partial=args.partial))
+    _warn_of_orientations(sets, args.images, list(digests))
+    args.record.write_text(record, encoding="utf-8")
+    return _summary(from_json(record), args.record)
 
 
 def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[str]) -> None:
     """Logs each rotated or mirrored image whose annotations were imported without its file."""
     index = NameIndex(names)
     for name in sorted({it.name for drawn in sets for it in drawn.images if it.orientation == 1}):
-        place = index.find(name)
-        file = None if place is None else measure_image(folder / names[place])
+        position = index.find(name)
+        file = None if position is None else measure_image(folder / names[position])
         if file and file.orientation != 1:
             LOG.warning(
                 "%s: has EXIF orientation %d; if the tool applied it, import the annotations with --images",
@@ -271,34 +271,34 @@ def _warn_of_orientations(sets: list[AnnotationSet], folder: Path, names: list[s
             )
 
 
-def _adjudicate(asked: Namespace) -> str:
+def _adjudicate(args: Namespace) -> str:
     decided = datetime.now().astimezone()
-    by = Adjudicator(pseudonym=asked.by, role=asked.role, decided=decided, reason=asked.reason)
-    record = read_file(asked.record, lambda text: adjudicate(text, by, asked.holds, asked.nothing))
-    asked.record.write_text(record, encoding="utf-8")
-    return _written(from_json(record), asked.record)
+    by = Adjudicator(pseudonym=args.by, role=args.role, decided=decided, reason=args.reason)
+    record = read_file(args.record, lambda text: adjudicate(text, by, args.holds, args.nothing))
+    args.record.write_text(record, encoding="utf-8")
+    return _summary(from_json(record), args.record)
 
 
-def _compare(asked: Namespace) -> str:
+def _compare(args: Namespace) -> str:
     sets = {}
-    for path in asked.annotations:
+    for path in args.annotations:
         parts = read_file(path, from_json).by_author()
         for it in parts:
             name = str(path) if len(parts) == 1 else str(it.annotations[0].author)
             sets[f"{name} in {path}" if name in sets and len(parts) > 1 else name] = it
     if len(sets) == 1:
         raise AnnotationError(
-            [f"{asked.annotations[0]}: only one annotator found; specify another annotator's file too"]
+            [f"{args.annotations[0]}: only one annotator found; specify another annotator's file too"]
         )
-    comparison = compare(list(sets.values()), asked.overlap)
+    comparison = compare(list(sets.values()), args.overlap)
     for image, names in omitted(comparison, sets).items():
         LOG.warning(
             "omitted %s (%d x %d): only in %s", image.name, image.width, image.height, ", ".join(names)
         )
     if not comparison.images:
         raise AnnotationError(["no image is common to all annotators: sizes and file names must match"])
-    if asked.consensus:
-        asked.consensus.write_text(to_json(comparison.consensus(), consensus=True), encoding="utf-8")
+    if args.consensus:
+        args.consensus.write_text(to_json(comparison.consensus(), consensus=True), encoding="utf-8")
     return report(comparison, sets)
 
 

@@ -44,15 +44,20 @@ def adjudicate(
     drawn = from_json(record)
     findings = objects_of(root, drawn, least)
     contested = [it for it in findings if not it.is_unanimous]
-    problems = [*_unknown(drawn, {*holds, *nothing}), *_own(contested, adjudicator.pseudonym)]
+    problems = [
+        *_unknown_id_errors(drawn, {*holds, *nothing}),
+        *_self_review_errors(contested, adjudicator.pseudonym),
+    ]
     chosen = [it.majority for it in findings if it.is_unanimous]
     reviews = {it.id: Review.ACCEPTED for finding in findings for it in finding.members}
     for finding in contested:
         ids = [it.id for it in finding.members]
         decided = [it for it in finding.members if it.id in holds]
         if len(decided) + any(it in nothing for it in ids) != 1:
-            said = ", ".join(f"{it.id} ({it.label})" for it in finding.members)
-            problems.append(f"accept exactly one of these (--holds) or reject all (--nothing): {said}")
+            candidates = ", ".join(f"{it.id} ({it.label})" for it in finding.members)
+            problems.append(
+                f"accept exactly one of these (--holds) or reject all (--nothing): {candidates}"
+            )
         label = decided[0].label if decided else None
         rejected = [it.id for it in finding.members if it.label != label]
         reviews.update(dict.fromkeys(rejected, Review.REJECTED))
@@ -96,21 +101,21 @@ def standing(text: str | bytes) -> AnnotationSet:
     contested = disputed = unreviewed = 0
     for found in objects_of(root, drawn):
         holding = found.holding(stated)
-        said = [it for it in found.members if it.review is not Review.REJECTED]
+        candidates = [it for it in found.members if it.review is not Review.REJECTED]
         if stated is not None and not is_record:
             # `compare` writes one agreed shape for each object, so overlapping shapes are distinct objects.
-            holding = [it for it in said if it.id in stated] or holding
+            holding = [it for it in candidates if it.id in stated] or holding
         elif holding is None and stated is None and found.annotators == 1:
-            holding = said
+            holding = candidates
             unreviewed += 1
         kept.update(it.id for it in holding or [])
-        if holding or not said:
+        if holding or not candidates:
             continue
-        image = drawn.images[said[0].image].name
-        listed = ", ".join(f"{it.id} ({it.label})" for it in said)
+        image = drawn.images[candidates[0].image].name
+        listed = ", ".join(f"{it.id} ({it.label})" for it in candidates)
         if holding is None:
             contested += 1
-            unsettled.add(said[0].image)
+            unsettled.add(candidates[0].image)
             disputed += not found.is_unanimous
             LOG.warning("%s: no consensus on %s", image, listed)
         else:
@@ -129,12 +134,12 @@ def standing(text: str | bytes) -> AnnotationSet:
     return without_doubtful_images(root, holding_only, unsettled, annotators_of(root, drawn))
 
 
-def _unknown(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
+def _unknown_id_errors(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
     known = {it.id for it in drawn.annotations}
     return [f"{it}: the record has no such annotation" for it in sorted(set(ids) - known)]
 
 
-def _own(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
+def _self_review_errors(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
     """Returns an error for each contested annotation that the adjudicator drew."""
     own = [it.id for finding in contested for it in finding.members if it.author == pseudonym]
     return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own]

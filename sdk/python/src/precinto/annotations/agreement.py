@@ -36,7 +36,7 @@ def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
     equal = Fraction(sum(a == b for a, b in zip(first, second, strict=True)), images)
     counts = Counter(first), Counter(second)
     by_chance = sum((Fraction(counts[0][it] * counts[1][it], images**2) for it in counts[0]), Fraction(0))
-    return _beyond(equal, by_chance)
+    return _kappa(equal, by_chance)
 
 
 def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
@@ -54,10 +54,10 @@ def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
     pairs = sum(times * (times - 1) for it in images for times in Counter(it).values())
     equal = Fraction(pairs, len(images) * annotators * (annotators - 1))
     totals = Counter(label for it in images for label in it).values()
-    return _beyond(equal, Fraction(sum(it**2 for it in totals), (len(images) * annotators) ** 2))
+    return _kappa(equal, Fraction(sum(it**2 for it in totals), (len(images) * annotators) ** 2))
 
 
-def _beyond(equal: Fraction, by_chance: Fraction) -> Fraction | None:
+def _kappa(equal: Fraction, by_chance: Fraction) -> Fraction | None:
     return None if by_chance == 1 else (equal - by_chance) / (1 - by_chance)
 
 
@@ -118,9 +118,9 @@ def aligned(sets: Sequence[AnnotationSet]) -> list[AnnotationSet]:
         theirs = NameIndex(known)
         ours = NameIndex(it.name for it in drawn.images)
         images = []
-        for place, it in enumerate(drawn.images):
+        for position, it in enumerate(drawn.images):
             match = theirs.find(it.name)
-            if match is not None and ours.find(known[match]) == place:
+            if match is not None and ours.find(known[match]) == position:
                 images.append(replace(it, name=known[match]))
             else:
                 images.append(it)
@@ -138,9 +138,9 @@ def compare(sets: Sequence[AnnotationSet], least: Fraction = HALF) -> Comparison
     work = [dict(zip(it.images, it.by_image(), strict=True)) for it in aligned(sets)]
     images = tuple(it for it in work[0] if all(it in other for other in work))
     findings = []
-    for place, image in enumerate(images):
+    for position, image in enumerate(images):
         drawn = [(annotator, it) for annotator, images in enumerate(work) for it in images[image]]
-        findings += _findings(place, drawn, len(sets), least)
+        findings += _findings(position, drawn, len(sets), least)
     return Comparison(images, tuple(findings), _kappas([[it[image] for it in work] for image in images]))
 
 
@@ -176,7 +176,7 @@ def match_shapes(
             overlaps[pair] = overlap
     groups = [[it] for it in range(len(drawn))]
     for a, b in sorted(overlaps, key=lambda pair: (-overlaps[pair], pair)):
-        one_group, other_group = (next(it for it in groups if place in it) for place in (a, b))
+        one_group, other_group = (next(it for it in groups if position in it) for position in (a, b))
         # `overlaps` has no pair of shapes by the same annotator, so such shapes never share a group.
         if all((min(pair), max(pair)) in overlaps for pair in product(one_group, other_group)):
             one_group += other_group
@@ -193,8 +193,8 @@ def majority(
     """Returns an object's best-overlapping annotation among those with the majority's label."""
     label, times = Counter(drawn[it][1].label for it in group).most_common(1)[0]
 
-    def closeness(place: int) -> Fraction:
-        return sum((overlaps[pair] for pair in combinations(group, 2) if place in pair), Fraction(0))
+    def closeness(position: int) -> Fraction:
+        return sum((overlaps[pair] for pair in combinations(group, 2) if position in pair), Fraction(0))
 
     with_label = [it for it in group if drawn[it][1].label == label]
     return drawn[max(with_label, key=closeness)][1] if times * 2 > annotators else None
@@ -207,10 +207,10 @@ def _finding(
     annotators: int,
     overlaps: Mapping[tuple[int, int], Fraction],
 ) -> Finding:
-    said = dict(drawn[it] for it in group)
+    by_annotator = dict(drawn[it] for it in group)
     return Finding(
         image,
-        tuple(said.get(it) for it in range(annotators)),
+        tuple(by_annotator.get(it) for it in range(annotators)),
         sum((overlaps[pair] for pair in combinations(group, 2)), Fraction(0)) / comb(annotators, 2),
         majority(drawn, group, annotators, overlaps),
     )

@@ -121,13 +121,13 @@ def from_coco(
     sources = root["annotations"].items()
     importer.keep_problems()
     annotations = []
-    for source, own in zip(sources, _annotation_ids(sources), strict=True):
-        place = _find(source["image_id"], image_ids)
+    for source, annotation_id in zip(sources, _annotation_ids(sources), strict=True):
+        position = _find(source["image_id"], image_ids)
         category = _find(source["category_id"], label_ids)
         label = None if category is None else labels[category]
-        image = None if place is None else read[place]
+        image = None if position is None else read[position]
         shape = None if image is None else _read_shape(source, image, boxes=boxes, clip=clip)
-        annotation = read_annotation(source["record"], own, place, label, shape)
+        annotation = read_annotation(source["record"], annotation_id, position, label, shape)
         if annotation:
             annotation = importer.scored(annotation, _field(source, "score"))
         if importer.accept(source.place) and annotation:
@@ -145,8 +145,8 @@ def _field(source: Value, name: str) -> Value:
 
 def _annotation_ids(sources: list[Value]) -> list[str]:
     """Returns the file's ids, or new ones if some are missing or repeated."""
-    given = (it["id"] if it["record"]["id"].value is None else it["record"]["id"] for it in sources)
-    ids = [key for it in given if (key := Value(it.value, "", []).key())]
+    id_fields = (it["id"] if it["record"]["id"].value is None else it["record"]["id"] for it in sources)
+    ids = [key for it in id_fields if (key := Value(it.value, "", []).key())]
     if len(set(ids)) == len(sources):
         return ids
     LOG.warning("annotation ids are missing or repeated; the annotations were numbered from 1")
@@ -155,21 +155,21 @@ def _annotation_ids(sources: list[Value]) -> list[str]:
 
 def _index(sources: list[Value]) -> dict[str, int]:
     """Returns the position of each id, and reports duplicates."""
-    places: dict[str, int] = {}
-    for place, source in enumerate(sources):
+    positions: dict[str, int] = {}
+    for position, source in enumerate(sources):
         key = source["id"].key()
-        if key is not None and places.setdefault(key, place) != place:
+        if key is not None and positions.setdefault(key, position) != position:
             source["id"].refuse(f"duplicate id {key}")
-    return places
+    return positions
 
 
-def _find(source: Value, places: dict[str, int]) -> int | None:
+def _find(source: Value, positions: dict[str, int]) -> int | None:
     key = source.key()
     if key is None:
         return None
-    if key not in places:
+    if key not in positions:
         source.refuse(f"unknown id {key}")
-    return places.get(key)
+    return positions.get(key)
 
 
 def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shape | None:
@@ -196,8 +196,8 @@ def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shap
         corners = None
     else:
         reason = f"{outline.place}: has {len(parts)} polygons" if parts else trial.problems[0]
-        every = None if has_box else numbers(it for part in parts for it in part.items())
-        corners = _extent(trial, every) if parts and every is not None else None
+        coordinates = None if has_box else numbers(it for part in parts for it in part.items())
+        corners = _extent(trial, coordinates) if parts and coordinates is not None else None
     if has_box:
         shape = _read_bbox(source, image, clip=clip, rotate=False)
     else:

@@ -32,7 +32,7 @@ _NOT_IMAGES = (
 _FORMATS = "PNG, JPEG, JPEG 2000, TIFF, BMP, PGM or WebP"
 _PNG = b"\x89PNG\r\n\x1a\n"
 _JPEG = b"\xff\xd8"
-_FRAMES = {0xC0, 0xC1, 0xC2, 0xC3, 0xC5, 0xC6, 0xC7, 0xC9, 0xCA, 0xCB, 0xCD, 0xCE, 0xCF}
+_FRAME_MARKERS = {0xC0, 0xC1, 0xC2, 0xC3, 0xC5, 0xC6, 0xC7, 0xC9, 0xCA, 0xCB, 0xCD, 0xCE, 0xCF}
 """JPEG markers that begin a frame header, which has the image size (ITU T.81, table B.1)."""
 _HEAD_BYTES = 1 << 20
 """Number of bytes to search for a JPEG's frame header, which can follow previews and colour profiles."""
@@ -72,7 +72,7 @@ def measure_image(path: Path) -> Image | None:
     """Returns an image's stored size and orientation, or `None` if its header cannot be read."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # Pillow warns of damaged metadata that the size does not need.
-        found = _by_pillow(path) or _by_frame(path)
+        found = _measure_with_pillow(path) or _measure_from_header(path)
     if found is None or not all(0 < it <= MAX_SIDE for it in found[:2]):
         return None
     width, height, orientation = found
@@ -89,7 +89,7 @@ def read_digests(folder: Path) -> dict[str, str]:
     return digests
 
 
-def _by_pillow(path: Path) -> tuple[int, int, int] | None:
+def _measure_with_pillow(path: Path) -> tuple[int, int, int] | None:
     import PIL.Image  # noqa: PLC0415 - few commands need it
     from PIL import (  # noqa: PLC0415
         BmpImagePlugin,
@@ -129,7 +129,7 @@ def _by_pillow(path: Path) -> tuple[int, int, int] | None:
     return None
 
 
-def _by_frame(path: Path) -> tuple[int, int, int] | None:
+def _measure_from_header(path: Path) -> tuple[int, int, int] | None:
     """Measures the PNG and JPEG files that Pillow refuses, such as a scanner's 12-bit JPEG."""
     import PIL.Image  # noqa: PLC0415
 
@@ -140,7 +140,7 @@ def _by_frame(path: Path) -> tuple[int, int, int] | None:
         sides = head[16:20], head[20:24]
     elif head.startswith(_JPEG):
         at = len(_JPEG)
-        while head[at + 1 : at + 2] and head[at + 1] not in _FRAMES:
+        while head[at + 1 : at + 2] and head[at + 1] not in _FRAME_MARKERS:
             start = at + 4
             at = at + 2 + int.from_bytes(head[at + 2 : at + 4])
             if head.startswith(b"Exif\0\0", start):

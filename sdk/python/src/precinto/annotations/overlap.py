@@ -29,7 +29,7 @@ def iou(first: Shape, second: Shape) -> Fraction:
     Polygons may be concave or cross themselves: an area that is enclosed twice is outside (even-odd rule).
     The time is quadratic in the number of corners: about 0.2 s for two outlines of 100.
     """
-    if not _bounds_meet(first, second):
+    if not _bounds_overlap(first, second):
         return Fraction(0)
     edges = [*_edges(first, 0), *_edges(second, 1)]
     levels = {level for it in edges for level in (it.top, it.bottom)}
@@ -43,7 +43,7 @@ def iou(first: Shape, second: Shape) -> Fraction:
     return common / covered if covered else Fraction(0)
 
 
-def _bounds_meet(first: Shape, second: Shape) -> bool:
+def _bounds_overlap(first: Shape, second: Shape) -> bool:
     a = first.bounds
     b = second.bounds
     across = a.x < b.x + b.width and b.x < a.x + a.width
@@ -65,11 +65,15 @@ def _crossings(edges: list[_Edge]) -> Iterator[Fraction]:
         bottom = min(a.bottom, b.bottom)
         if top >= bottom:
             continue
-        falls = a.bottom - a.top, b.bottom - b.top
-        slant = a.run * falls[1] - b.run * falls[0]
-        if slant:
-            apart = (b.x - a.x) * falls[0] * falls[1] + a.top * a.run * falls[1] - b.top * b.run * falls[0]
-            level = Fraction(apart, slant)
+        heights = a.bottom - a.top, b.bottom - b.top
+        denominator = a.run * heights[1] - b.run * heights[0]
+        if denominator:
+            numerator = (
+                (b.x - a.x) * heights[0] * heights[1]
+                + a.top * a.run * heights[1]
+                - b.top * b.run * heights[0]
+            )
+            level = Fraction(numerator, denominator)
             if top < level < bottom:
                 yield level
 

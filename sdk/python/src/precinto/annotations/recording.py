@@ -38,8 +38,8 @@ def annotate(
     if root["taxonomy"].value is None:
         root["taxonomy"].refuse("is missing: the record must name the table of its labels")
     images = [it for it in read_images(root) if it]
-    placed = [_place(it, images, digests, root.problems, partial=partial) for it in sets]
-    root.problems.extend(_counted_twice(placed))
+    placed = [_map_to_record_images(it, images, digests, root.problems, partial=partial) for it in sets]
+    root.problems.extend(_duplicate_author_errors(placed))
     if root.problems:
         raise AnnotationError(root.problems)
     numbered: list[AnnotationSet] = []
@@ -59,7 +59,7 @@ def annotate(
     return json.dumps(document, ensure_ascii=False, indent=1, default=str) + "\n"
 
 
-def _place(
+def _map_to_record_images(
     annotations: AnnotationSet,
     images: Sequence[Image],
     digests: Mapping[str, str],
@@ -73,7 +73,7 @@ def _place(
     files = NameIndex(digests)
     file_digests = list(digests.values())
     left_out = []
-    for place, (it, own) in enumerate(zip(annotations.images, annotations.by_image(), strict=True)):
+    for position, (it, own) in enumerate(zip(annotations.images, annotations.by_image(), strict=True)):
         file = files.find(it.name)
         image = by_digest.get(PureWindowsPath(it.name).stem.lower() if file is None else file_digests[file])
         if image is None:
@@ -90,15 +90,17 @@ def _place(
             problems.append(f"{it.name}: was annotated with {sizes}")
         elif image in found:
             problems.append(f"{it.name}: {annotations.images[found[image]].name} is the same image")
-        found[image] = place
+        found[image] = position
     if not found:
         problems.append(
             "none of the annotated images is in the record: are the files the same, byte for byte?"
         )
     else:
         _report_unmatched([it for it in images if it not in found], left_out, problems, partial=partial)
-    places = {place: number for number, place in enumerate(found.values())}
-    drawn = [replace(it, image=places[it.image]) for it in annotations.annotations if it.image in places]
+    positions = {position: number for number, position in enumerate(found.values())}
+    drawn = [
+        replace(it, image=positions[it.image]) for it in annotations.annotations if it.image in positions
+    ]
     for label in sorted({it.label for it in drawn if not _LABEL.fullmatch(it.label)}):
         problems.append(
             f"label {label}: a record's labels must have at most 64 letters, digits and . / _ : -"
@@ -125,7 +127,7 @@ def _report_unmatched(
             LOG.warning("%s", it)
 
 
-def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
+def _duplicate_author_errors(sets: Sequence[AnnotationSet]) -> list[str]:
     """Returns an error for each pseudonym that is in several sets, and would be counted twice."""
     times = Counter(
         author for drawn in sets for author in {it.author for it in drawn.annotations} if author

@@ -149,11 +149,11 @@ def from_json(text: str | bytes) -> AnnotationSet:
     annotations = []
     drawn = root["annotations"]
     for source in drawn.items() if drawn.value is not None else []:
-        place = source["image"].whole(0, max(len(images) - 1, 0))
-        image = None if place is None or not images else images[place]
+        position = source["image"].whole(0, max(len(images) - 1, 0))
+        image = None if position is None or not images else images[position]
         shape = None if image is None else _read_shape(source["shape"], image)
         label = source["label"].text()
-        annotations.append(read_annotation(source, source["id"].key(), place, label, shape))
+        annotations.append(read_annotation(source, source["id"].key(), position, label, shape))
     return finish(root, images, annotations)
 
 
@@ -162,8 +162,8 @@ def read_images(root: Value) -> list[Image | None]:
     images = []
     for it in root["images"].items():
         digest = it["sha256"].value
-        called = f"{digest}.{it['format'].value}"
-        image = read_image(it, it["name"] if digest is None else Value(called, it.place, it.problems))
+        digest_name = f"{digest}.{it['format'].value}"
+        image = read_image(it, it["name"] if digest is None else Value(digest_name, it.place, it.problems))
         if image and digest is None and it["orientation"].value is not None:
             image = replace(image, orientation=it["orientation"].whole(1, 8) or 1)
         images.append(image)
@@ -213,9 +213,9 @@ def finish(
     source: Value, images: Iterable[Image | None], annotations: Iterable[Annotation | None]
 ) -> AnnotationSet:
     """Returns the set that was read; raises `AnnotationError` if there were problems."""
-    valid = {place: it for place, it in enumerate(images) if it}
-    places = {place: number for number, place in enumerate(valid)}
-    kept = (replace(it, image=places[it.image]) for it in annotations if it and it.image in places)
+    valid = {position: it for position, it in enumerate(images) if it}
+    positions = {position: number for number, position in enumerate(valid)}
+    kept = (replace(it, image=positions[it.image]) for it in annotations if it and it.image in positions)
     read = AnnotationSet(tuple(valid.values()), tuple(kept))
     for what, names in (
         ("image", [it.name for it in read.images]),

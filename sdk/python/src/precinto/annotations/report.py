@@ -23,7 +23,7 @@ def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> s
         "agreement on which images show each label (kappa: 1 is full agreement, 0 is chance):",
         *(f"  {label}: {_rounded(kappa)}" for label, kappa in comparison.kappas.items()),
         *(["contested:"] if contested else []),
-        *(f"  {_place(it, comparison)}: {_said(it, annotators)}" for it in contested),
+        *(f"  {_location(it, comparison)}: {_labels_by_annotator(it, annotators)}" for it in contested),
     ]
     return "\n".join(lines)
 
@@ -43,12 +43,12 @@ def _rounded(share: Fraction | None) -> str:
     return "-" if share is None else f"{float(share):.2f}"
 
 
-def _place(finding: Finding, comparison: Comparison) -> str:
+def _location(finding: Finding, comparison: Comparison) -> str:
     box = next(it for it in finding.said if it).shape.bounds
     image = comparison.images[finding.image].name
     return f"{image} at {box.x:.0f}, {box.y:.0f} ({box.width:.0f} x {box.height:.0f})"
 
 
-def _said(finding: Finding, annotators: Mapping[str, AnnotationSet]) -> str:
-    said = zip(annotators, finding.said, strict=True)
-    return "; ".join(f"{name} {it.label if it else 'nothing'}" for name, it in said)
+def _labels_by_annotator(finding: Finding, annotators: Mapping[str, AnnotationSet]) -> str:
+    pairs = zip(annotators, finding.said, strict=True)
+    return "; ".join(f"{name} {it.label if it else 'nothing'}" for name, it in pairs)

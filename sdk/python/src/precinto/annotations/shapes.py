@@ -22,7 +22,7 @@ MAX_POINTS = 1_000
 SLACK = 1
 """Pixels by which a shape may exceed its image, because other tools round. The excess is clipped."""
 
-_CORNERS = 3
+_MIN_CORNERS = 3
 _MAX_DEGREES = 3600
 
 
@@ -98,13 +98,13 @@ class Image:
 
 def read_box(source: Value, image: Image, corners: Sequence[Decimal], *, clip: bool = False) -> Box | None:
     """Reads a box from left, top, right, bottom. Reports a problem at `source` if the box is invalid."""
-    if clip and _sticks_out(image, corners):
+    if clip and _exceeds_image(image, corners):
         sides = (image.width, image.height) * 2
         cut = [min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)]
         if cut[0] < cut[2] and cut[1] < cut[3]:
             LOG.warning("%s: clipped to the image", source.place)
             corners = cut
-    edges = _on_image(source, image, corners)
+    edges = _round_and_clip(source, image, corners)
     if edges is None:
         return None
     left, top, right, bottom = edges
@@ -118,18 +118,18 @@ def read_polygon(
     source: Value, image: Image, coordinates: Sequence[Decimal], *, clip: bool = False
 ) -> Polygon | None:
     """Reads a polygon from x, y, x, y, ... Reports a problem at `source` if the polygon is invalid."""
-    if len(coordinates) % 2 or not _CORNERS <= len(coordinates) // 2 <= MAX_POINTS:
+    if len(coordinates) % 2 or not _MIN_CORNERS <= len(coordinates) // 2 <= MAX_POINTS:
         source.refuse(
             f"{len(coordinates)} numbers are not a valid polygon:"
-            f" expected x and y of {_CORNERS} to {MAX_POINTS} points"
+            f" expected x and y of {_MIN_CORNERS} to {MAX_POINTS} points"
         )
         return None
-    if clip and _sticks_out(image, coordinates):
+    if clip and _exceeds_image(image, coordinates):
         inside = _clip(image, coordinates)
-        if _CORNERS <= len(inside) // 2 <= MAX_POINTS:
+        if _MIN_CORNERS <= len(inside) // 2 <= MAX_POINTS:
             LOG.warning("%s: clipped to the image", source.place)
             coordinates = inside
-    cut = _on_image(source, image, coordinates)
+    cut = _round_and_clip(source, image, coordinates)
     if cut is None:
         return None
     polygon = Polygon(tuple(Point(x, y) for x, y in zip(cut[::2], cut[1::2], strict=True)))
@@ -162,7 +162,7 @@ def read_rotated(
     return read_polygon(source, image, coordinates, clip=True)
 
 
-def _sticks_out(image: Image, coordinates: Sequence[Decimal]) -> bool:
+def _exceeds_image(image: Image, coordinates: Sequence[Decimal]) -> bool:
     sides = (image.width, image.height)
     return any(not -SLACK <= it <= sides[index % 2] + SLACK for index, it in enumerate(coordinates))
 
@@ -185,7 +185,7 @@ def _clip(image: Image, coordinates: Sequence[Decimal]) -> list[Decimal]:
     return [number for it in points for number in it]
 
 
-def _on_image(source: Value, image: Image, coordinates: Sequence[Decimal]) -> list[Decimal] | None:
+def _round_and_clip(source: Value, image: Image, coordinates: Sequence[Decimal]) -> list[Decimal] | None:
     """Rounds the coordinates (x, y, ...) and clips them to the image; `None` if one exceeds `SLACK`."""
     cut = []
     for index, it in enumerate(coordinates):

@@ -22,7 +22,7 @@ from precinto.annotations.records import Annotation, AnnotationSet
 from precinto.annotations.shapes import Image, Polygon, Shape, plain, read_rotated
 
 _SIDES = ("xmin", "ymin", "xmax", "ymax")
-_DECLARED = re.compile(rb"""\s*<\?xml[^>]*?encoding\s*=\s*["']([\w.:-]{1,40})["']""")
+_ENCODING_DECLARATION = re.compile(rb"""\s*<\?xml[^>]*?encoding\s*=\s*["']([\w.:-]{1,40})["']""")
 _DROPPED = {
     "polygon": "only the box was imported",
     "part": "the parts were not imported",
@@ -86,21 +86,21 @@ def from_voc(
         if root is None:
             importer.accept(name)
             continue
-        called = Value(_fields(root), name, problems)["filename"]
+        filename = Value(_fields(root), name, problems)["filename"]
         stem = PureWindowsPath(name).stem
-        written = PureWindowsPath(called.value or "")
+        written = PureWindowsPath(filename.value or "")
         if folded(stem) not in (folded(written.stem), folded(written.name)):
             if xml_names:
-                called.value = stem + written.suffix
-            elif called.value:
+                filename.value = stem + written.suffix
+            elif filename.value:
                 LOG.warning(
-                    "%s: <filename> is %s; --xml-names uses the XML file's name", name, called.value
+                    "%s: <filename> is %s; --xml-names uses the XML file's name", name, filename.value
                 )
         # Some tools write the name without a suffix, or with the suffix of an earlier format.
         same_stem = stems.find(stem)
-        if same_stem is not None and (xml_names or folded(file_name(called.value or "")) == folded(stem)):
-            called.value = images[same_stem].name
-        image = importer.image(Value(_fields(root.find("size")), f"{name}: size", problems), called)
+        if same_stem is not None and (xml_names or folded(file_name(filename.value or "")) == folded(stem)):
+            filename.value = images[same_stem].name
+        image = importer.image(Value(_fields(root.find("size")), f"{name}: size", problems), filename)
         if not importer.accept(name) and skip_invalid:
             continue
         for number, element in enumerate(root.findall("object"), 1):
@@ -123,7 +123,7 @@ def from_voc(
 def _parse(source: Value) -> ET.Element | None:
     text = source.value
     if isinstance(text, bytes):
-        declared = _DECLARED.match(text)
+        declared = _ENCODING_DECLARATION.match(text)
         encoding = declared[1].decode() if declared else "UTF-8"
         try:
             # A declaration that is readable as ASCII is not in UTF-16; .NET writes such files.

@@ -30,7 +30,7 @@ _STEP = Decimal(1).scaleb(-14)
 """Precision of the fractions: enough to restore a millionth of a pixel on the widest image."""
 _BOX_NUMBERS = 4
 _TRIANGLE_NUMBERS = 6
-_NO_FRACTION = 2
+_FRACTION_LIMIT = 2
 """A value this large or larger is not a fraction but a pixel position or an id, and is never clipped."""
 
 
@@ -107,20 +107,20 @@ def from_yolo(
     labelled: dict[int, str] = {}
     annotations: list[Annotation] = []
     for name, file in lines.items():
-        place = stems.find(PureWindowsPath(name).stem)
-        if place is None:
+        position = stems.find(PureWindowsPath(name).stem)
+        if position is None:
             problems.append(f"{name}: no image with this name found")
-        elif labelled.setdefault(place, name) != name:
-            problems.append(f"{name}: {labelled[place]} has the labels of the same image")
-        if not importer.accept(name) or place is None:
+        elif labelled.setdefault(position, name) != name:
+            problems.append(f"{name}: {labelled[position]} has the labels of the same image")
+        if not importer.accept(name) or position is None:
             continue
         for source in file:
             label = _read_class(source, classes)
-            shape, score = _read_columns(source, displayed[place], columns, clip=clip)
+            shape, score = _read_columns(source, displayed[position], columns, clip=clip)
             found = None
             if label and shape:
                 found = importer.scored(
-                    Annotation(str(len(annotations) + 1), place, label, shape), score, strict=True
+                    Annotation(str(len(annotations) + 1), position, label, shape), score, strict=True
                 )
             if importer.accept(source.place) and found:
                 annotations.append(found)
@@ -192,7 +192,7 @@ def _read_columns(
     fractions = numbers(rest[:_BOX_NUMBERS] if "box" in layout else rest)
     if fractions is None:
         return None, score
-    clip = clip and all(it < _NO_FRACTION for it in fractions)
+    clip = clip and all(it < _FRACTION_LIMIT for it in fractions)
     sides = (image.width, image.height)
     pixels = [it * sides[index % 2] for index, it in enumerate(fractions)]
     if "polygon" in layout:

@@ -25,10 +25,10 @@ _WAIT = 12 * 3600
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
-    asked = _parser().parse_args(arguments)
+    args = _parser().parse_args(arguments)
 
     def command() -> int:
-        getattr(import_module("precinto.federation.commands"), asked.command)(asked)
+        getattr(import_module("precinto.federation.commands"), args.command)(args)
         return 0
 
     return run(command, "federation", "flwr")

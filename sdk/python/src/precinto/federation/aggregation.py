@@ -54,20 +54,20 @@ def _context() -> Context:
     return Context(run_id=0, node_id=0, node_config={}, state=RecordDict(), run_config={})
 
 
-def _is_agreed(asked: Mapping[str, Any], plan: Plan) -> bool:
+def _is_agreed(config: Mapping[str, Any], plan: Plan) -> bool:
     """Whether a message keeps all masks, and gives every participant the same weight."""
     count = len(plan.members)
-    match asked.get(Key.STAGE):
+    match config.get(Key.STAGE):
         case Stage.SETUP:
             counts = dict.fromkeys([Key.SAMPLE_NUMBER, Key.SHARE_NUMBER, Key.THRESHOLD], count)
             ranges = {Key.TARGET_RANGE: _STEPS, Key.MOD_RANGE: _MODULUS, Key.CLIPPING_RANGE: 1.0}
-            return dict(asked) == {Key.STAGE: Stage.SETUP, Key.MAX_WEIGHT: 1.0, **counts, **ranges}
+            return dict(config) == {Key.STAGE: Stage.SETUP, Key.MAX_WEIGHT: 1.0, **counts, **ranges}
         case Stage.COLLECT_MASKED_VECTORS:
             # Flower checks only the list's length, so a duplicate could replace another partner's mask.
-            partners = asked.get(Key.SOURCE_LIST, ())
+            partners = config.get(Key.SOURCE_LIST, ())
             return len(set(partners)) == len(partners) == count - 1
     # Refuse to treat any participant as dropped out: revealing its key shares would remove its masks.
-    return bool(asked) and not asked.get(Key.DEAD_NODE_ID_LIST)
+    return bool(config) and not config.get(Key.DEAD_NODE_ID_LIST)
 
 
 class Addend:
@@ -82,8 +82,8 @@ class Addend:
         """Returns the reply. The plan, not the coordinator, decides whether it is masked."""
         if not self._plan.is_secure:
             return self._result(message, self._context)
-        asked = message.content.config_records.get(RECORD_KEY_CONFIGS, {})
-        if message.metadata.message_type != MessageType.TRAIN or not _is_agreed(asked, self._plan):
+        config = message.content.config_records.get(RECORD_KEY_CONFIGS, {})
+        if message.metadata.message_type != MessageType.TRAIN or not _is_agreed(config, self._plan):
             raise TrainingError("the coordinator asked for sums without secure aggregation as planned")
         return secaggplus_mod(message, self._context, self._result)
 

@@ -36,7 +36,7 @@ _Contents = Mapping[str, str]
 
 def summed(cases: Sequence[Case], labels: Sequence[str]) -> Summed:
     """Describes a contribution of these images without groups, as release 0.4 stored it."""
-    return {f"{it.scan.id}/{it.sha256}": _kind(it, labels) for it in cases}
+    return {f"{it.scan.id}/{it.sha256}": _planned_labels(it, labels) for it in cases}
 
 
 def hidden(
@@ -60,10 +60,10 @@ def grouped(
     # If several files have the same pixels, use the file that was contributed first.
     ordered = sorted(cases, key=lambda it: it.sha256 == first_file.get(contents[it.sha256]))
     images = {contents[it.sha256]: it for it in ordered}
-    whole = [
+    intact_groups = [
         it for it in groups.values() if it.keys() <= images.keys() and _hides(it, images, labels, size)
     ]
-    files = {images[content].sha256 for it in whole for content in it}
+    files = {images[content].sha256 for it in intact_groups for content in it}
 
     reserved = _reserved(earlier, size)
     used = {it.scan for content, it in images.items() if content in first_file or it.sha256 in reserved}
@@ -72,11 +72,11 @@ def grouped(
     for added in _divide(free, labels, size):
         files.update(it.sha256 for it in added)
         group = _GROUP + contents[added[0].sha256]
-        new |= {f"{group}/{contents[it.sha256]}/{it.sha256}": _kind(it, labels) for it in added}
+        new |= {f"{group}/{contents[it.sha256]}/{it.sha256}": _planned_labels(it, labels) for it in added}
     return files, new, {it.scan for it in free if it.sha256 not in files}
 
 
-def _kind(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
+def _planned_labels(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
     return tuple(sorted(case.labels.intersection(labels)))
 
 
@@ -87,7 +87,7 @@ def _hides(group: Summed, images: dict[str, Case], labels: Sequence[str], size: 
     """
     scans: dict[object, set[Scan]] = defaultdict(set)
     for content, kind in group.items():
-        scans[kind, _kind(images[content], labels)].add(images[content].scan)
+        scans[kind, _planned_labels(images[content], labels)].add(images[content].scan)
     return len(scans) == len(set(group.values())) and min(map(len, scans.values())) >= size
 
 
@@ -99,7 +99,7 @@ def _divide(cases: Sequence[Case], labels: Sequence[str], size: int) -> Iterator
     alike: dict[object, list[list[Case]]] = defaultdict(list)
     # In this order, most groups also suit a later plan with further labels.
     for scan in sorted(views.values(), key=lambda scan: sorted(sorted(it.labels) for it in scan)):
-        alike[frozenset(_kind(it, labels) for it in scan)].append(scan)
+        alike[frozenset(_planned_labels(it, labels) for it in scan)].append(scan)
     for scans in alike.values():
         count = len(scans) // size
         for n in range(count):

@@ -26,7 +26,7 @@ MAX_PARTICIPANTS = 16
 MAX_LABELS = 100
 MAX_FEATURES = 3200
 """With this limit, the sums stay below 8 MB."""
-_SECURE_FROM = 3
+_MIN_SECURE_PARTICIPANTS = 3
 _MAX_PORT = 65535
 
 
@@ -113,7 +113,7 @@ class Plan:
 
         Masks are useless with two members, because each can subtract its own sums from the total.
         """
-        return len(self.participants) >= _SECURE_FROM
+        return len(self.participants) >= _MIN_SECURE_PARTICIPANTS
 
     def check_participant(self, own: Participant) -> None:
         """Refuses a plan that lacks the member, or lists a different key for the member."""

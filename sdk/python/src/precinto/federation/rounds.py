@@ -35,8 +35,8 @@ from precinto.training.fitting import Head
 from precinto.training.model import Model
 
 _RECORD = "precinto"
-_FAREWELL_SECONDS = 30
-_SUMS = " squares"
+_DISCONNECT_SECONDS = 30
+_DIGEST_SUFFIX = " squares"
 """A suffix of the plan's digest in the first message.
 
 Release 0.4 would send sums of products for the same plan. The suffix makes that release refuse the run.
@@ -90,26 +90,28 @@ def coordinate(plan: Plan, key: Key, *, listen: str, wait: float, check: Callabl
             failure = str(error)
             raise TrainingError(f"the run ended without a model: {error}") from None
         finally:
-            fleet.dismiss(_messages(fleet.online(), "end", failure.encode()), _FAREWELL_SECONDS)
+            fleet.dismiss(_messages(fleet.online(), "end", failure.encode()), _DISCONNECT_SECONDS)
     return outcome
 
 
 def _lead(fleet: Fleet, plan: Plan) -> Outcome:
-    def ask(step: str, body: bytes) -> dict[str, bytes]:
+    def request_all(step: str, body: bytes) -> dict[str, bytes]:
         replies = fleet.send_and_receive(_messages(fleet.members, step, body))
         return dict(sorted((fleet.members[it.metadata.src_node_id], _body(it)) for it in replies))
 
-    declared = ask("counts", (plan.digest + _SUMS).encode()).items()
+    declared = request_all("counts", (plan.digest + _DIGEST_SUFFIX).encode()).items()
     totals = Totals(
         counts={member: decode(Counts, it, f"{member} sent invalid counts") for member, it in declared}
     )
     _check_totals(plan, totals)
-    ask("totals", encode(totals))
+    request_all("totals", encode(totals))
     say(f"Adding the sums of {totals.sizes[0]:.0f} images")
     head = fit(add(fleet, plan), totals, plan.backbone.features)
     heads = np.column_stack([head.weight, head.bias]).astype("<f4").tobytes()
     outcome = Outcome.of(plan, totals, heads)
-    if others := [member for member, it in ask("model", heads).items() if it != outcome.digest.encode()]:
+    if others := [
+        member for member, it in request_all("model", heads).items() if it != outcome.digest.encode()
+    ]:
         raise TrainingError(f"{', '.join(others)} would write another model file; use the same releases")
     return outcome
 
@@ -152,7 +154,7 @@ class Contributor:
             connection.send(Message(_content("reply", body), reply_to=message))
             return _receive(connection)
 
-        if _body(message, "counts") != (self.plan.digest + _SUMS).encode():
+        if _body(message, "counts") != (self.plan.digest + _DIGEST_SUFFIX).encode():
             raise TrainingError("the coordinator runs another plan, or another release of Precinto")
         message = reply(encode(self.counts))
         totals = decode(Totals, _body(message, "totals"), "the coordinator sent invalid counts")
@@ -172,7 +174,7 @@ class Contributor:
         return outcome
 
 
-def _receive(connection: Connection, seconds: float = STEP_SECONDS + _FAREWELL_SECONDS) -> Message:
+def _receive(connection: Connection, seconds: float = STEP_SECONDS + _DISCONNECT_SECONDS) -> Message:
     message = connection.receive(seconds)
     if failure := message.content.config_records.get(_RECORD, {}).get("end"):
         raise TrainingError("".join(filter(str.isprintable, failure[:1000].decode(errors="replace"))))

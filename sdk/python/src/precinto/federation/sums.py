@@ -26,8 +26,8 @@ _SHRINKAGE = 1.0
 """Added to the variance of each standardized feature."""
 _MAX_MARGIN = 8.0
 """Largest distance of the two classes' mean logits, so that scores do not round to 0 or 1."""
-_DIGIT = 2.0**24
-_PLACES = 2.0 ** np.array([[22], [-2], [-26]])
+_DIGIT_BASE = 2.0**24
+_PLACE_VALUES = 2.0 ** np.array([[22], [-2], [-26]])
 """The place values of the three base-2^24 digits in which a sum is sent.
 
 These values are fixed, so the coordinator cannot influence the scale.
@@ -111,27 +111,27 @@ class Sums:
     def of(cls, features: Floats, truth: Flags) -> Sums:
         """Sums the features of the images. `truth` states which labels each image has."""
         squares = np.einsum("ij,ij->j", features, features, dtype=np.float64)
-        if not (squares < _DIGIT * _PLACES[0]).all():
+        if not (squares < _DIGIT_BASE * _PLACE_VALUES[0]).all():
             raise TrainingError("the backbone's features of an image are too large, or not finite")
         parts = (features[it] for it in (slice(None), *truth.T))
         return cls(np.stack([it.sum(axis=0, dtype=np.float64) for it in parts]), squares)
 
     def share(self, totals: Totals | None = None) -> Vector:  # noqa: ARG002 - a released parameter
         """Returns the digits of the sums, between -1 and 1."""
-        digits = np.floor(np.append(self.first, self.second) / _PLACES)
-        digits[1:] %= _DIGIT
+        digits = np.floor(np.append(self.first, self.second) / _PLACE_VALUES)
+        digits[1:] %= _DIGIT_BASE
         return np.asarray(digits.ravel() * _STEP)
 
 
 def length(plan: Plan) -> int:
     """Returns the number of values in a share."""
-    return len(_PLACES) * (2 + len(plan.labels)) * plan.backbone.features
+    return len(_PLACE_VALUES) * (2 + len(plan.labels)) * plan.backbone.features
 
 
 def fit(total: Vector, totals: Totals, width: int) -> Head:
     """Fits the `learnt` labels from the total of all shares. An image has `width` features."""
-    digits = np.round(total / _STEP).reshape(len(_PLACES), -1)
-    sums = (digits * _PLACES).sum(axis=0).reshape(-1, width)
+    digits = np.round(total / _STEP).reshape(len(_PLACE_VALUES), -1)
+    sums = (digits * _PLACE_VALUES).sum(axis=0).reshape(-1, width)
     means = sums[:-1] / np.maximum(totals.sizes, 1)[:, None]
     variance = np.maximum(sums[-1] / totals.sizes[0] - means[0] ** 2, 0)
 

@@ -25,22 +25,22 @@ from precinto.records.options import add_node, seconds
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
-    asked = _parser().parse_args(arguments)
+    args = _parser().parse_args(arguments)
     try:
-        with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
-            if asked.command == "file":
-                return intake.run(client, asked)
-            summary = build(client, asked)
+        with Client.from_token_file(args.node, args.token_file, ca_file=args.ca_file) as client:
+            if args.command == "file":
+                return intake.run(client, args)
+            summary = build(client, args)
     except (PrecintoError, BuildError) as error:
         print(error, file=sys.stderr)
         return 1
     except OSError as error:
-        print(f"{error.filename or asked.directory}: {error.strerror or error}", file=sys.stderr)
+        print(f"{error.filename or args.directory}: {error.strerror or error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         print("Interrupted. Run the same command again to resume.", file=sys.stderr)
         return 130
-    print(json.dumps(summary.to_json()) if asked.json else "\n".join(summary.lines()), flush=True)
+    print(json.dumps(summary.to_json()) if args.json else "\n".join(summary.lines()), flush=True)
     for it in summary.warnings:
         print(f"warning: {it}", file=sys.stderr)
     if failure := summary.failure():

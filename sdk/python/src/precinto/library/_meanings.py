@@ -57,10 +57,13 @@ class HeldTable:
         if not table.held:
             return f"the node lacks the file of {source}, so the meaning of {code} is unknown"
         if code not in self.meanings:
-            return f"{code} is {_meant(labels.descriptions, code)} in {source}, and {self} lacks that code"
+            return (
+                f"{code} is {_quoted_description(labels.descriptions, code)} in {source},"
+                f" and {self} lacks that code"
+            )
         return (
-            f"{code} is {_meant(labels.descriptions, code)} in {source},"
-            f" and {_meant(self.descriptions, code)} in {self}"
+            f"{code} is {_quoted_description(labels.descriptions, code)} in {source},"
+            f" and {_quoted_description(self.descriptions, code)} in {self}"
         )
 
 
@@ -74,7 +77,7 @@ def remedy(table: ScanTable | None) -> str:
     return f"{REMEDY}{move}, or use --table {table.owner}/{table.name} --table-version {table.version}"
 
 
-def _meant(descriptions: Mapping[str, str], code: str) -> str:
+def _quoted_description(descriptions: Mapping[str, str], code: str) -> str:
     # Remove control characters, because a partner wrote this text and a terminal will display it.
     text = "".join(filter(str.isprintable, descriptions.get(code, "")[:200]))
     return f'"{text}"' if text else "without a description"

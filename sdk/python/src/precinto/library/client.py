@@ -128,7 +128,11 @@ class Library:
         required for shapes if the record names none. Another table than the record's moves the scan, and
         raises `invalid-field` if a label of another person has another meaning there.
         """
-        form = {"version": version, "taxonomy": _taxonomy(taxonomy), "annotations": _drawn(annotations)}
+        form = {
+            "version": version,
+            "taxonomy": _taxonomy(taxonomy),
+            "annotations": _annotations_json(annotations),
+        }
         return self._file("PUT", (id, "annotations"), form, wait)
 
     def adjudicate(
@@ -156,7 +160,7 @@ class Library:
             "version": version,
             "accept": list(accept),
             "reject": list(reject),
-            "annotations": None if annotations is None else _drawn(annotations),
+            "annotations": None if annotations is None else _annotations_json(annotations),
             "taxonomy": _taxonomy(taxonomy),
             "reason": reason,
         }
@@ -185,7 +189,7 @@ def _taxonomy(taxonomy: tuple[str, str] | None) -> dict[str, str] | None:
     return {"table": taxonomy[0], "version": taxonomy[1]} if taxonomy else None
 
 
-def _drawn(annotations: Iterable[Annotation]) -> list[dict[str, Any]]:
+def _annotations_json(annotations: Iterable[Annotation]) -> list[dict[str, Any]]:
     entries = map(annotation_json, annotations)
     return [{name: it[name] for name in ("image", "label", "shape")} for it in entries]
 

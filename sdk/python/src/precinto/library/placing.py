@@ -43,10 +43,10 @@ def place(
         entry.views = []
         earlier = (owners[it.sha256] for it in views if it.sha256 in owners)
         # If one view is already in the other split, omit all views, because they show the same cargo.
-        across = next((it for it in earlier if it.split != entry.split), None)
+        other_split_owner = next((it for it in earlier if it.split != entry.split), None)
         for view in views:
             file = files[view.sha256]
-            if owner := owners.get(view.sha256, across):
+            if owner := owners.get(view.sha256, other_split_owner):
                 which = "the file" if view.sha256 in owners else "another view of the scan"
                 detail = f"{which} is in the set as part of {owner.member} {owner.reference or owner.id}"
                 entry.leave_out(LeftOutError(Reason.DUPLICATE, detail), view.position)

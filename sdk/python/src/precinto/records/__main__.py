@@ -24,18 +24,18 @@ AGAIN = "Run the same import again: rows that are already filed stay unchanged."
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
-    asked = parse(arguments)
+    args = parse(arguments)
     try:
-        if asked.command == "verify":
-            return _verify(asked)
-        with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
-            return (run_import if asked.command == "import" else export)(client, asked)
+        if args.command == "verify":
+            return _verify(args)
+        with Client.from_token_file(args.node, args.token_file, ca_file=args.ca_file) as client:
+            return (run_import if args.command == "import" else export)(client, args)
     except (PrecintoError, ProofError, TableError) as error:
         print(error, file=sys.stderr)
-        if isinstance(error, PrecintoError) and error.maybe_done and asked.command == "import":
+        if isinstance(error, PrecintoError) and error.maybe_done and args.command == "import":
             print(AGAIN, file=sys.stderr)
     except KeyboardInterrupt:
-        print(f"Interrupted. {AGAIN}" if asked.command == "import" else "Interrupted.", file=sys.stderr)
+        print(f"Interrupted. {AGAIN}" if args.command == "import" else "Interrupted.", file=sys.stderr)
         return 130
     except OSError as error:
         # pandas has errors of its own that name no file.
@@ -43,15 +43,15 @@ def main(arguments: list[str]) -> int:
     return 1
 
 
-def _verify(asked: Namespace) -> int:
+def _verify(args: Namespace) -> int:
     trust = (
-        Trust.from_json(asked.trust.read_bytes())
-        if asked.trust
-        else Trust.from_genesis(asked.genesis.read_bytes())
+        Trust.from_json(args.trust.read_bytes())
+        if args.trust
+        else Trust.from_genesis(args.genesis.read_bytes())
     )
-    found = compare(asked.file, trust)
+    found = compare(args.file, trust)
     show_problems(found.problems)
-    print(f"{asked.file}: {found.rows} rows, {len(found.problems)} mismatches with the ledger")
+    print(f"{args.file}: {found.rows} rows, {len(found.problems)} mismatches with the ledger")
     if found.proofs:
         oldest = min(found.proofs, key=lambda it: it.time)
         signed = ", ".join(it.member for it in oldest.signed_by)

@@ -59,7 +59,7 @@ WAIT = 30.0
 
 R = TypeVar("R", bound=Record)
 
-_OF_FINDINGS = ("finding", "irregularity", "category", "drug", "concealment")
+_FINDING_FILTERS = ("finding", "irregularity", "category", "drug", "concealment")
 
 
 class Records(Generic[R]):
@@ -132,8 +132,8 @@ class Records(Generic[R]):
         pages = 0
         excluded = 0
         # Send `withdrawn` only where it has an effect. Older nodes and searches by purpose refuse it.
-        of_findings = any(question.get(it) for it in _OF_FINDINGS)
-        include = withdrawn and of_findings and not incremental and not question.get("purpose")
+        filters_findings = any(question.get(it) for it in _FINDING_FILTERS)
+        include = withdrawn and filters_findings and not incremental and not question.get("purpose")
         for pages, page in enumerate(self._pages(question, withdrawn=include or None), 1):
             if pages == 1:
                 resume = read(str, page.get("resume"))
@@ -218,9 +218,9 @@ class Records(Generic[R]):
         Each bundle has all versions of up to 1000 records: see `precinto.verify`. It proves the newest
         state that members have signed, which may lack a record that was just filed.
         """
-        named = ({"member": member, "id": own} for member, own in dict.fromkeys(records))
-        while some := list(islice(named, MAX_OUTLINE)):
-            yield self._transport.ask_bytes(*self._path, "proof", form={"records": some})
+        named = ({"member": member, "id": record_id} for member, record_id in dict.fromkeys(records))
+        while batch := list(islice(named, MAX_OUTLINE)):
+            yield self._transport.ask_bytes(*self._path, "proof", form={"records": batch})
 
     def preview(self, content: bytes, *, mapping: Mapping[str, Any] | None = None) -> Preview:
         """Validates a table of up to 32 MiB at the node, without filing it (docs/using/IMPORT.md).
@@ -283,13 +283,13 @@ class Records(Generic[R]):
         def results() -> Iterator[Filing]:
             sent = without_rivals(self._path[-1], documents, rivals)
             pairs = ((it, None) for it in sent) if follows is None else zip(sent, follows, strict=True)
-            under_way: deque[Future[list[Filing]]] = deque()
+            in_flight: deque[Future[list[Filing]]] = deque()
             with ThreadPoolExecutor(REQUESTS) as senders:
                 for batch, versions in _batches(pairs):
-                    under_way.append(senders.submit(send, batch, versions))
-                    if len(under_way) == REQUESTS:
-                        yield from under_way.popleft().result()
-                for request in under_way:
+                    in_flight.append(senders.submit(send, batch, versions))
+                    if len(in_flight) == REQUESTS:
+                        yield from in_flight.popleft().result()
+                for request in in_flight:
                     yield from request.result()
 
         rivals: dict[int, Fault] = {}
@@ -326,8 +326,8 @@ class Records(Generic[R]):
     def _pages(
         self, question: RecordQuestion, *, outline: bool = False, withdrawn: bool | None = None
     ) -> Iterator[Any]:
-        page_of = {"limit": MAX_OUTLINE, "outline": "true"} if outline else {"limit": MAX_PAGE}
-        query = {**page_of, **_terms(question)}
+        page_options = {"limit": MAX_OUTLINE, "outline": "true"} if outline else {"limit": MAX_PAGE}
+        query = {**page_options, **_terms(question)}
         if withdrawn is not None:
             query["withdrawn"] = "true" if withdrawn else "false"
         while True:

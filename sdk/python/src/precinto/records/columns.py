@@ -304,9 +304,9 @@ def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Ite
     if result.withdrawn:
         # An allow-list, so that no present or future column can show a withdrawn label.
         document = {"reference": document.get("reference")}
-    whole = _Source(result, document)
-    first = values(_RESULT, whole)
-    details = values(_RESULT_DETAILS, whole)
+    result_source = _Source(result, document)
+    first = values(_RESULT, result_source)
+    details = values(_RESULT_DETAILS, result_source)
     if not lines:
         yield (*first, *details)
         return

@@ -107,9 +107,9 @@ def compare(table: Path, trust: Trust) -> Compared:
             raise TableError(f"{table}: the column {name} is missing, and verification needs it")
     by_record: dict[_Key, list[tuple[int, Sequence[object]]]] = defaultdict(list)
     member = names.index("member")
-    own = names.index("id")
+    id_column = names.index("id")
     for number, cells in rows:
-        by_record[str(cells[member]), str(cells[own])].append((number, cells))
+        by_record[str(cells[member]), str(cells[id_column])].append((number, cells))
     history = _history(proofs)
     for key in dict.fromkeys((*by_record, *history, *check.exported)):
         numbered = [(n, dict(zip(names, it, strict=True))) for n, it in by_record.get(key, ())]
@@ -180,7 +180,7 @@ def _history(proofs: Iterable[Proof]) -> dict[_Key, dict[int, ControlResult]]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Expected:
+class _ExpectedRows:
     """The rows that a table must have for one result."""
 
     count: int | None
@@ -249,18 +249,18 @@ class _Check:
         elif matched < (expected.count or 0):
             self.missing.append(f"{name}: the table has {matched} of its {expected.count} rows")
 
-    def _expected(self, result: ControlResult, exported: Exported | None) -> _Expected:
+    def _expected(self, result: ControlResult, exported: Exported | None) -> _ExpectedRows:
         if exported and exported.disclosure is not None:
             shown = verify_disclosure(exported.disclosure, result.commitment)
             found = disclosed_rows(result, shown, lines=self.lines)
             rows = [dict(zip(self.kinds, it, strict=True)) for it in found]
-            return _Expected(len(rows), by_line={_plain(it.get("line")): it for it in rows})
+            return _ExpectedRows(len(rows), by_line={_plain(it.get("line")): it for it in rows})
         cells = dict(zip(self.kinds, next(columns.rows(result, lines=self.lines)), strict=True))
         if exported and result.withdrawn:
             # The row of a withdrawn result is empty whatever the document says. Format 1 had no such rule.
             unknown = {"reference", *columns.TERMS} - {"usable"}
-            return _Expected(1, common={name: it for name, it in cells.items() if name not in unknown})
-        return _Expected(
+            return _ExpectedRows(1, common={name: it for name, it in cells.items() if name not in unknown})
+        return _ExpectedRows(
             exported.rows if exported else None, common={it: cells[it] for it in columns.LEDGER}
         )
 

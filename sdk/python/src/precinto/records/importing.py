@@ -39,7 +39,7 @@ class _Record:
 
 
 @dataclass(frozen=True, slots=True)
-class _Checked:
+class _ValidationResult:
     good: list[_Record]
     rows: int
     bad: int
@@ -165,7 +165,7 @@ def _advice(text: str, remedy: Remedy | None) -> str:
     return f"{text}: {remedy.flags()}" if remedy else text
 
 
-def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, Any]) -> _Checked:
+def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, Any]) -> _ValidationResult:
     preview = _preview(records, asked.file, mapping)
     if problem := preview.problem:
         advice = _advice(problem.hint, problem.remedy)
@@ -190,10 +190,10 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
         if it.document is not None
     ]
     bad = sum(len(it.lines) for it in preview.rows if it.document is None)
-    return _Checked(good, preview.total_rows, bad, complete=asked.type == "control-result")
+    return _ValidationResult(good, preview.total_rows, bad, complete=asked.type == "control-result")
 
 
-def _check_locally(records: Records[Any], file: Path) -> _Checked:
+def _check_locally(records: Records[Any], file: Path) -> _ValidationResult:
     rows = [_Record(place(it.number, None), it.document, it.column) for it in read_table(file)]
     checking = records.file_each([it.document for it in rows], mode=BatchMode.CHECK)
     checked = list(shown("Checking", checking, len(rows)))
@@ -202,7 +202,7 @@ def _check_locally(records: Records[Any], file: Path) -> _Checked:
         for row, it in zip(rows, checked, strict=True)
         if it.outcome is Outcome.GOOD
     ]
-    return _Checked(good, len(rows), _show_refused(rows, checked))
+    return _ValidationResult(good, len(rows), _show_refused(rows, checked))
 
 
 def _show_refused(records: Sequence[_Record], filings: Sequence[Filing]) -> int:

@@ -79,14 +79,14 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     _add_import(commands.add_parser("import", help="file each row of a Parquet file as a record"))
     _add_export(commands.add_parser("export", help="write control results as a table"))
     _add_verify(commands.add_parser("verify", help="check an exported table against its proofs"))
-    asked = parser.parse_args(arguments)
-    if asked.command == "export" and asked.state and asked.state.resolve() == asked.file.resolve():
+    args = parser.parse_args(arguments)
+    if args.command == "export" and args.state and args.state.resolve() == args.file.resolve():
         parser.error("--state names the table itself; use a separate file")
-    if asked.command == "export" and asked.records:
+    if args.command == "export" and args.records:
         for name in ("lines", "withdrawn", "proofs", "member", "state"):
-            if getattr(asked, name):
+            if getattr(args, name):
                 parser.error(f"--records cannot be combined with --{name}")
-    return asked
+    return args
 
 
 def _add_import(parser: argparse.ArgumentParser) -> None:

@@ -147,8 +147,8 @@ def upload(path: Path) -> bytes | None:
     """
     if not is_parquet(path):
         with path.open("rb") as file:
-            whole = file.read(MAX_FILE_BYTES + 1)
-        return whole if len(whole) <= MAX_FILE_BYTES else None
+            raw = file.read(MAX_FILE_BYTES + 1)
+        return raw if len(raw) <= MAX_FILE_BYTES else None
     columns, rows = read_cells(path, as_fields=False)
     names = [json.dumps(it, ensure_ascii=False) for it in columns]
     content = bytearray(b"\n")

@@ -87,7 +87,7 @@ class Pull:
 
 
 @dataclass(frozen=True, slots=True)
-class _Held:
+class _StoredResult:
     """A result whose document the node has."""
 
     outline: ControlResult
@@ -116,7 +116,7 @@ def pull(
         raise IncompleteError(missing)
 
     # Fingerprints are taken before any document is read, so the next pull notices a change in between.
-    held = _held(client, member, purpose)
+    held = _stored_results(client, member, purpose)
     outlines = (it for it in results.find(outline=True, **question) if not it.withdrawn)
     matching = {_key(it): _fingerprint(it, held.get(_key(it))) for it in outlines}
     changes = {**question, "changed_since": before.resume} if before else question
@@ -131,9 +131,9 @@ def pull(
         # member's own results do not depend on agreements, so the node's list of changes covers them.
         own = client.status().member
         delivered = matching | {key: _UNKNOWN for key, it in held.items() if it.outline.member != own}
-    again = {key for key, it in matching.items() if key not in rows and delivered.get(key) != it}
-    rows |= {_key(it): it for it in _documents(client, question, again, held)}
-    ended = [key for key in delivered if key not in rows and (key in again or key not in matching)]
+    to_redeliver = {key for key, it in matching.items() if key not in rows and delivered.get(key) != it}
+    rows |= {_key(it): it for it in _documents(client, question, to_redeliver, held)}
+    ended = [key for key in delivered if key not in rows and (key in to_redeliver or key not in matching)]
     with ThreadPoolExecutor(REQUESTS) as requests:
         rows |= zip(ended, requests.map(lambda key: _retraction(client, key, held), ended), strict=True)
 
@@ -150,13 +150,13 @@ def _key(result: ControlResult | Gone) -> str:
     return f"{result.member}/{result.id}"
 
 
-def _fingerprint(outline: ControlResult, held: _Held | None) -> str:
+def _fingerprint(outline: ControlResult, held: _StoredResult | None) -> str:
     """Returns a hash of all inputs that determine a result's rows."""
     parts = (outline.version, outline.commitment, outline.partial, outline.sharing, held and held.digest)
     return hashlib.sha256(json.dumps(write(parts)).encode()).hexdigest()[:16]
 
 
-def _held(client: Client, member: str | None, purpose: str | None) -> dict[str, _Held]:
+def _stored_results(client: Client, member: str | None, purpose: str | None) -> dict[str, _StoredResult]:
     """Returns the results that the node has, whatever the other filters. No read is reported."""
     try:
         return {
@@ -167,13 +167,13 @@ def _held(client: Client, member: str | None, purpose: str | None) -> dict[str, 
             raise
     scope: dict[str, Any] = {"member": member} if member else {}
     return {
-        _key(it): _Held(it, not purpose or not it.sharing or purpose in it.sharing.purposes)
+        _key(it): _StoredResult(it, not purpose or not it.sharing or purpose in it.sharing.purposes)
         for it in client.control_results.find(outline=True, **scope)
     }
 
 
-def _feed(client: Client, purpose: str | None) -> dict[str, _Held]:
-    held: dict[str, _Held] = {}
+def _feed(client: Client, purpose: str | None) -> dict[str, _StoredResult]:
+    held: dict[str, _StoredResult] = {}
     for page in client.feed(types=["control-result"], purpose=purpose):
         for it in page.items:
             match it:
@@ -181,14 +181,14 @@ def _feed(client: Client, purpose: str | None) -> dict[str, _Held]:
                     held.clear()
                 case RecordItem():
                     is_allowed = not purpose or it.use is not None
-                    held[_key(it.record)] = _Held(it.record, is_allowed, (it.use or it).digest)
+                    held[_key(it.record)] = _StoredResult(it.record, is_allowed, (it.use or it).digest)
                 case Gone():
                     held.pop(_key(it), None)
     return held
 
 
 def _documents(
-    client: Client, question: dict[str, Any], keys: Collection[str], held: dict[str, _Held]
+    client: Client, question: dict[str, Any], keys: Collection[str], held: dict[str, _StoredResult]
 ) -> Iterable[ControlResult]:
     """Reads the matching results with these keys, except those that the node no longer shows."""
     results = client.control_results
@@ -210,7 +210,7 @@ def _documents(
         return [it for it in requests.map(show, sorted(it for it in keys if it in held)) if it]
 
 
-def _retraction(client: Client, key: str, held: dict[str, _Held]) -> ControlResult:
+def _retraction(client: Client, key: str, held: dict[str, _StoredResult]) -> ControlResult:
     """Returns a result with only its ledger entry."""
     member, _, record = key.partition("/")
     try:
@@ -225,7 +225,7 @@ def _retraction(client: Client, key: str, held: dict[str, _Held]) -> ControlResu
     return replace(result, document=None, sharing=None, partial=False)
 
 
-def _cause(result: ControlResult, held: _Held | None) -> str | None:
+def _cause(result: ControlResult, held: _StoredResult | None) -> str | None:
     """Returns the cell of the column `cause`; `None` for a usable result."""
     if result.withdrawn is WithdrawalReason.RIGHTS or result.state is CopyState.ERASED:
         return "erased"

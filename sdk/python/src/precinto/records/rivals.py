@@ -32,7 +32,7 @@ def without_rivals(
     """
     versions: dict[str, dict[bytes, int]] = {}
 
-    def note(number: int, document: Mapping[str, Any]) -> int | None:
+    def register(number: int, document: Mapping[str, Any]) -> int | None:
         if (reference := _reference(record_type, document)) is None:
             return None
         digest = hashlib.sha256(json.dumps(document, sort_keys=True, default=str).encode()).digest()
@@ -42,9 +42,9 @@ def without_rivals(
 
     if isinstance(documents, Collection):
         for number, document in enumerate(documents, 1):
-            note(number, document)
+            register(number, document)
     for number, document in enumerate(documents, 1):
-        if (other := note(number, document)) is None:
+        if (other := register(number, document)) is None:
             yield document
             continue
         hint = f"has the same reference as the different document {other}; keep only one"

@@ -28,7 +28,7 @@ _INTEGERS = re.compile(
 )
 """Fields that are integers in the schemas of records."""
 
-_TRUTHS = re.compile(r"columns/\d+/key")
+_BOOLEANS = re.compile(r"columns/\d+/key")
 """Fields that are booleans in the schemas of records. All remaining fields are text."""
 
 _DECIMALS = re.compile(
@@ -43,7 +43,7 @@ _THOUSANDS = re.compile(r"[1-9][0-9]{0,2}\.[0-9]{3}")
 _REFERENCES = ("reference", "file/sha256", "number")
 """The first of these columns that a table has identifies its records."""
 
-_MAX_NAMES = 16
+_MAX_PATH_DEPTH = 16
 """Maximum depth of a column's path: twice that of the deepest field of a record."""
 _MAX_DECIMALS = 9
 """Maximum number of decimal places in a record."""
@@ -117,7 +117,7 @@ def read_table(path: Path) -> Iterator[Row]:
     for number, values in rows:
         fields: Tree = {}
         for column, value in zip(columns, values, strict=True):
-            written = _written(column, value)
+            written = _record_value(column, value)
             if written is not None:
                 if may_group and _THOUSANDS.fullmatch(str(written)) and _DECIMALS.fullmatch(column):
                     raise TableError(
@@ -268,14 +268,14 @@ def _check_columns(columns: Sequence[str]) -> None:
     """Refuses a name that is not a path, or that is nested in another."""
     for column in columns:
         names = column.split("/")
-        if not all(names) or len(names) > _MAX_NAMES:
+        if not all(names) or len(names) > _MAX_PATH_DEPTH:
             raise TableError(f"column {column!r}: expected the name of a field, such as lines/0/hs")
         for length in range(1, len(names)):
             if (parent := "/".join(names[:length])) in columns:
                 raise TableError(f"column {column!r} is nested in column {parent!r}: remove one of them")
 
 
-def _written(column: str, value: object) -> str | int | None:
+def _record_value(column: str, value: object) -> str | int | None:
     """Returns a cell's value in the format of records; `None` if the cell is empty."""
     # NaN is the only value that differs from itself.
     if value is None or value == "" or value != value:  # noqa: PLR0124
@@ -291,7 +291,7 @@ def _written(column: str, value: object) -> str | int | None:
         digits = text.removesuffix(".0")
         if digits.isascii() and digits.isdecimal() and len(digits) <= _MAX_DIGITS:
             return int(digits)
-    if _TRUTHS.fullmatch(column):
+    if _BOOLEANS.fullmatch(column):
         # Ignore case, because spreadsheets write TRUE and FALSE.
         return {"true": True, "false": False}.get(text.lower(), text)
     return text

@@ -28,8 +28,8 @@ _INSTALL = """Install PyTorch's CPU build first, which saves gigabytes of CUDA l
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
-    asked = _parser().parse_args(arguments)
-    return run(lambda: _train(asked) if asked.command == "train" else _predict(asked), "training")
+    args = _parser().parse_args(arguments)
+    return run(lambda: _train(args) if args.command == "train" else _predict(args), "training")
 
 
 def run(command: Callable[[], int], extra: str, *modules: str) -> int:
@@ -53,36 +53,36 @@ def run(command: Callable[[], int], extra: str, *modules: str) -> int:
     return 1
 
 
-def _train(asked: argparse.Namespace) -> int:
+def _train(args: argparse.Namespace) -> int:
     from precinto.training.report import report  # noqa: PLC0415 - needs the extra
     from precinto.training.train import train  # noqa: PLC0415
 
-    card = train(asked.set, asked.output, asked.backbone, round(asked.megapixels * 1e6))
-    print(json.dumps(card) if asked.json else report(card, asked.output))
+    card = train(args.set, args.output, args.backbone, round(args.megapixels * 1e6))
+    print(json.dumps(card) if args.json else report(card, args.output))
     return 0
 
 
-def _predict(asked: argparse.Namespace) -> int:
+def _predict(args: argparse.Namespace) -> int:
     from precinto.training.images import read_image  # noqa: PLC0415 - needs the extra
     from precinto.training.model import Model  # noqa: PLC0415
 
-    model = Model.read(asked.model)
-    backbone = model.load_backbone(asked.backbone)
+    model = Model.read(args.model)
+    backbone = model.load_backbone(args.backbone)
     status = 0
-    for path in asked.images:
+    for path in args.images:
         try:
             image = read_image(
-                path, model.pixels, *([asked.bit_depth] if asked.bit_depth else model.bit_depths)
+                path, model.pixels, *([args.bit_depth] if args.bit_depth else model.bit_depths)
             )
-            if asked.bit_depth and image.depth not in (None, asked.bit_depth):
+            if args.bit_depth and image.depth not in (None, args.bit_depth):
                 raise TrainingError(
-                    f"has values of {image.depth} bits, but --bit-depth is {asked.bit_depth}"
+                    f"has values of {image.depth} bits, but --bit-depth is {args.bit_depth}"
                 )
         except (TrainingError, OSError) as error:
             print(f"{path}: {getattr(error, 'strerror', None) or error}", file=sys.stderr)
             status = 1
             continue
-        if image.is_dark and not asked.bit_depth:
+        if image.is_dark and not args.bit_depth:
             depths = (
                 f"read as {image.depth} bits like the training images, but its values fit {image.estimate}"
             )
@@ -93,7 +93,7 @@ def _predict(asked: argparse.Namespace) -> int:
         if image.depth:
             result["bit_depth"] = image.depth
             text += f" (read as {image.depth} bits)"
-        print(json.dumps(result) if asked.json else f"{path}: {text}", flush=True)
+        print(json.dumps(result) if args.json else f"{path}: {text}", flush=True)
     return status
 
 

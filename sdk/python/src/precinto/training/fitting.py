@@ -64,13 +64,13 @@ def fit_head(features: Floats, truth: Flags) -> Head:
 
 def baseline_scores(histograms: Floats, truth: Flags, scans: Numbers, unseen: Floats) -> Floats:
     """Learns from `histograms`, and returns the scores of the histograms `unseen` by image and label."""
-    known = _spread_out(histograms)
-    unseen = _spread_out(unseen)
+    known = _histogram_features(histograms)
+    unseen = _histogram_features(unseen)
     columns = shown("baselines", truth.T, truth.shape[1])
     return np.column_stack([_best_learner(known, it, scans)(known, it, unseen) for it in columns])
 
 
-def _spread_out(histograms: Floats) -> Floats:
+def _histogram_features(histograms: Floats) -> Floats:
     """Adds the cumulative shares below and above each grey value, and takes the logarithm.
 
     The logarithm makes even a few pixels significant.

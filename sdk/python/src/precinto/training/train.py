@@ -219,8 +219,8 @@ def _results(comparisons: Sequence[Comparison]) -> tuple[list[dict[str, Any]], i
     """Returns the results that fit into the card, the means first, and the number of omitted results."""
     ordered = sorted(comparisons, key=lambda it: it.label is not None)
     results = [result for it in ordered for result in it.results()]
-    room = MAX_RESULTS - MAX_RESULTS % len(ordered[0].auc) if ordered else 0
-    return results[:room], len(results[room:])
+    capacity = MAX_RESULTS - MAX_RESULTS % len(ordered[0].auc) if ordered else 0
+    return results[:capacity], len(results[capacity:])
 
 
 def write(out: Path, model: Model, cases: Sequence[Case], card: dict[str, Any]) -> None:

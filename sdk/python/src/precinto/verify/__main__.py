@@ -25,23 +25,23 @@ from precinto.verify.unsupported import UnsupportedError
 def main(arguments: list[str]) -> int:
     """Runs the command."""
     parser = _parser()
-    asked = parser.parse_args(arguments)
+    args = parser.parse_args(arguments)
     try:
-        trust = _trust(asked)
-        with asked.file.open("rb") as file:
+        trust = _trust(args)
+        with args.file.open("rb") as file:
             bundle = file.read(MAX_LIST_BYTES + 1)
-        key = read_secret(asked.lookup_key) if asked.lookup_key else None
+        key = read_secret(args.lookup_key) if args.lookup_key else None
     except (OSError, ValueError, ProofError) as error:
         parser.error(str(error))
     question = BenefitQuestion(
-        mra=asked.mra,
-        tag=asked.tag,
-        party=asked.party,
-        issuer=asked.issuer,
-        type=asked.type,
-        role=asked.role,
+        mra=args.mra,
+        tag=args.tag,
+        party=args.party,
+        issuer=args.issuer,
+        type=args.type,
+        role=args.role,
     )
-    if is_list(bundle) and (asked.effective or asked.known or given_parts(question)):
+    if is_list(bundle) and (args.effective or args.known or given_parts(question)):
         parser.error("the proof of a list states its own times and question: leave out these options")
     report: Report | ListReport | None = None
     try:
@@ -56,33 +56,33 @@ def main(arguments: list[str]) -> int:
                     parser.error(
                         f"--{name} is not a part of the stored question ({proof.question.subject})"
                     )
-            report = Report.of(proof, asked.effective, asked.known, question, key)
-        answer = json.dumps(report.json(), indent=2) + "\n" if asked.json else report.text()
-        code = 5 if asked.check and not _passes(report, asked, question, key) else 0
+            report = Report.of(proof, args.effective, args.known, question, key)
+        answer = json.dumps(report.json(), indent=2) + "\n" if args.json else report.text()
+        code = 5 if args.check and not _passes(report, args, question, key) else 0
     except UnsupportedError as error:
-        if asked.json:
+        if args.json:
             found = report.json() if report else {"verified": False}
             print(json.dumps({**found, "code": error.code, "reason": str(error)}, indent=2))
         else:
             print(f"{report.text() if report else ''}NOT CHECKED: {error} [{error.code}]")
         return 6
     except ProofError as error:
-        print(json.dumps({"verified": False, "reason": str(error)}) if asked.json else _refusal(error))
+        print(json.dumps({"verified": False, "reason": str(error)}) if args.json else _refusal(error))
         return 1
     print(answer, end="")
     return code
 
 
 def _passes(
-    report: Report | ListReport, asked: argparse.Namespace, question: BenefitQuestion, key: bytes | None
+    report: Report | ListReport, args: argparse.Namespace, question: BenefitQuestion, key: bytes | None
 ) -> bool:
     if not report.is_yes():
         return False
-    if isinstance(report, ListReport) or asked.known or not (asked.effective or given_parts(question)):
+    if isinstance(report, ListReport) or args.known or not (args.effective or given_parts(question)):
         return True
     # The stored times are not signed, so the file's holder can choose them. A question from the command
     # line must therefore also pass with all data up to the time of the proof.
-    effective = report.effective if asked.effective else report.proof.time
+    effective = report.effective if args.effective else report.proof.time
     return Report.of(report.proof, effective, report.proof.time, question, key).is_yes()
 
 
@@ -144,12 +144,12 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _trust(asked: argparse.Namespace) -> Trust:
-    if asked.trust:
-        trust = Trust.from_json(asked.trust.read_bytes())
+def _trust(args: argparse.Namespace) -> Trust:
+    if args.trust:
+        trust = Trust.from_json(args.trust.read_bytes())
     else:
-        trust = Trust.from_genesis(asked.genesis.read_bytes())
-    return replace(trust, members=asked.members) if asked.members else trust
+        trust = Trust.from_genesis(args.genesis.read_bytes())
+    return replace(trust, members=args.members) if args.members else trust
 
 
 def _count(text: str) -> int:

@@ -30,15 +30,22 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     if (derive := _DERIVATIONS.get(question.subject)) is None:
         return None
     found = derive(proof, question)
-    if (stood := found.authorization) is None:
+    if (authorization := found.authorization) is None:
         return found
-    is_own = lookup_key is None and stood.operator == question.tag
-    if is_own and stood.identifier not in (None, question.identifier):
+    is_own = lookup_key is None and authorization.operator == question.tag
+    if is_own and authorization.identifier not in (None, question.identifier):
         raise ProofError("the question names another identifier than the authorization publishes")
     holder = next(
-        (it for it in proof.holders if (it.member, it.number) == (stood.member, stood.number)), None
+        (
+            it
+            for it in proof.holders
+            if (it.member, it.number) == (authorization.member, authorization.number)
+        ),
+        None,
     )
-    return replace(found, holder=holder, tie=_tie(question, stood, holder, has_key=lookup_key is not None))
+    return replace(
+        found, holder=holder, tie=_tie(question, authorization, holder, has_key=lookup_key is not None)
+    )
 
 
 def benefit_question(it: Question) -> BenefitQuestion:
@@ -48,38 +55,38 @@ def benefit_question(it: Question) -> BenefitQuestion:
     )
 
 
-def _of_operator(proof: Proof, asked: Question) -> Answer:
-    inputs = Inputs.of(proof, BenefitQuestion(), asked.effective, asked.known)
-    if asked.tag is None or asked.tag not in inputs.histories:
+def _of_operator(proof: Proof, question: Question) -> Answer:
+    inputs = Inputs.of(proof, BenefitQuestion(), question.effective, question.known)
+    if question.tag is None or question.tag not in inputs.histories:
         return _UNPROVEN
-    reached = inputs.reached(asked.tag, asked.party)
+    reached = inputs.reached(question.tag, question.party)
     return _status(
         max(reached, key=lambda it: (it.in_force, it.valid_from, it.member, it.number), default=None)
     )
 
 
-def _of_authorization(proof: Proof, asked: Question) -> Answer:
+def _of_authorization(proof: Proof, question: Question) -> Answer:
     for it in (it for listing in proof.listings for it in listing.authorizations or ()):
-        if (it.member, it.number) == (asked.issuer, asked.number):
-            return _status(it.standing(asked.effective, asked.known))
+        if (it.member, it.number) == (question.issuer, question.number):
+            return _status(it.standing(question.effective, question.known))
     return _UNPROVEN
 
 
-def _of_benefit(proof: Proof, asked: Question) -> Answer:
-    mras = arrangements(proof, asked.known)
-    if asked.mra not in mras or asked.tag is None:
+def _of_benefit(proof: Proof, question: Question) -> Answer:
+    mras = arrangements(proof, question.known)
+    if question.mra not in mras or question.tag is None:
         return _UNPROVEN
-    inputs = Inputs.of(proof, benefit_question(asked), asked.effective, asked.known)
-    decided = inputs.decide(asked.mra, mras[asked.mra], asked.tag)
+    inputs = Inputs.of(proof, benefit_question(question), question.effective, question.known)
+    decided = inputs.decide(question.mra, mras[question.mra], question.tag)
     if not decided.complete and not decided.due:
         return _UNPROVEN
-    reached = {(it.member, it.number): it for it in inputs.reached(asked.tag, asked.party)}
+    reached = {(it.member, it.number): it for it in inputs.reached(question.tag, question.party)}
     last = next((it for it in reversed(decided.results) if it.reason == decided.reason), None)
     deciding = reached[last.issuer, last.number] if last and last.number is not None else None
     found = Answer(yes=decided.due, reason=decided.reason, authorization=deciding)
     if last and deciding and found.reason == "withheld":
         issued = [it for it in reached.values() if it.member == last.issuer]
-        tags = inputs.governing(deciding, last.party, [asked.tag], issued)
+        tags = inputs.governing(deciding, last.party, [question.tag], issued)
         return replace(found, withheld=inputs.deciding(deciding, last.party, tags))
     return found
 
@@ -91,23 +98,23 @@ _DERIVATIONS = {
 }
 
 
-def _status(stood: StandingAuthorization | None) -> Answer:
-    if stood is None:
+def _status(authorization: StandingAuthorization | None) -> Answer:
+    if authorization is None:
         return Answer(yes=False, reason="no-authorization")
-    yes = None if stood.standing is Standing.ISSUER_UNPROVEN else stood.in_force
-    return Answer(yes=yes, reason=stood.standing.value, authorization=stood)
+    yes = None if authorization.standing is Standing.ISSUER_UNPROVEN else authorization.in_force
+    return Answer(yes=yes, reason=authorization.standing.value, authorization=authorization)
 
 
 def _tie(
-    asked: Question, stood: StandingAuthorization, holder: Holder | None, *, has_key: bool
+    question: Question, authorization: StandingAuthorization, holder: Holder | None, *, has_key: bool
 ) -> str | None:
-    if asked.subject is Subject.AUTHORIZATION:
+    if question.subject is Subject.AUTHORIZATION:
         return "number"
-    if (identifier := asked.identifier) is None:
+    if (identifier := question.identifier) is None:
         return None
     if has_key:
         return "lookup-key"
-    if (stood.operator, stood.identifier) == (asked.tag, identifier):
+    if (authorization.operator, authorization.identifier) == (question.tag, identifier):
         return "published"
-    spelt = holder.spelt_by(identifier.value) if holder else ()
-    return "issuer-record" if any(it.scheme == identifier.scheme for it in spelt) else None
+    matching = holder.spelt_by(identifier.value) if holder else ()
+    return "issuer-record" if any(it.scheme == identifier.scheme for it in matching) else None

@@ -51,22 +51,22 @@ class ProvenAuthorization:
         grant, *changes = self.history
         if grant.recorded > known:
             return None
-        counting = [grant, *(it for it in changes if it.recorded <= known and it.effective <= effective)]
-        status = [it for it in counting if it.action is not Action.AMEND][-1]
-        terms = [it for it in counting if it.action in (Action.CERTIFY, Action.AMEND)][-1]
-        standing, since = _standing(effective, counting[-1], status, terms.authorization)
+        applicable = [grant, *(it for it in changes if it.recorded <= known and it.effective <= effective)]
+        status = [it for it in applicable if it.action is not Action.AMEND][-1]
+        terms = [it for it in applicable if it.action in (Action.CERTIFY, Action.AMEND)][-1]
+        standing, since = _standing(effective, applicable[-1], status, terms.authorization)
         if standing is Standing.EXPIRED:
-            since = _expired_since(counting)
+            since = _expired_since(applicable)
         if standing in _OPEN and left and left <= effective:
             standing = Standing.ISSUER_LEFT
             since = left
         elif standing in _OPEN and self.issuer_unproven:
             standing = Standing.ISSUER_UNPROVEN
-        stood = dataclasses.replace(
-            terms.authorization, status=status.authorization.status, recorded=counting[-1].recorded
+        current = dataclasses.replace(
+            terms.authorization, status=status.authorization.status, recorded=applicable[-1].recorded
         )
         return StandingAuthorization(
-            **{it.name: getattr(stood, it.name) for it in dataclasses.fields(Authorization)},
+            **{it.name: getattr(current, it.name) for it in dataclasses.fields(Authorization)},
             standing=standing,
             in_force=standing is Standing.VALID,
             since=since,
@@ -93,13 +93,13 @@ def _standing(
     return Standing.VALID, start if status.action is Action.CERTIFY else max(start, status.effective)
 
 
-def _expired_since(counting: list[HistoryEntry]) -> datetime:
+def _expired_since(applicable: list[HistoryEntry]) -> datetime:
     """Returns the time at which an authorization expired.
 
     An amended last day applies only from the effective time of the amendment.
     """
     since = datetime.max.replace(tzinfo=UTC)
-    for it in reversed(counting):
+    for it in reversed(applicable):
         is_overridden = it.action is Action.AMEND and it.effective >= since
         if is_overridden or it.action not in (Action.CERTIFY, Action.AMEND):
             continue

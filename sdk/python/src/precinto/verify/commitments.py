@@ -79,7 +79,7 @@ def read_disclosure(reader: Reader) -> Disclosure:
     size = reader.number(MAX_U32)
     if not 0 < size <= MAX_FIELDS or size & (size - 1):
         raise ProofError(f"invalid number of leaves for a record: {size}")
-    shown = reader.items(_read_shown)
+    shown = reader.items(_read_disclosed_field)
     _check_order([(index, pointer) for index, pointer, _, _ in shown], size)
     level = {index: leaf_hash(leaf) for index, _, _, leaf in shown}
     root = _levels(level, size, list(reader.items(Reader.hash)))[-1][0]
@@ -95,18 +95,18 @@ def read_disclosure(reader: Reader) -> Disclosure:
 
 def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
     """Returns a disclosure of the same record that has only the fields at `pointers`, at least one."""
-    record_type, schema, size, fields, beside = decode(disclosure)
+    record_type, schema, size, fields, siblings = decode(disclosure)
     leaves = {index: leaf_hash(_leaf(salt, *field)) for index, salt, field in fields}
     kept = [it for it in fields if it[2][0] in pointers]
     known = {it[0] for it in kept}
     hashes = []
-    for level in _levels(leaves, size, beside)[:-1]:
+    for level in _levels(leaves, size, siblings)[:-1]:
         hashes += [level[it ^ 1] for it in sorted(known) if it ^ 1 not in known]
         known = {it // 2 for it in known}
     return encode([record_type, schema, size, kept, hashes])
 
 
-def _read_shown(reader: Reader) -> tuple[int, str, Scalar, bytes]:
+def _read_disclosed_field(reader: Reader) -> tuple[int, str, Scalar, bytes]:
     """Reads a disclosed field, and returns its index, pointer, value and Merkle leaf."""
     reader.array(3)
     index = reader.number(MAX_U32)
@@ -130,19 +130,19 @@ def _check_order(places: list[tuple[int, str]], size: int) -> None:
             raise ProofError(f"{pointer!a} is nested in another field")
 
 
-def _levels(level: dict[int, bytes], size: int, beside: list[bytes]) -> list[dict[int, bytes]]:
+def _levels(level: dict[int, bytes], size: int, siblings: list[bytes]) -> list[dict[int, bytes]]:
     """Computes the Merkle nodes of each level from the disclosed leaves and their sibling hashes."""
-    beside.reverse()
+    siblings.reverse()
     levels = [level]
     while size > 1:
         for index in [it for it in level if it ^ 1 not in level]:
-            if not beside:
+            if not siblings:
                 raise ProofError("the disclosure has too few hashes")
-            level[index ^ 1] = beside.pop()
+            level[index ^ 1] = siblings.pop()
         level = {it // 2: node_hash(level[it], level[it + 1]) for it in sorted(level) if it % 2 == 0}
         levels.append(level)
         size //= 2
-    if beside:
+    if siblings:
         raise ProofError("the disclosure has too many hashes")
     return levels
 

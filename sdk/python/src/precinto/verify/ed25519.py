@@ -20,7 +20,7 @@ _D = -121665 * pow(121666, -1, _P) % _P
 
 def check_key(key: bytes) -> bytes:
     """Returns the key; raises `ProofError` if it is non-canonical, off the curve or of small order."""
-    if len(key) != KEY_BYTES or not _is_sound(key):
+    if len(key) != KEY_BYTES or not _is_valid_point(key):
         raise ProofError(f"{key.hex()} is not a valid public key")
     return key
 
@@ -29,7 +29,7 @@ def is_signed(key: bytes, message: bytes, signature: bytes) -> bool:
     """Whether the signature is valid by this key, which `check_key` has accepted."""
     r = signature[:KEY_BYTES]
     s = signature[KEY_BYTES:]
-    if int.from_bytes(s, "little") >= _L or not _is_sound(r):
+    if int.from_bytes(s, "little") >= _L or not _is_valid_point(r):
         return False
     try:
         # OpenSSL computes [S]B - [k]A, k reduced modulo L, and compares its encoding with R: this is the
@@ -40,7 +40,7 @@ def is_signed(key: bytes, message: bytes, signature: bytes) -> bool:
     return True
 
 
-def _is_sound(point: bytes) -> bool:
+def _is_valid_point(point: bytes) -> bool:
     """Whether this is the canonical encoding of a point that is not of small order."""
     y = int.from_bytes(point, "little") & (2**255 - 1)
     y2 = y * y % _P

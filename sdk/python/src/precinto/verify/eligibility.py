@@ -52,7 +52,7 @@ REASONS = {
 """The reason codes with their meanings, from the farthest from eligibility to the closest."""
 
 _rank = list(REASONS).index
-_Reasoned = tuple[str, datetime | None]
+_ReasonAndTime = tuple[str, datetime | None]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -227,11 +227,13 @@ class Inputs:
         aliases = self.aliases.get(tag, ())
         for operator in sorted({tag, *(it.operator for it in aliases)}):
             for history in self.histories.get(operator, ()):
-                is_reached = operator == tag or any(self._leads(it, party, history) for it in aliases)
+                is_reached = operator == tag or any(
+                    self._alias_resolves_to(it, party, history) for it in aliases
+                )
                 if is_reached and (stood := history.standing(self.effective, self.known)):
                     yield stood
 
-    def _leads(self, alias: Alias, party: str | None, to: ProvenAuthorization) -> bool:
+    def _alias_resolves_to(self, alias: Alias, party: str | None, to: ProvenAuthorization) -> bool:
         return alias.operator == to.operator and any(
             party in (None, alias.member) if it.mode is AliasMode.RECEIVER else alias.member == to.member
             for it in alias.periods
@@ -256,7 +258,7 @@ class Inputs:
         kinds = product(
             [asked.type] if asked.type else terms.types, [asked.role] if asked.role else terms.roles
         )
-        answers = {it: refusal or _judge(mra, start, stood, *it) for it in kinds}
+        answers = {it: refusal or _check_authorization(mra, start, stood, *it) for it in kinds}
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
         named = {"type-not-recognized": asked.type, "role-not-recognized": asked.role}
         if stood and reason in named and not named[reason]:
@@ -317,7 +319,7 @@ class Inputs:
             (it for it in own if it.recorded <= self.known and it.effective <= self.effective), None
         )
 
-    def _refusal(self, mra: Mra, party: str, issuer: str, start: datetime) -> _Reasoned | None:
+    def _refusal(self, mra: Mra, party: str, issuer: str, start: datetime) -> _ReasonAndTime | None:
         """Returns why the arrangement does not apply between two members, if it does not."""
         pair = {party, issuer}
         accepted = [it.accepted for it in mra.acceptances if it.member in pair]
@@ -338,13 +340,13 @@ class Inputs:
         )
 
 
-def _first(*rules: tuple[bool, str, datetime | None]) -> _Reasoned | None:
+def _first(*rules: tuple[bool, str, datetime | None]) -> _ReasonAndTime | None:
     return next(((reason, since) for applies, reason, since in rules if applies), None)
 
 
-def _judge(
+def _check_authorization(
     mra: Mra, start: datetime, stood: StandingAuthorization | None, kind: AeoType, role: Role
-) -> _Reasoned:
+) -> _ReasonAndTime:
     if kind not in mra.types:
         return "type-not-recognized", start
     if role not in mra.roles:

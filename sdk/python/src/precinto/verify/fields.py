@@ -62,22 +62,22 @@ def read_fields(document: str) -> dict[str, Scalar]:
             object_pairs_hook=_Object,
             parse_float=lambda _: Unfit.DECIMAL,
             parse_int=_integer,
-            parse_constant=_no_constant,
+            parse_constant=_refuse_constant,
         )
     except RecursionError:
         raise RecordError([("", Unfit.DEEP)]) from None
     except ValueError:
         raise RecordError([("", Unfit.NOT_JSON)]) from None
-    found = _Found()
-    found.add("", parsed)
-    size = sum(len(pointer.encode()) + len(_utf8(value)) for pointer, value in found.fields.items())
-    if len(found.fields) > MAX_FIELDS:
-        found.problems.append(("", Unfit.MANY_FIELDS))
+    collector = _FieldCollector()
+    collector.add("", parsed)
+    size = sum(len(pointer.encode()) + len(_utf8(value)) for pointer, value in collector.fields.items())
+    if len(collector.fields) > MAX_FIELDS:
+        collector.problems.append(("", Unfit.MANY_FIELDS))
     elif size > _MAX_BYTES:
-        found.problems.append(("", Unfit.LARGE))
-    if found.problems:
-        raise RecordError(found.problems)
-    return dict(sorted(found.fields.items(), key=lambda it: it[0].encode()))
+        collector.problems.append(("", Unfit.LARGE))
+    if collector.problems:
+        raise RecordError(collector.problems)
+    return dict(sorted(collector.fields.items(), key=lambda it: it[0].encode()))
 
 
 def unfit_field(pointer: str, value: object) -> Unfit | None:
@@ -96,7 +96,7 @@ class _Object(list[tuple[str, Any]]):
 
 
 @dataclass
-class _Found:
+class _FieldCollector:
     fields: dict[str, Scalar] = field(default_factory=dict)
     problems: list[tuple[str, Unfit]] = field(default_factory=list)
 
@@ -119,7 +119,7 @@ class _Found:
             return
         names = set()
         for name, part in value:
-            if _is_half(name):
+            if _has_surrogate(name):
                 self.problems.append((pointer, Unfit.HALF_CHARACTER))
                 continue
             yield name.replace("~", "~0").replace("/", "~1"), Unfit.REPEATED if name in names else part
@@ -127,12 +127,12 @@ class _Found:
 
 
 def _unfit(pointer: str, value: object) -> Unfit | None:
-    if isinstance(value, str) and _is_half(value):
+    if isinstance(value, str) and _has_surrogate(value):
         return Unfit.HALF_CHARACTER
     return unfit_field(pointer, value)
 
 
-def _is_half(text: str) -> bool:
+def _has_surrogate(text: str) -> bool:
     return any("\ud800" <= it <= "\udfff" for it in text)
 
 
@@ -146,6 +146,6 @@ def _integer(digits: str) -> int | Unfit:
     return int(digits) if fits else Unfit.LARGE_INTEGER
 
 
-def _no_constant(word: str) -> None:
+def _refuse_constant(word: str) -> None:
     message = f"{word} is not valid JSON"
     raise ValueError(message)

@@ -147,8 +147,8 @@ def _check_cosignatures(
         signer = known.get(it.node)
         message = f"cosignature/v1\ntime {it.time_s}\n{note}".encode()
         if signer is None or not is_signed(signer.key, message, it.signature):
-            whose = signer.member if signer else "not in the signer set"
-            raise ProofError(f"the signature of {signer_name(it.node)} is not valid ({whose})")
+            owner = signer.member if signer else "not in the signer set"
+            raise ProofError(f"the signature of {signer_name(it.node)} is not valid ({owner})")
         signed_by.append(SignedBy(node=it.node, member=signer.member, time=moment(it.time_s * 1000)))
     if len({it.member for it in signed_by}) < len(signed_by):
         raise ProofError("two signatures are from the same member")

@@ -211,30 +211,33 @@ class _Part:
         tie = self._tie(row, deciding)
         if holder := self.holders.get((deciding.member, deciding.number)):
             result = replace(result, name=holder.name)
-            if not tie and not row.only and (spelt := next(holder.spelt_by(row.entry), None)):
+            if not tie and not row.only and (matching := next(holder.spelt_by(row.entry), None)):
                 tie = "issuer-record"
-                result = replace(result, identifiers=(spelt,))
+                result = replace(result, identifiers=(matching,))
         if tie == "published" and deciding.identifier:
             result = replace(result, identifiers=(deciding.identifier,))
         return replace(result, eligible=reason == "due", reason=reason, authorization=deciding, tie=tie)
 
-    def _reason(self, stood: StandingAuthorization, governing: set[str]) -> str:
-        if stood.member == self.party:
+    def _reason(self, authorization: StandingAuthorization, governing: set[str]) -> str:
+        if authorization.member == self.party:
             return "own-authorization"
-        shared = (it for it in self.mras or () if self.party in it.parties and stood.member in it.parties)
+        shared = (
+            it for it in self.mras or () if self.party in it.parties and authorization.member in it.parties
+        )
         known = filter(None, (as_known(it, self.inputs.known) for it in shared))
         reasons = (
-            self.inputs.evaluate(it, self.party, stood.member, stood, governing).reason for it in known
+            self.inputs.evaluate(it, self.party, authorization.member, authorization, governing).reason
+            for it in known
         )
         return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
 
     def _tie(self, row: _Row, deciding: StandingAuthorization) -> str | None:
         if row.only:
             return "number" if is_number(row.entry, deciding.number) else None
-        spelt = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
-        if self.has_key and len(spelt) == len(row.subjects):
+        matching = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
+        if self.has_key and len(matching) == len(row.subjects):
             return "lookup-key"
-        return "published" if (deciding.operator, deciding.identifier) in spelt else None
+        return "published" if (deciding.operator, deciding.identifier) in matching else None
 
 
 def _closeness(result: tuple[str, StandingAuthorization]) -> tuple[object, ...]:

@@ -78,22 +78,22 @@ def read_question(reader: Reader) -> Question:
     effective = moment(reader.number(LAST_MS))
     known = reader.time()
     subject = tuple(Subject)[reader.variant(2, 2, 6, 1, 2)]
-    asked = Question(subject=subject, effective=effective, known=known)
+    question = Question(subject=subject, effective=effective, known=known)
     if subject is Subject.AUTHORIZATION:
-        return replace(asked, issuer=reader.text(), number=reader.text())
+        return replace(question, issuer=reader.text(), number=reader.text())
     if subject is Subject.DOCUMENT:
-        return replace(asked, document=reader.hash().hex())
+        return replace(question, document=reader.hash().hex())
     if subject is Subject.TABLE:
-        return replace(asked, owner=reader.text(), table=reader.text())
+        return replace(question, owner=reader.text(), table=reader.text())
     reader.array(2)
     tag = reader.hash().hex()
     reader.array(2)
     identifier = Identifier(scheme=reader.text(), value=reader.text())
-    asked = replace(asked, tag=tag, identifier=identifier, party=reader.text())
+    question = replace(question, tag=tag, identifier=identifier, party=reader.text())
     if subject is Subject.OPERATOR:
-        return asked
+        return question
     return replace(
-        asked,
+        question,
         issuer=reader.text(),
         mra=reader.text(),
         type=reader.choice(AeoType),

@@ -65,8 +65,8 @@ class Reader:
     def __init__(self, data: bytes, what: str) -> None:
         """Creates a reader of `data`. `what` names the data in error messages."""
         self._data = data
-        self._what = what
-        self._at = 0
+        self._description = what
+        self._offset = 0
 
     def number(self, most: int = MAX_U64) -> int:
         """Reads an unsigned integer of at most `most`."""
@@ -76,7 +76,7 @@ class Reader:
         """Reads a byte string, which must have `length` bytes if that is specified."""
         found = self._take(self._argument(_BYTES))
         if length not in (None, len(found)):
-            raise self._refused(f"{len(found)} bytes instead of {length}")
+            raise self._error(f"{len(found)} bytes instead of {length}")
         return found
 
     def hash(self) -> bytes:
@@ -87,17 +87,17 @@ class Reader:
         """Reads a text string of `least` to `most` bytes."""
         found = self._take(self._argument(_TEXT))
         if not least <= len(found) <= most:
-            raise self._refused(f"invalid text length: {len(found)} bytes")
+            raise self._error(f"invalid text length: {len(found)} bytes")
         try:
             return found.decode()
         except UnicodeDecodeError as error:
-            raise self._refused("text is not valid UTF-8") from error
+            raise self._error("text is not valid UTF-8") from error
 
     def truth(self) -> bool:
         """Reads a boolean."""
         found = self._take(1)
         if found not in (_FALSE, _TRUE):
-            raise self._refused("expected a boolean")
+            raise self._error("expected a boolean")
         return found == _TRUE
 
     def scalar(self) -> Scalar:
@@ -126,7 +126,7 @@ class Reader:
         """Reads an array's header, and returns its length: `least`, or up to `most`. The items follow."""
         length = self._argument(_ARRAY)
         if not least <= length <= (most or least):
-            raise self._refused(f"invalid array length: {length} items")
+            raise self._error(f"invalid array length: {length} items")
         return length
 
     def items(self, read: Callable[[Reader], T]) -> tuple[T, ...]:
@@ -135,9 +135,9 @@ class Reader:
 
     def optional(self, read: Callable[[Reader], T]) -> T | None:
         """Reads an item with `read`, or returns `None` for null."""
-        if not self._data.startswith(_NULL, self._at):
+        if not self._data.startswith(_NULL, self._offset):
             return read(self)
-        self._at += 1
+        self._offset += 1
         return None
 
     def choice(self, kind: type[E]) -> E:
@@ -164,7 +164,7 @@ class Reader:
     def constant(self, expected: bytes) -> None:
         """Reads bytes that must equal `expected`."""
         if self._take(len(expected)) != expected:
-            raise self._refused(f"expected {expected.hex()}")
+            raise self._error(f"expected {expected.hex()}")
 
     def skip(self, items: int) -> None:
         """Skips this number of items, including their content."""
@@ -182,51 +182,51 @@ class Reader:
 
     def encoding(self, read: Callable[[Reader], T]) -> tuple[T, bytes]:
         """Reads an item, and returns it with its encoded bytes."""
-        start = self._at
-        return read(self), self._data[start : self._at]
+        start = self._offset
+        return read(self), self._data[start : self._offset]
 
     def end(self) -> None:
         """Raises `ProofError` if any bytes remain."""
-        if self._at != len(self._data):
-            raise self._refused("unexpected trailing bytes")
+        if self._offset != len(self._data):
+            raise self._error("unexpected trailing bytes")
 
     def _argument(self, kind: int, most: int = MAX_U64) -> int:
         """Reads the header of an item of this major type, and returns its argument: a value or a length."""
         first = self._peek()
         if first >> 5 != kind:
-            raise self._refused(f"{_KINDS[first >> 5]} instead of {_KINDS[kind]}")
-        self._at += 1
+            raise self._error(f"{_KINDS[first >> 5]} instead of {_KINDS[kind]}")
+        self._offset += 1
         short = first & 0x1F
         if short < _ONE_BYTE_ARGUMENT:
             return self._at_most(short, most)
         if short > _EIGHT_BYTE_ARGUMENT:
-            raise self._refused("indefinite lengths are not allowed")
+            raise self._error("indefinite lengths are not allowed")
         size = 1 << (short - _ONE_BYTE_ARGUMENT)
         argument = int.from_bytes(self._take(size), "big")
         # An argument has a shorter encoding if it fits into half of these bytes, or into the initial byte.
         if argument < (_ONE_BYTE_ARGUMENT if size == 1 else 1 << (4 * size)):
-            raise self._refused("number or length is not in its shortest encoding")
+            raise self._error("number or length is not in its shortest encoding")
         return self._at_most(argument, most)
 
     def _at_most(self, argument: int, most: int) -> int:
         if argument > most:
-            raise self._refused(f"{argument} exceeds the maximum of {most}")
+            raise self._error(f"{argument} exceeds the maximum of {most}")
         return argument
 
     def _peek(self) -> int:
-        if self._at >= len(self._data):
-            raise self._refused("unexpected end of data")
-        return self._data[self._at]
+        if self._offset >= len(self._data):
+            raise self._error("unexpected end of data")
+        return self._data[self._offset]
 
     def _take(self, length: int) -> bytes:
-        taken = self._data[self._at : self._at + length]
+        taken = self._data[self._offset : self._offset + length]
         if len(taken) != length:
-            raise self._refused("unexpected end of data")
-        self._at += length
+            raise self._error("unexpected end of data")
+        self._offset += length
         return taken
 
-    def _refused(self, reason: str) -> ProofError:
-        return ProofError(f"{self._what}: {reason}, near byte {self._at}")
+    def _error(self, reason: str) -> ProofError:
+        return ProofError(f"{self._description}: {reason}, near byte {self._offset}")
 
 
 def read_all(data: bytes, what: str, read: Callable[[Reader], T]) -> T:

@@ -89,10 +89,14 @@ class Report:
             known = known or stored.known
         effective = effective or known or proof.time
         known = min(known or proof.time, proof.time)
-        asked = replace(stored, effective=effective, known=known, **options) if stored else None
-        if stored and asked:
-            asked = asked if asked.tag == stored.tag else replace(asked, identifier=None)
-            question = benefit_question(asked)
+        shown_question = replace(stored, effective=effective, known=known, **options) if stored else None
+        if stored and shown_question:
+            shown_question = (
+                shown_question
+                if shown_question.tag == stored.tag
+                else replace(shown_question, identifier=None)
+            )
+            question = benefit_question(shown_question)
         decided = benefits(proof, question, effective, known)
         tag = options.pop("tag", None)
         tags = {it.hex() for of in proof.listings if (it := subject(of, b"h"))}
@@ -102,8 +106,8 @@ class Report:
                 "the proof is valid, but is not about this arrangement and operator"
                 " (a lookup tag matches only in its own channel)"
             )
-        found = answer(proof, asked, lookup_key) if asked else None
-        return cls(proof, effective, known, decided, asked, found, tag)
+        found = answer(proof, shown_question, lookup_key) if shown_question else None
+        return cls(proof, effective, known, decided, shown_question, found, tag)
 
     def is_yes(self) -> bool:
         """Whether the answer is yes. Without a question: whether any benefit is due, or any status valid.
@@ -123,7 +127,8 @@ class Report:
             raise UnsupportedError("the proof is valid, but a check of anything but a status or a benefit")
         own = (it for found in listed for it in found if self.tag in (None, it.operator))
         return any(
-            stood and stood.in_force for stood in (it.standing(self.effective, self.known) for it in own)
+            authorization and authorization.in_force
+            for authorization in (it.standing(self.effective, self.known) for it in own)
         )
 
     def json(self) -> dict[str, Any]:
@@ -138,10 +143,17 @@ class Report:
                 it["withholdings"] = write(listing.withholdings)
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
         decided = write({"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits})
-        asked = write(
+        question_fields = write(
             {"question": self.question, "answer": self.answer, "stored_question": self.proof.question}
         )
-        return {"verified": True, **write(self.proof), **times, "listings": listings, **decided, **asked}
+        return {
+            "verified": True,
+            **write(self.proof),
+            **times,
+            "listings": listings,
+            **decided,
+            **question_fields,
+        }
 
     def text(self) -> str:
         """Returns the report as text: the proven facts, their signers and time, and the limits."""
@@ -193,15 +205,15 @@ class Report:
 
     def _present_lines(self) -> Iterator[str]:
         """Yields a notice if the question is about the future, or if the answer has changed since."""
-        asked = self.question
+        question = self.question
         now = self.proof.time
-        if asked is None:
+        if question is None:
             return
-        if asked.effective > now:
+        if question.effective > now:
             yield "The question is about a time after the proof, so the answer can still change."
-        present = answer(self.proof, replace(asked, effective=now, known=now))
+        present = answer(self.proof, replace(question, effective=now, known=now))
         if present and self.answer and present.reason != self.answer.reason:
-            yield f"At the time of the proof, the answer is: {_verdict(asked, present)}"
+            yield f"At the time of the proof, the answer is: {_verdict(question, present)}"
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof
@@ -210,9 +222,9 @@ class Report:
         yield "  that the recorded data is true (only that members recorded it)"
         if proof.disclosed:
             yield "  that the record is valid under its schema, and what its other fields contain"
-        if (asked := self.question) and asked.identifier and not (self.answer and self.answer.tie):
+        if (question := self.question) and question.identifier and not (self.answer and self.answer.tie):
             yield "  that the identifier in the question is this operator's: that is the officer's claim"
-        elif not asked and any(it.authorizations is not None for it in proof.listings):
+        elif not question and any(it.authorizations is not None for it in proof.listings):
             yield "  which company an operator tag identifies, and whether that company has other tags"
         named = {it.member for listing in proof.listings for it in listing.authorizations or ()}
         named.update(*(it.parties for it in arrangements(proof, self.known).values() if it))
@@ -245,7 +257,7 @@ class Report:
             if listing.contract is None:
                 yield f"    not interpreted: {CONTRACT_HINT}"
             return
-        yield f"  {_whose(listing)}: {len(authorizations) or 'none'}"
+        yield f"  {_listing_scope(listing)}: {len(authorizations) or 'none'}"
         if authorizations:
             yield f"  status on {_time(self.effective)}, according to data recorded by {_time(self.known)}:"
         for it in authorizations:
@@ -253,8 +265,12 @@ class Report:
         yield from (f"    {_withholding_line(it)}" for it in listing.withholdings)
 
     def _authorization_lines(self, it: ProvenAuthorization) -> Iterator[str]:
-        stood = it.standing(self.effective, self.known)
-        standing = f"{stood.standing} since {_time(stood.since)}" if stood else "not recorded yet"
+        authorization = it.standing(self.effective, self.known)
+        standing = (
+            f"{authorization.standing} since {_time(authorization.since)}"
+            if authorization
+            else "not recorded yet"
+        )
         yield f"    {it.member} {it.number}: {standing}"
         yield from (f"      {_history_line(entry)}" for entry in it.history)
 
@@ -292,8 +308,8 @@ class ListReport:
         for number, row in enumerate(it.rows, 1):
             verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
             parts = [f"{number}: {verdict} [{row.reason}]"]
-            if stood := row.authorization:
-                parts.append(f"{stood.member} {stood.number}: {stood.standing}")
+            if authorization := row.authorization:
+                parts.append(f"{authorization.member} {authorization.number}: {authorization.standing}")
             parts += [_withholding_line(row.withheld)] if row.withheld else []
             parts += [f"holder {row.name!r}"] if row.name else []
             parts += [f"tie: {row.tie}"] if row.tie else []
@@ -318,19 +334,22 @@ def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
     return {name: it for name, it in asdict(question or BenefitQuestion()).items() if it is not None}
 
 
-def _answer_lines(title: str, asked: Question, found: Answer | None) -> Iterator[str]:
+def _answer_lines(title: str, question: Question, found: Answer | None) -> Iterator[str]:
     yield f"{title}:"
-    yield f"  {_question_line(asked)}"
-    yield f"  on {_time(asked.effective)}, according to data recorded by {_time(asked.known)}"
+    yield f"  {_question_line(question)}"
+    yield f"  on {_time(question.effective)}, according to data recorded by {_time(question.known)}"
     if found is None:
-        yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {asked.subject}')}"
+        yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {question.subject}')}"
         return
-    yield _verdict(asked, found)
+    yield _verdict(question, found)
     if found.withheld:
         yield f"  {_withholding_line(found.withheld)}"
-    if stood := found.authorization:
-        yield f"  authorization {stood.member} {stood.number}: {stood.standing} since {_time(stood.since)}"
-        if published := stood.identifier:
+    if authorization := found.authorization:
+        yield (
+            f"  authorization {authorization.member} {authorization.number}:"
+            f" {authorization.standing} since {_time(authorization.since)}"
+        )
+        if published := authorization.identifier:
             yield f"  published identifier: {published.scheme} {published.value}"
     if holder := found.holder:
         parts = [repr(holder.name)] if holder.name else []
@@ -340,8 +359,8 @@ def _answer_lines(title: str, asked: Question, found: Answer | None) -> Iterator
         yield f"  tie between the question and the authorization: {found.tie}"
 
 
-def _verdict(asked: Question, found: Answer) -> str:
-    word = "ELIGIBLE" if asked.subject is Subject.BENEFIT else "IN FORCE"
+def _verdict(question: Question, found: Answer) -> str:
+    word = "ELIGIBLE" if question.subject is Subject.BENEFIT else "IN FORCE"
     verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[found.yes]
     meaning = f": {REASONS[found.reason]}" if found.reason in REASONS else ""
     return f"{verdict}{meaning} [{found.reason}]"
@@ -434,7 +453,7 @@ def _withholding_line(it: Withholding) -> str:
     return f"{it.party} {verb} at its own border {times} ({grounds})"
 
 
-def _whose(listing: Listing) -> str:
+def _listing_scope(listing: Listing) -> str:
     """Describes the authorizations that a listing of histories covers."""
     words = ("of operator", "issued by", "with the number")
     named = zip(words, listing.components[1:], strict=False)

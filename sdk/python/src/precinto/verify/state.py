@@ -120,7 +120,7 @@ def look_up(root: bytes, key: bytes, proof: Path | None) -> Leaf | None:
         return None
     if any(_bit(proof.leaf.key, it.bit) != _bit(key, it.bit) for it in proof.steps):
         raise ProofError(f"the look-up of {key.hex()} does not end at {proof.leaf.key.hex()}")
-    _check_climb(root, key, proof.leaf.hash, proof.steps)
+    _check_path(root, key, proof.leaf.hash, proof.steps)
     return proof.leaf
 
 
@@ -138,16 +138,16 @@ def check_listing(root: bytes, prefix: bytes, leaves: Sequence[Leaf], steps: Seq
         raise ProofError(f"invalid list of state entries under {prefix.hex()}")
     if steps and steps[-1].bit >= 8 * len(prefix):
         raise ProofError(f"the list omits keys with the prefix {prefix.hex()}")
-    _check_climb(root, prefix, _subtree_hash(leaves), steps)
+    _check_path(root, prefix, _subtree_hash(leaves), steps)
 
 
-def _check_climb(root: bytes, key: bytes, start: bytes, steps: Sequence[Step]) -> None:
+def _check_path(root: bytes, key: bytes, start: bytes, steps: Sequence[Step]) -> None:
     """Verifies that `steps`, along the path of `key`, lead from the hash `start` to the root."""
-    reached = start
+    current_hash = start
     for it in reversed(steps):
-        pair = (it.sibling, reached) if _bit(key, it.bit) else (reached, it.sibling)
-        reached = _branch_hash(it.bit, it.count, *pair)
-    if reached != root or not all(a.bit < b.bit for a, b in pairwise(steps)):
+        pair = (it.sibling, current_hash) if _bit(key, it.bit) else (current_hash, it.sibling)
+        current_hash = _branch_hash(it.bit, it.count, *pair)
+    if current_hash != root or not all(a.bit < b.bit for a, b in pairwise(steps)):
         raise ProofError(f"the path of {key.hex()} does not lead to the state's root")
 
 
@@ -155,19 +155,19 @@ def _subtree_hash(leaves: Sequence[Leaf]) -> bytes:
     """Hash of the tree of exactly these leaves, in the order of their keys."""
     # A stack of the branches whose right subtree is incomplete. Each entry has the branch's bit, and the
     # hash and the leaf count of its left subtree.
-    waiting: list[tuple[int, bytes, int]] = []
-    reached = b""
+    open_branches: list[tuple[int, bytes, int]] = []
+    current_hash = b""
     # The final -1 completes all remaining branches after the last leaf.
     differences = [*(_first_difference(a.key, b.key) for a, b in pairwise(leaves)), -1]
     for leaf, next_bit in zip(leaves, differences, strict=True):
-        reached = leaf.hash
+        current_hash = leaf.hash
         count = 1
-        while waiting and waiting[-1][0] > next_bit:
-            bit, left, left_count = waiting.pop()
+        while open_branches and open_branches[-1][0] > next_bit:
+            bit, left, left_count = open_branches.pop()
             count += left_count
-            reached = _branch_hash(bit, count, left, reached)
-        waiting.append((next_bit, reached, count))
-    return reached
+            current_hash = _branch_hash(bit, count, left, current_hash)
+        open_branches.append((next_bit, current_hash, count))
+    return current_hash
 
 
 def _first_difference(a: bytes, b: bytes) -> int:

@@ -18,15 +18,15 @@ ADDITIONS = ("file_name", "answers")
 """The added fields. A difference in only these fields is not reported as a difference from the input."""
 
 _MAX_NAME = 500
-_MINORITY_FROM = 3
+_MIN_ANNOTATORS_FOR_MINORITY = 3
 """The smallest number of annotators that allows a minority."""
-_REFUSED = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
+_FORBIDDEN_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
 """Invisible characters, and the surrogates that stand for bytes of a name that is not UTF-8."""
 
 
 def file_name(path: str) -> str:
     """Returns a path as a record can store it. A long path keeps its end, which names the file."""
-    name = _REFUSED.sub("\ufffd", unicodedata.normalize("NFC", path))
+    name = _FORBIDDEN_CHARACTERS.sub("\ufffd", unicodedata.normalize("NFC", path))
     return name if len(name) <= _MAX_NAME else f"\u2026{name[1 - _MAX_NAME :]}"
 
 
@@ -42,7 +42,7 @@ def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
     Any other scan stays as it is, so that nodes before 0.6 can receive it.
     """
     answers = answers_of(scan["annotations"])
-    if len(answers) < _MINORITY_FROM:
+    if len(answers) < _MIN_ANNOTATORS_FOR_MINORITY:
         return scan
     try:
         drawn = from_json(json.dumps({it: scan[it] for it in ("images", "annotations")})).annotations

@@ -22,7 +22,7 @@ class Merge:
         self._item = item
         self._old = old
         self._new = old
-        self._asked = asked
+        self._args = asked
         self._is_endorsed = is_endorsed
         self._earlier = cache(past.earlier)
         self._labels = cache(past.labels)
@@ -82,7 +82,7 @@ class Merge:
         if not stated.get("identifiers"):
             stated.pop("identifiers", None)
         self._new = merging.with_facts(old, stated)
-        if getattr(self._asked, "no_file_names", False):
+        if getattr(self._args, "no_file_names", False):
             self._new.pop("file_name", None)
 
     def _apply_labels(self) -> bool:
@@ -91,10 +91,10 @@ class Merge:
         stated = self._item.document
         is_relabelled = merging.states_other_labels(old, stated)
         if not (merging.is_edited(old) or self._is_endorsed):
-            new = merging.with_labels(self._new, stated, self._asked)
+            new = merging.with_labels(self._new, stated, self._args)
             if not self._undoes_threats(new):
                 self._new = new
-                if is_relabelled and merging.is_reviewed(old) and not self._asked.reviewed:
+                if is_relabelled and merging.is_reviewed(old) and not self._args.reviewed:
                     self.obstacle = _NEEDS_REVIEW
                 return "annotations" in stated
             self._item.note("keeps the threats that were corrected after filing; the input differs")
@@ -123,5 +123,5 @@ class Merge:
             )
 
     def _protect_meanings(self, table: LabelTable) -> None:
-        if problem := _moving.unstated_meanings(table, self._old, self._new, self._labels(), self._asked):
+        if problem := _moving.unstated_meanings(table, self._old, self._new, self._labels(), self._args):
             self.obstacle = problem

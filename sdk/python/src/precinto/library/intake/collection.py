@@ -137,7 +137,7 @@ class Collection:
         `name` may have more or fewer leading directories than the image's path. The rest must match.
         """
         parts = [it for it in folded(name).split("/") if it not in ("", ".", "..")] or [""]
-        found = [it for it in self._by_file_name.get(parts[-1], ()) if _ends_alike(parts, it)]
+        found = [it for it in self._by_file_name.get(parts[-1], ()) if _has_path_suffix(parts, it)]
         beside = folded(os.path.abspath(source.parent / name.replace("\\", "/")))
         preferences: tuple[Callable[[Item], bool], ...] = (
             lambda it: folded(os.path.abspath(it.path)) == beside,
@@ -160,7 +160,7 @@ class Collection:
         return None
 
 
-def _ends_alike(parts: list[str], item: Item) -> bool:
+def _has_path_suffix(parts: list[str], item: Item) -> bool:
     own = folded(os.path.abspath(item.path)).split("/")
     # An image directly in the collection's directory must match that directory's name too.
     length = min(len(parts), max(item.name.count("/") + 1, 2))

@@ -16,7 +16,7 @@ from precinto.library.intake.filing import file_directory
 from precinto.records.progress import show_problems
 from precinto.records.staging import staged
 
-_MAX_ALIKE = 3
+_MAX_WARNINGS_PER_KIND = 3
 """Number of warnings of one kind that are printed."""
 
 
@@ -30,7 +30,7 @@ class _Warnings(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         self.kinds[record.msg] += 1
-        if self.kinds[record.msg] <= _MAX_ALIKE:
+        if self.kinds[record.msg] <= _MAX_WARNINGS_PER_KIND:
             self.first.append(": ".join(filter(None, (getattr(record, "item", ""), record.getMessage()))))
 
     def lines(self) -> list[str]:

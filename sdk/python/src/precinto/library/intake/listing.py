@@ -17,7 +17,7 @@ from precinto.table_text import fold, read_lines
 SCHEMES = ("container", "mrn", "parcel", "ucr")
 """The schemes of consignment identifiers, which are also the headings of their columns."""
 _COLUMNS = ("file", "label", "captured", "reference", *SCHEMES)
-_REWRITTEN = re.compile(r"\d+[.,]0|\d([.,]\d+)?[eE]\+\d+")
+_SAVED_AS_NUMBER = re.compile(r"\d+[.,]0|\d([.,]\d+)?[eE]\+\d+")
 """Matches an identifier that a data frame or a spreadsheet has converted to a number."""
 TIME_EXAMPLE = "a time with its zone, such as 2026-03-14T09:30:00-03:00"
 
@@ -44,30 +44,30 @@ def read_list(path: Path, collection: Collection) -> dict[Item, list[str]] | Non
         if not cells.get("file"):
             collection.add_stray(f"{path}, line {line}", "names no file")
         elif item := collection.find(cells["file"], path):
-            own = values.setdefault(item, defaultdict(list))
+            columns = values.setdefault(item, defaultdict(list))
             for name, cell in cells.items():
-                if cell and cell not in own[name]:
-                    own[name].append(cell)
+                if cell and cell not in columns[name]:
+                    columns[name].append(cell)
     for item in collection.having(Result.NEW):
         if item not in values:
             item.refuse(f"has no row in {path}")
-    for item, own in values.items():
-        _store_facts(item, own, path)
-    return {item: own["label"] for item, own in values.items()} if "label" in headings else None
+    for item, columns in values.items():
+        _store_facts(item, columns, path)
+    return {item: columns["label"] for item, columns in values.items()} if "label" in headings else None
 
 
-def _store_facts(item: Item, own: dict[str, list[str]], path: Path) -> None:
+def _store_facts(item: Item, columns: dict[str, list[str]], path: Path) -> None:
     for name in ("captured", "reference"):
-        if len(own[name]) > 1:
+        if len(columns[name]) > 1:
             item.refuse(f"has different values of {name} in {path}")
     for name in ("reference", *SCHEMES):
-        if any(map(_REWRITTEN.fullmatch, own[name])):
+        if any(map(_SAVED_AS_NUMBER.fullmatch, columns[name])):
             item.refuse(f"has a {name} in {path} that was saved as a number; save the column as text")
-    captured, item.reference = (next(iter(own[it]), None) for it in ("captured", "reference"))
+    captured, item.reference = (next(iter(columns[it]), None) for it in ("captured", "reference"))
     item.captured = captured and record_time(captured)
     if captured and not item.captured:
         item.refuse(f"has the value {captured!r} of captured in {path}; expected {TIME_EXAMPLE}")
-    item.identifiers = {it: own[it] for it in SCHEMES if own[it]}
+    item.identifiers = {it: columns[it] for it in SCHEMES if columns[it]}
 
 
 def _read_rows(path: Path) -> tuple[list[str], list[tuple[int, list[str]]]]:

@@ -12,7 +12,7 @@ from precinto.library.intake._additions import answers_of, with_answers
 
 Document = dict[str, Any]
 
-_PERSONAL = ("entered", "author", "by", "id")
+_VOLATILE_FIELDS = ("entered", "author", "by", "id")
 """Fields that can differ between two runs on the same input."""
 _LABELS = ("taxonomy", "annotations", "answers")
 
@@ -24,7 +24,7 @@ def with_import_ids(document: Document) -> Document:
     """
     if not (drawn := document.get("annotations")):
         return document
-    state = _digest([_impersonal(drawn), document["goods"].get("irregularities")])
+    state = _digest([_without_volatile_fields(drawn), document["goods"].get("irregularities")])
     numbered = [{**it, "id": f"{_prefix(drawn)}{state}:{n}"} for n, it in enumerate(drawn, 1)]
     return {**document, "annotations": numbered}
 
@@ -86,9 +86,9 @@ def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
         new = {name: it for name, it in new.items() if name not in _LABELS}
         new |= {name: stated[name] for name in _LABELS if name in stated}
     elif "annotations" in stated:
-        reviews = {_drawing(it): it["review"] for it in stated["annotations"]}
+        reviews = {_annotation_digest(it): it["review"] for it in stated["annotations"]}
         new["annotations"] = [
-            {**it, "review": reviews[_drawing(it)]} if it["review"] == Review.PROPOSED else it
+            {**it, "review": reviews[_annotation_digest(it)]} if it["review"] == Review.PROPOSED else it
             for it in old["annotations"]
         ]
         if "answers" in stated:
@@ -100,15 +100,17 @@ def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
 
 def changed_fields(old: Document, new: Document) -> list[str]:
     """Returns the fields in which two scans differ, apart from persons, ids and the time of entry."""
-    before = _impersonal(old)
-    after = _impersonal(new)
+    before = _without_volatile_fields(old)
+    after = _without_volatile_fields(new)
     return [it for it in {**before, **after} if before.get(it) != after.get(it)]
 
 
-def _impersonal(value: Any) -> Any:
+def _without_volatile_fields(value: Any) -> Any:
     if isinstance(value, dict):
-        return {name: _impersonal(it) for name, it in value.items() if name not in _PERSONAL}
-    return [_impersonal(it) for it in value] if isinstance(value, list) else value
+        return {
+            name: _without_volatile_fields(it) for name, it in value.items() if name not in _VOLATILE_FIELDS
+        }
+    return [_without_volatile_fields(it) for it in value] if isinstance(value, list) else value
 
 
 def _is_clean(scan: Document) -> bool:
@@ -116,11 +118,11 @@ def _is_clean(scan: Document) -> bool:
 
 
 def _prefix(drawn: list[Document]) -> str:
-    return f"import:{_digest(sorted(map(_drawing, drawn)))}:"
+    return f"import:{_digest(sorted(map(_annotation_digest, drawn)))}:"
 
 
-def _drawing(annotation: Document) -> str:
-    return _digest({**_impersonal(annotation), "review": None})
+def _annotation_digest(annotation: Document) -> str:
+    return _digest({**_without_volatile_fields(annotation), "review": None})
 
 
 def _digest(value: object) -> str:
