@@ -35,7 +35,7 @@ RESPONSES = reachable([it["responses"] for it in OPERATIONS.values()], {})
 
 
 def fields(types: Json) -> Iterator[tuple[str, Json, bool]]:
-    """Yields the path and the schema of each field and list item, and whether a client may leave it unset."""
+    """Yields the path and the schema of each field and list item, and whether it is optional."""
     for name, schema in types.items():
         for key, field in schema.get("properties", {}).items():
             yield f"{name}.{key}", field, key not in schema.get("required", [])

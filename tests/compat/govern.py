@@ -88,7 +88,7 @@ def enable(network: Network, contracts: Path) -> None:
 
 
 def enable_channel(network: Network) -> None:
-    """The two-member channel needs its own root statement. Until then, none of its nodes can be replaced."""
+    """The two-member channel needs its own root statement before any of its nodes can be replaced."""
     for node in ("1", "2"):
         network.wait(node, "/channels/two/readyz")
     network.do("node prepare network/nodes/9 --from network/nodes/2 --node 9")
@@ -105,7 +105,7 @@ def enable_channel(network: Network) -> None:
 
 
 def replace_keys(network: Network) -> None:
-    """Replaces the root key, the admin key and the node of Chile, all of which the founder may still hold."""
+    """Replaces Chile's root key, admin key and node, because the founder may still hold their keys."""
     old = "network/members/cl-sna"
     member = f"{GENESIS} --member cl-sna"
     network.do(f"root rotate {member} --root-key {old}/root.key --new-key root.new --to rotate.call")

@@ -118,7 +118,10 @@ def repair(network: Network) -> None:
 
 
 def new_model(network: Network) -> None:
-    """A model of the newest feature version replaces the stored one, under the stored module of `models`."""
+    """Replaces the stored model with one of the newest feature version.
+
+    The contract `models` keeps its stored module.
+    """
 
     def expect_last_feature(name: str) -> None:
         network.do("--at cl-sna score declarations.jsonl --features --output features.csv")

@@ -81,7 +81,7 @@ class Writer:
         self.progress.append(time.monotonic())
 
     def run(self, stop: Event) -> None:
-        """Writes until stopped. After half of the writes, repeats a recent or an arbitrary earlier write."""
+        """Writes until stopped. After about half of the writes, repeats a recent or an older write."""
         while not stop.wait(random.uniform(0.1, 0.5)):
             self.write()
             if random.random() < 0.5:
