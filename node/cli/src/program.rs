@@ -16,7 +16,7 @@ use crate::{Cli, exit, help, job};
 /// threads.
 const WORKER_THREADS: usize = 2;
 
-/// Runs the command that the process's arguments name. `version` is the text of `--version`.
+/// Parses the command line and runs the command. `version` is the text of `--version`.
 ///
 /// # Panics
 /// If the system cannot start a thread.
@@ -36,12 +36,12 @@ pub fn run(version: &'static str) -> ExitCode {
         .enable_all()
         .build()
         .expect("a system that cannot start a thread cannot run anything");
-    let done = runtime.block_on(cli.run());
+    let result = runtime.block_on(cli.run());
     // Dropping the runtime ends a node's tasks, which release its storage. The node's threads can
     // then exit.
     drop(runtime);
     node::join_all();
-    match done {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => exit::report(&error, json),
     }

@@ -47,22 +47,23 @@ impl ProofArgs {
         Ok(if self.proof.is_some() { client.status().await?.as_of.time_ms } else { 0 })
     }
 
-    /// Writes a proof, if requested, of a result that was read at the ledger time `answered_ms`.
+    /// Writes a proof if the user requested one. `answered_ms` is the ledger time at which the
+    /// result was read.
     pub async fn write(
         &self,
         client: &Client,
-        of: ProofOf<'_>,
+        subject: ProofOf<'_>,
         answered_ms: u64,
     ) -> anyhow::Result<()> {
-        self.write_with(client, of, answered_ms, None).await
+        self.write_with(client, subject, answered_ms, None).await
     }
 
-    /// Writes a proof, if requested, that stores its question with the times `effective` and
-    /// `known`.
+    /// Like [`Self::write`], but also stores the query in the proof, including the times
+    /// `effective` and `known`.
     pub async fn write_at(
         &self,
         client: &Client,
-        of: ProofOf<'_>,
+        subject: ProofOf<'_>,
         answered_ms: u64,
         [effective, known]: [Option<&str>; 2],
     ) -> anyhow::Result<()> {
@@ -70,43 +71,46 @@ impl ProofArgs {
         options.effective = effective.map(Into::into);
         options.known = known.map(Into::into);
         options.names = true;
-        self.write_with(client, of, answered_ms, Some(options)).await
+        self.write_with(client, subject, answered_ms, Some(options)).await
     }
 
-    /// Writes a proof, if requested, whose question has exactly the times of a printed result.
+    /// Like [`Self::write_at`], but takes all times from `as_of`, so that the proof matches the
+    /// printed result.
     pub async fn write_answer(
         &self,
         client: &Client,
-        of: ProofOf<'_>,
+        subject: ProofOf<'_>,
         as_of: &AsKnown,
     ) -> anyhow::Result<()> {
         let [effective, known] = [as_of.effective_ms, as_of.known_ms].map(|it| it.to_string());
-        self.write_at(client, of, as_of.state.time_ms, [Some(&effective), Some(&known)]).await
+        self.write_at(client, subject, as_of.state.time_ms, [Some(&effective), Some(&known)]).await
     }
 
     async fn write_with(
         &self,
         client: &Client,
-        of: ProofOf<'_>,
+        subject: ProofOf<'_>,
         answered_ms: u64,
         question: Option<ProofOptions>,
     ) -> anyhow::Result<()> {
         let Some(file) = &self.proof else { return Ok(()) };
         let mut proof = match question.as_ref().filter(|_| !self.bare) {
-            None => fetch(client, of).await?.into(),
-            Some(options) => match fetch_with(client, of, options).await {
-                // A node before release 0.4 stores no question.
+            None => fetch(client, subject).await?.into(),
+            Some(options) => match fetch_with(client, subject, options).await {
+                // Retry without the options: a node before release 0.4 cannot store the query in a
+                // proof.
                 Err(error)
                     if error.downcast_ref().and_then(ClientError::code)
                         == Some(INVALID_PARAMETER) =>
                 {
-                    fetch(client, of).await?.into()
+                    fetch(client, subject).await?.into()
                 }
                 fetched => fetched?,
             },
         };
         check_unchanged(&proof.clone().without_details().bundle, answered_ms)?;
-        let trust = if self.short && !proof.bundle.seals.is_empty() { " --trust FILE" } else { "" };
+        let trust_option =
+            if self.short && !proof.bundle.seals.is_empty() { " --trust FILE" } else { "" };
         if self.short {
             proof.bundle = proof.bundle.short();
         }
@@ -114,7 +118,7 @@ impl ProofArgs {
         let bytes = proof.encode();
         std::fs::write(file, &bytes).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!(
-            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{trust}",
+            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{trust_option}",
             bytes.len()
         ));
         if question.is_some() && proof.question.is_none() {
@@ -138,7 +142,8 @@ pub fn warn_of_grounds<'a>(bundles: impl IntoIterator<Item = &'a ProofBundle>) {
     }
 }
 
-/// Refuses a proof that may contradict the result that was read at the ledger time `answered_ms`.
+/// Fails if the data may have changed between the result and its proof. `answered_ms` is the ledger
+/// time of the result.
 fn check_unchanged(bundle: &ProofBundle, answered_ms: u64) -> Result<(), Failure> {
     if bundle.may_differ(answered_ms, bundle.head.block.time_ms) {
         let message = "no proof was written: the data changed between the result and its proof";
@@ -149,24 +154,24 @@ fn check_unchanged(bundle: &ProofBundle, answered_ms: u64) -> Result<(), Failure
 
 /// Returns a proof of the node's present state. If members do not sign in time, returns an older
 /// proof with the same results and prints a notice, or fails.
-pub async fn fetch(client: &Client, of: ProofOf<'_>) -> anyhow::Result<ProofBundle> {
-    Ok(fetch_with(client, of, &ProofOptions::default()).await?.bundle)
+pub async fn fetch(client: &Client, subject: ProofOf<'_>) -> anyhow::Result<ProofBundle> {
+    Ok(fetch_with(client, subject, &ProofOptions::default()).await?.bundle)
 }
 
 async fn fetch_with(
     client: &Client,
-    of: ProofOf<'_>,
+    subject: ProofOf<'_>,
     options: &ProofOptions,
 ) -> anyhow::Result<ProofFile> {
     // The result was read earlier, so a proof at the current height covers it.
-    let answered = client.status().await?.as_of.height;
+    let result_height = client.status().await?.as_of.height;
     let deadline = Instant::now() + SIGNING_TIMEOUT;
-    let older = loop {
-        match client.proof_with(of, options).await {
+    let older_proof = loop {
+        match client.proof_with(subject, options).await {
             Err(error) if error.code() == Some(NOT_ATTESTED) && Instant::now() < deadline => {}
             file => {
                 let proof = ProofFile::decode(&file?)?;
-                if proof.bundle.head.block.height >= answered {
+                if proof.bundle.head.block.height >= result_height {
                     return Ok(proof);
                 }
                 if Instant::now() >= deadline {
@@ -176,22 +181,23 @@ async fn fetch_with(
         }
         sleep(RETRY_INTERVAL).await;
     };
-    let proven = older.bundle.head.block.height;
-    if older.bundle.listings().next().is_some() && !refuses_outdated_proofs(client).await {
-        let message =
-            format!("members have signed the state only up to height {proven}, not {answered}");
+    let proven_height = older_proof.bundle.head.block.height;
+    if older_proof.bundle.listings().next().is_some() && !refuses_outdated_proofs(client).await {
+        let message = format!(
+            "members have signed the state only up to height {proven_height}, not {result_height}"
+        );
         let hint = "`precinto status` shows who does not sign";
         return Err(Failure::retry(NOT_ATTESTED, message, hint).into());
     }
     output::notice(format_args!(
-        "This file proves the state at height {proven}, not {answered}: too few members have signed the later blocks, \
+        "This file proves the state at height {proven_height}, not {result_height}: too few members have signed the later blocks, \
          which do not change the result. See `precinto status`"
     ));
-    Ok(older)
+    Ok(older_proof)
 }
 
-/// Whether the node is known to refuse outdated proofs. It does since the release that added the
-/// current trust file.
+/// Whether the node is known to refuse outdated proofs. Every node that serves the current trust
+/// file does, because one release added both features.
 async fn refuses_outdated_proofs(client: &Client) -> bool {
     current::fetch(client).await.is_ok()
 }

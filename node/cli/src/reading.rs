@@ -30,7 +30,7 @@ pub struct ReadOptions {
     /// Separator between cells: one character, or tab [default: detected]
     #[arg(long, value_name = "CHARACTER")]
     separator: Option<String>,
-    /// The only sheet to read, of a workbook that has several
+    /// Read only this sheet of the workbook
     #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
     /// Line that has the headings [default: detected]
@@ -161,7 +161,7 @@ pub fn open(file: &Path) -> anyhow::Result<BufReader<File>> {
     open().map(BufReader::new).with_context(|| format!("cannot read {}", file.display()))
 }
 
-/// Returns the failure of a command whose file cannot be read.
+/// Converts an error from reading `file` into a command failure with a hint.
 pub fn failure(file: &Path, error: Error) -> anyhow::Error {
     Failure::failed(
         error.code,

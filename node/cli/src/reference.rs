@@ -41,41 +41,41 @@ fn markdown() -> String {
     let mut page = String::from(HEAD);
     let _ = write!(page, "\n```text\n{}\n```\n", exit::HELP);
     page += "\n## Options of every command\n\n";
-    arguments(&mut page, root.get_arguments().filter(|arg| !is_help(arg)));
+    append_arguments(&mut page, root.get_arguments().filter(|arg| !is_help(arg)));
     page += "\n## Import files of authorizations\n\n";
     let _ = write!(page, "```text\n{}```\n", import::HELP);
-    for command in visible(&root) {
-        section(&mut page, command, root.get_name());
+    for command in visible_subcommands(&root) {
+        append_section(&mut page, command, root.get_name());
     }
     page
 }
 
-fn visible(command: &Command) -> impl Iterator<Item = &Command> {
+fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
     command.get_subcommands().filter(|it| it.get_name() != "help" && !it.is_hide_set())
 }
 
 /// Appends the sections of a command and of its subcommands.
-fn section(page: &mut String, command: &Command, parents: &str) {
+fn append_section(page: &mut String, command: &Command, parents: &str) {
     let name = format!("{parents} {}", command.get_name());
     let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-    let leaf = !command.has_subcommands();
-    let heading = if leaf { "###" } else { "##" };
+    let is_leaf = !command.has_subcommands();
+    let heading = if is_leaf { "###" } else { "##" };
     let _ = write!(page, "\n{heading} {name}\n\n{about}.\n");
-    let own = |arg: &&Arg| !arg.is_global_set() && !is_help(arg);
-    if leaf || command.get_arguments().any(|arg| own(&arg)) {
+    let is_command_specific = |arg: &&Arg| !arg.is_global_set() && !is_help(arg);
+    if is_leaf || command.get_arguments().any(|arg| is_command_specific(&arg)) {
         let usage = command.clone().render_usage().to_string();
         let usage = usage.trim_start_matches("Usage: ").lines();
         let usage: Vec<_> =
             usage.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
         let _ = write!(page, "\n```text\n{}\n```\n\n", usage.join("\n"));
-        arguments(page, command.get_arguments().filter(own));
+        append_arguments(page, command.get_arguments().filter(is_command_specific));
     }
     let examples = help::examples(command, &name);
     if !examples.is_empty() {
         let _ = write!(page, "\n```sh\n{}\n```\n", examples.join("\n"));
     }
-    for command in visible(command) {
-        section(page, command, &name);
+    for command in visible_subcommands(command) {
+        append_section(page, command, &name);
     }
 }
 
@@ -84,8 +84,8 @@ fn is_help(arg: &Arg) -> bool {
 }
 
 /// Appends a list of arguments and options.
-fn arguments<'a>(page: &mut String, all: impl Iterator<Item = &'a Arg>) {
-    for arg in all.filter(|it| !it.is_hide_set()) {
+fn append_arguments<'a>(page: &mut String, args: impl Iterator<Item = &'a Arg>) {
+    for arg in args.filter(|it| !it.is_hide_set()) {
         let mut name = arg.to_string();
         if let Some(aliases) = arg.get_visible_aliases() {
             name += &aliases.iter().map(|alias| format!(", --{alias}")).collect::<String>();

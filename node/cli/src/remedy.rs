@@ -36,8 +36,8 @@ pub fn flags(remedy: &Remedy) -> String {
     })
 }
 
-/// Returns a value from a file as one word of a POSIX shell, without characters that would control
-/// the terminal.
+/// Quotes a value as a single POSIX shell word. The value comes from a file, so control characters
+/// are replaced with spaces to protect the terminal.
 pub fn quoted(value: &str) -> String {
     if !value.is_empty()
         && value.chars().all(|it| it.is_ascii_alphanumeric() || "%-./:_".contains(it))

@@ -8,13 +8,13 @@ const MAX_LISTED: usize = 20;
 /// Returns a hint for the unknown name `word`: the most similar `known` names, or else a list of
 /// the known names.
 pub fn hint(word: &str, known: &[&str]) -> String {
-    let near = nearest(word, known);
-    if near.is_empty() {
+    let similar_names = nearest(word, known);
+    if similar_names.is_empty() {
         let listed = known[..known.len().min(MAX_LISTED)].join(", ");
-        let more = if known.len() > MAX_LISTED { ", ..." } else { "" };
-        return format!("expected one of: {listed}{more}");
+        let ellipsis = if known.len() > MAX_LISTED { ", ..." } else { "" };
+        return format!("expected one of: {listed}{ellipsis}");
     }
-    let quoted: Vec<String> = near.iter().map(|name| format!("{name:?}")).collect();
+    let quoted: Vec<String> = similar_names.iter().map(|name| format!("{name:?}")).collect();
     format!("did you mean {}?", quoted.join(" or "))
 }
 

@@ -31,8 +31,8 @@ pub struct TargetArgs {
     /// Channel of the target node to use (see `precinto channel list`)
     #[arg(long, global = true, env = "PRECINTO_CHANNEL", value_name = "NAME", default_value = MAIN_CHANNEL, value_parser = channel_name)]
     pub channel: String,
-    /// Account whose token file to use; default: the session of `precinto login`, or the account
-    /// officer if there is no session
+    /// Use this account's token file; default: the session of `precinto login`, or the `officer`
+    /// account if there is no session
     #[arg(long, global = true)]
     pub account: Option<String>,
     /// Address of a remote node (https://host:port); log in first, or specify --token-file
@@ -45,8 +45,8 @@ pub struct TargetArgs {
     /// system's
     #[arg(long, global = true, env = CA_FILE_VARIABLE, value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
-    /// Accept the answers of a node that has been cut off for less than this, such as 30m, 12h or
-    /// 3d, and refuse older ones; default: any age, but --check needs the node's configured age
+    /// Accept results from a cut-off node only if it has been cut off for less than this, such as
+    /// 30m, 12h or 3d; default: no limit, except that --check uses the node's configured limit
     #[arg(long, global = true, env = "PRECINTO_MAX_AGE", value_name = "AGE", value_parser = crate::cut_off::age)]
     pub max_age: Option<Duration>,
 }
@@ -61,7 +61,8 @@ fn channel_name(text: &str) -> Result<String, &'static str> {
 }
 
 impl TargetArgs {
-    /// Returns the node in the network directory that `--at` names, by default the first.
+    /// Returns the node selected with `--at`. The default is the first node in the network
+    /// directory.
     pub fn node(&self) -> anyhow::Result<NodeId> {
         let nodes = nodes(&self.dir)?;
         let Some(first) = nodes.first() else {
@@ -106,11 +107,11 @@ impl Target {
             ca_file,
             max_age: args.max_age,
             channel: args.channel.clone(),
-            ..Self::of_main(args)?
+            ..Self::for_main_channel(args)?
         })
     }
 
-    fn of_main(args: &TargetArgs) -> anyhow::Result<Target> {
+    fn for_main_channel(args: &TargetArgs) -> anyhow::Result<Target> {
         if let Some(url) = &args.url {
             return Self::remote(url, args);
         }
@@ -120,7 +121,8 @@ impl Target {
         }
         let target = Self::local(&args.dir, node, "officer")?;
         let session = session_file(&target.url)?;
-        // A production node has no token files, and its users log in.
+        // Also use the session if the token file is missing: a production node has no token files,
+        // so its users log in.
         let use_session = session.exists() || !target.token_file.exists();
         Ok(if use_session { Target { token_file: session, ..target } } else { target })
     }
@@ -138,12 +140,12 @@ impl Target {
         })
     }
 
-    /// The officer's account at a node.
+    /// Returns the target for the `officer` account of a local node.
     pub fn of_node(dir: &Path, node: u64) -> anyhow::Result<Target> {
         Self::of_account(dir, node, "officer")
     }
 
-    /// An account at a node on this machine.
+    /// Returns the target for an account of a local node.
     pub fn of_account(dir: &Path, node: u64, account: &str) -> anyhow::Result<Target> {
         let target = Self::local(dir, node, account)?;
         if !target.token_file.exists() {
@@ -163,7 +165,7 @@ impl Target {
         })
     }
 
-    /// The same account in another channel.
+    /// Returns a copy of this target that uses another channel.
     pub fn in_channel(&self, channel: &str) -> Target {
         Target { channel: channel.to_owned(), ..self.clone() }
     }
@@ -204,9 +206,9 @@ impl Target {
     /// Makes a client trust the certificates of `--ca-file`, if the option is specified.
     pub fn trusting(&self, client: Client) -> anyhow::Result<Client> {
         let Some(file) = &self.ca_file else { return Ok(client) };
-        let unusable = || format!("cannot use the CA file {}", file.display());
-        let pem = files::read_small(file).with_context(unusable)?;
-        client.with_ca(&pem).map_err(|error| anyhow!(error.summary())).with_context(unusable)
+        let error_context = || format!("cannot use the CA file {}", file.display());
+        let pem = files::read_small(file).with_context(error_context)?;
+        client.with_ca(&pem).map_err(|error| anyhow!(error.summary())).with_context(error_context)
     }
 }
 

@@ -77,13 +77,13 @@ mod tests {
             queue.push(vec![n; BATCH_BYTES / 4]).expect("room");
         }
         assert!(queue.fills_a_batch());
-        let mut cut = Vec::new();
+        let mut batched = Vec::new();
         while !queue.is_empty() {
             let batch = queue.take_batch();
             assert!(batch.len() <= 4);
-            cut.extend(batch.into_iter().map(|transaction| transaction[0]));
+            batched.extend(batch.into_iter().map(|transaction| transaction[0]));
         }
-        assert_eq!(cut, (0..10).collect::<Vec<_>>());
+        assert_eq!(batched, (0..10).collect::<Vec<_>>());
         assert_eq!(queue.bytes(), 0);
     }
 

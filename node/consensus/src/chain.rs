@@ -44,7 +44,7 @@ pub enum BlockRefusal {
     /// The block cannot be decoded, or its signature is invalid.
     #[error(transparent)]
     Invalid(#[from] BlockError),
-    /// The block was signed for a different ledger, term or index than those of its entry.
+    /// The ledger, term or index in the block's signed header does not match the log entry.
     #[error("signed for a different ledger, term or log index")]
     WrongPlace,
     /// The block does not link to the previous block.
@@ -112,7 +112,7 @@ impl Chain {
     pub(crate) fn at(&self, index: u64) -> Link {
         match index - self.base_index {
             0 => self.base,
-            above => self.entries[above as usize - 1].link,
+            offset => self.entries[offset as usize - 1].link,
         }
     }
 
@@ -213,8 +213,8 @@ mod tests {
     }
 
     fn check_bytes(data: Vec<u8>, accepted: u64) -> Result<Link, BlockRefusal> {
-        let own = key().public();
-        let keys = BTreeMap::from([(own.key_id(), own)]);
+        let public_key = key().public();
+        let keys = BTreeMap::from([(public_key.key_id(), public_key)]);
         let verifier = Verifier { origin: ORIGIN, keys: &keys, now_ms: 2_000, accepted };
         verifier.check(&Entry { index: 7, term: 2, data, ..Entry::default() }, PREVIOUS)
     }

@@ -37,8 +37,8 @@ pub struct Config {
     pub timing: Timing,
 }
 
-/// Limits on the entries that the log retains below the synced ledger height, for followers that
-/// were offline.
+/// Limits on how many entries the log retains below the synced ledger height. These entries let a
+/// follower that was offline catch up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Margin {
     /// Maximum number of entries.
@@ -81,7 +81,8 @@ pub enum StartError {
         /// The term of that entry according to the log.
         log_term: u64,
     },
-    /// The entries between the ledger and the log have been compacted.
+    /// The log has been compacted past the end of the ledger, so entries that the ledger needs are
+    /// gone.
     #[error(
         "the ledger ends at index {applied}, but the raft log starts at {first_index}: the ledger \
          was lost; rejoin as a new node"
@@ -100,7 +101,7 @@ pub enum StartError {
         /// The decoding error.
         error: BlockError,
     },
-    /// The group has no voter or a node in two roles, or this node is not registered.
+    /// The group has no voters, a node is both voter and learner, or this node is not registered.
     #[error(
         "node {0} cannot start in this Raft group: the group has no voters, a node has two roles, \
          or this node is not registered"
@@ -120,13 +121,13 @@ pub enum StartError {
 impl Config {
     pub(crate) fn check(&self) -> Result<(), StartError> {
         let Membership { voters, learners } = &self.membership;
-        let own = self.nodes.iter().find(|node| node.id == self.node);
-        let known = own.is_some() || self.contacts.contains(&self.node);
-        if !known || voters.is_empty() || !voters.is_disjoint(learners) {
+        let this_node = self.nodes.iter().find(|node| node.id == self.node);
+        let is_registered = this_node.is_some() || self.contacts.contains(&self.node);
+        if !is_registered || voters.is_empty() || !voters.is_disjoint(learners) {
             return Err(StartError::Group(self.node));
         }
         let key = self.signing_key.public().to_bytes();
-        match own.is_none_or(|own| own.identity_key == key) {
+        match this_node.is_none_or(|this_node| this_node.identity_key == key) {
             true => Ok(()),
             false => Err(StartError::WrongKey(self.node)),
         }
@@ -155,8 +156,8 @@ impl Config {
 /// Returns the number of ticks without a leader after which `node` campaigns in `term`. The
 /// function is pure, so that a run can be reproduced.
 pub(crate) fn election_timeout(timing: Timing, seed: u64, node: NodeId, term: u64) -> usize {
-    let drawn = mix(seed ^ mix(node ^ mix(term)));
-    timing.election_ticks() + (drawn % timing.election_ticks() as u64) as usize
+    let random = mix(seed ^ mix(node ^ mix(term)));
+    timing.election_ticks() + (random % timing.election_ticks() as u64) as usize
 }
 
 /// SplitMix64's output function: every bit of the result depends on every bit of the input.
@@ -174,9 +175,9 @@ mod tests {
     #[test]
     fn election_timeouts_spread_over_their_range() {
         let timing = Timing::default();
-        let drawn: BTreeSet<_> =
+        let timeouts: BTreeSet<_> =
             (0..200).map(|term| election_timeout(timing, 7, 1, term)).collect();
-        assert_eq!(drawn, (20..40).collect());
+        assert_eq!(timeouts, (20..40).collect());
         assert_ne!(
             (0..20).map(|term| election_timeout(timing, 7, 1, term)).collect::<Vec<_>>(),
             (0..20).map(|term| election_timeout(timing, 7, 2, term)).collect::<Vec<_>>(),

@@ -39,8 +39,8 @@ impl<L: LogStore> Replica<L> {
     /// Returns whether this voter may start an election. It must not while a snapshot is being
     /// installed, because raft-rs would read entries that the snapshot has replaced.
     pub(crate) fn may_campaign(&self) -> bool {
-        let installs = self.snapshots.is_installing() && !mutated("campaign-while-installing");
-        self.may_lead() && !installs && !self.log_lost
+        let is_installing = self.snapshots.is_installing() && !mutated("campaign-while-installing");
+        self.may_lead() && !is_installing && !self.log_lost
     }
 
     pub(crate) fn accepts_entries(&self) -> bool {
@@ -50,8 +50,8 @@ impl<L: LogStore> Replica<L> {
     /// Transfers leadership if this node is unfit to lead. If no other voter can take over, the
     /// node remains the leader and proposes no blocks.
     fn transfer_if_unfit(&mut self) {
-        let leads = self.raw.raft.state == StateRole::Leader;
-        if leads && !self.may_lead() {
+        let is_leader = self.raw.raft.state == StateRole::Leader;
+        if is_leader && !self.may_lead() {
             self.transfer_leadership();
         }
     }
@@ -72,8 +72,11 @@ impl<L: LogStore> Replica<L> {
     /// Returns whether the election clock is stopped. For a voter that must not campaign, the clock
     /// stops after the leader's lease has ended, one tick before the voter would campaign.
     pub(crate) fn is_election_clock_stopped(&self) -> bool {
-        let follows = matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);
+        let is_follower_or_candidate =
+            matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);
         let last_tick = self.unfit_election_timeout() - 1;
-        follows && !self.may_campaign() && self.raw.raft.election_elapsed >= last_tick
+        is_follower_or_candidate
+            && !self.may_campaign()
+            && self.raw.raft.election_elapsed >= last_tick
     }
 }

@@ -22,7 +22,8 @@ use crate::{
     wire::{self, MessageRefusal},
 };
 
-/// The index of each new entry in an append, with the link of its block if it holds one.
+/// The new entries of an append message. Each item is the entry's index and, if the entry holds a
+/// block, that block's [`Link`].
 type NewLinks = Vec<(u64, Option<Link>)>;
 
 impl<L: LogStore> Replica<L> {
@@ -67,7 +68,7 @@ impl<L: LogStore> Replica<L> {
     }
 
     /// Returns whether this node must drop the message because it is currently unfit to handle it.
-    /// The leader sees a lost message: it retries, or transfers leadership to another voter.
+    /// To the leader, the message looks lost: it retries, or transfers leadership to another voter.
     fn is_unfit_for(&self, kind: MessageType, message: &Message) -> bool {
         match kind {
             MessageType::MsgAppend => !self.accepts_entries() && !message.entries.is_empty(),
@@ -100,8 +101,8 @@ impl<L: LogStore> Replica<L> {
         if message.term > raft.term + MAX_TERM_JUMP {
             return Err(MessageRefusal::ImpossibleTerm(message.term));
         }
-        let current = message.term >= raft.term;
-        let leads = raft.state == StateRole::Leader && message.term == raft.term;
+        let is_current = message.term >= raft.term;
+        let is_leader = raft.state == StateRole::Leader && message.term == raft.term;
         let from_leader = message.from == raft.leader_id && message.term == raft.term;
         match kind {
             MessageType::MsgRequestVote
@@ -112,15 +113,15 @@ impl<L: LogStore> Replica<L> {
                 Err(MessageRefusal::CannotLead)
             }
             MessageType::MsgAppend | MessageType::MsgHeartbeat | MessageType::MsgSnapshot
-                if leads || !self.can_lead(message.from) =>
+                if is_leader || !self.can_lead(message.from) =>
             {
                 Err(MessageRefusal::CannotLead)
             }
-            MessageType::MsgHeartbeat if current && message.commit > last_index => {
+            MessageType::MsgHeartbeat if is_current && message.commit > last_index => {
                 Err(MessageRefusal::LogLost { claimed: message.commit, last_index })
             }
             MessageType::MsgAppend | MessageType::MsgSnapshot
-                if current && self.contradicts_committed(message) =>
+                if is_current && self.contradicts_committed(message) =>
             {
                 Err(MessageRefusal::CommittedConflict(raft.raft_log.committed))
             }
@@ -128,7 +129,7 @@ impl<L: LogStore> Replica<L> {
                 Err(MessageRefusal::BeyondTheLog { claimed: message.index, last_index })
             }
             MessageType::MsgTimeoutNow | MessageType::MsgReadIndexResp
-                if current && !from_leader =>
+                if is_current && !from_leader =>
             {
                 Err(MessageRefusal::NotFromLeader)
             }
@@ -171,8 +172,8 @@ impl<L: LogStore> Replica<L> {
             || !self.nodes.get(&peer).is_some_and(is_learner)
     }
 
-    /// Returns whether an append or snapshot follows, or contains, an entry that conflicts with one
-    /// that this node has committed.
+    /// Returns whether an append or snapshot message conflicts with an entry that this node has
+    /// committed. For an append, the entry that precedes the new entries is checked too.
     fn contradicts_committed(&self, message: &Message) -> bool {
         let log = &self.raw.raft.raft_log;
         let differs = |index, term| {
@@ -214,19 +215,19 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Verifies and returns the entries of an append that are not yet in the log. Returns none if
-    /// raft-rs will reply without appending.
+    /// Verifies and returns the entries of an append message that are not yet in the log. The list
+    /// is empty if raft-rs will reply without appending.
     ///
-    /// If a block with an unknown signer follows other new entries, the message is truncated before
-    /// that block. The signer's registration may be in the earlier blocks, which must be executed
-    /// first.
+    /// If a block with an unknown signer comes after other new entries, the message is truncated
+    /// before that block. The signer's registration may be in the earlier blocks, which must be
+    /// executed first.
     fn verify_append(&self, message: &mut Message) -> Result<NewLinks, Alarm> {
         let raft = &self.raw.raft;
         let log = &raft.raft_log;
-        let appends = message.term >= raft.term
+        let will_append = message.term >= raft.term
             && message.index >= log.committed
             && log.match_term(message.index, message.log_term);
-        if !appends {
+        if !will_append {
             return Ok(Vec::new());
         }
         // The commit index in the message is only the leader's claim that a quorum accepted the
@@ -239,14 +240,14 @@ impl<L: LogStore> Replica<L> {
             now_ms: self.now_ms,
             accepted: log.committed.max(claimed_commit),
         };
-        let known = |index, term| log.match_term(index, term);
+        let is_in_log = |index, term| log.match_term(index, term);
         let known_entries =
-            message.entries.iter().take_while(|entry| known(entry.index, entry.term));
-        let skip = known_entries.count();
-        self.check_known(&verifier, message.from, &message.entries[..skip])?;
-        let mut previous = self.chain.at(message.index + skip as u64);
-        let mut links = Vec::with_capacity(message.entries.len() - skip);
-        for entry in &message.entries[skip..] {
+            message.entries.iter().take_while(|entry| is_in_log(entry.index, entry.term));
+        let known_count = known_entries.count();
+        self.check_known(&verifier, message.from, &message.entries[..known_count])?;
+        let mut previous = self.chain.at(message.index + known_count as u64);
+        let mut links = Vec::with_capacity(message.entries.len() - known_count);
+        for entry in &message.entries[known_count..] {
             let mut link = None;
             if is_block(&entry.data) {
                 let checked = match verifier.check(entry, previous) {
@@ -263,7 +264,7 @@ impl<L: LogStore> Replica<L> {
             }
             links.push((entry.index, link));
         }
-        message.entries.truncate(skip + links.len());
+        message.entries.truncate(known_count + links.len());
         Ok(links)
     }
 
@@ -275,20 +276,20 @@ impl<L: LogStore> Replica<L> {
         from: NodeId,
         known: &[Entry],
     ) -> Result<(), Alarm> {
-        let is_other = |entry: &&Entry| {
-            let theirs = Block::header_of(&entry.data).map(|signed| signed.header.content);
-            is_block(&entry.data) && theirs != Some(self.chain.at(entry.index).content)
+        let has_different_block = |entry: &&Entry| {
+            let received_hash = Block::header_of(&entry.data).map(|signed| signed.header.content);
+            is_block(&entry.data) && received_hash != Some(self.chain.at(entry.index).content)
         };
-        let Some(other) = known.iter().find(is_other) else { return Ok(()) };
-        let index = other.index;
-        let checked = verifier.check(other, self.chain.at(index - 1));
+        let Some(conflicting) = known.iter().find(has_different_block) else { return Ok(()) };
+        let index = conflicting.index;
+        let checked = verifier.check(conflicting, self.chain.at(index - 1));
         checked.map_err(|reason| Alarm::Block { from, index, reason })?;
         let log = &self.raw.raft.raft_log;
-        let own = log.slice(index, index + 1, None, GetEntriesContext::empty(false));
-        let own = own.ok().and_then(|own| Block::header_of(&own.first()?.data));
-        match (own, Block::header_of(&other.data)) {
-            (Some(own), Some(other)) => {
-                Err(Alarm::TwoBlocks { from, blocks: Box::new([own, other]) })
+        let local = log.slice(index, index + 1, None, GetEntriesContext::empty(false));
+        let local = local.ok().and_then(|local| Block::header_of(&local.first()?.data));
+        match (local, Block::header_of(&conflicting.data)) {
+            (Some(local), Some(conflicting)) => {
+                Err(Alarm::TwoBlocks { from, blocks: Box::new([local, conflicting]) })
             }
             // The local entry at this index holds no block.
             _ => Ok(()),

@@ -20,7 +20,7 @@ use crate::{
 /// An event that the owner passes to a replica.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// [`crate::settings::TICK_MS`] have passed.
+    /// One tick interval ([`crate::settings::TICK_MS`]) has passed.
     Tick,
     /// The bulk data traffic since the last tick. Feed it before [`Input::Tick`]. Its only effect
     /// is to delay timeouts.
@@ -36,7 +36,7 @@ pub enum Input {
     /// An accepted transaction may still be lost if leadership changes. Submit it again in that
     /// case: execution drops duplicates.
     Submit(Vec<u8>),
-    /// A linearizable read. Its result appears in [`Output::reads`] with this number.
+    /// A linearizable read. The value is an id that identifies its result in [`Output::reads`].
     Read(u64),
     /// The write task with this number, and all earlier tasks, are on disk.
     Persisted(u64),
@@ -85,8 +85,8 @@ pub enum Input {
     SnapshotFailed(u64),
 }
 
-/// The peers with which bulk data was exchanged, on any lane and whether or not a message is
-/// complete.
+/// The peers with which bulk data was exchanged. Traffic on every network lane counts, including
+/// partly transferred messages.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Traffic {
     /// Peers from which bulk data arrived.
@@ -119,7 +119,8 @@ pub struct Output {
     /// Followers that need a snapshot. Prepare one and feed [`Input::SnapshotReady`]. The request
     /// is repeated until it is satisfied.
     pub snapshot_wanted: BTreeSet<NodeId>,
-    /// Drop the log up to and including this entry, keeping the mark. Best effort.
+    /// Drop the log up to and including this entry, but remember the entry's index and term. Best
+    /// effort.
     pub compact: Option<SnapshotMark>,
     /// Events to report to the operator.
     pub alarms: Vec<Alarm>,
@@ -142,7 +143,7 @@ pub struct Committed {
 /// The result of one [`Input::Read`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadOutcome {
-    /// The number that was passed with the read.
+    /// The id that was passed in [`Input::Read`].
     pub read: u64,
     /// Whether the applied ledger now reflects every transaction that was committed when the read
     /// was requested. If false, retry: for example, no leader is known, or the leader cannot

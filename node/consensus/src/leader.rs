@@ -46,8 +46,8 @@ pub(crate) struct StallDetector {
 
 impl<L: LogStore> Replica<L> {
     /// Proposes as many blocks as the adaptive batching rule allows. A partial batch is held back
-    /// while it would only wait for the apply thread or for a saturated link, so that a leader
-    /// under load creates few, large entries.
+    /// while the apply thread or a link is busy, because its block would only wait there. A leader
+    /// under load therefore creates few, large entries.
     pub(crate) fn propose(&mut self) {
         while self.may_propose() {
             let transactions = self.queue.take_batch();
@@ -90,8 +90,8 @@ impl<L: LogStore> Replica<L> {
 
     fn propose_block(&mut self, transactions: Vec<Vec<u8>>) {
         let previous = self.chain.last();
-        let after = if mutated("time-goes-back") { 0 } else { previous.time_ms };
-        let time_ms = self.now_ms.max(after + 1);
+        let previous_time_ms = if mutated("time-goes-back") { 0 } else { previous.time_ms };
+        let time_ms = self.now_ms.max(previous_time_ms + 1);
         let place = BlockPlace {
             origin: self.origin,
             term: self.raw.raft.term,
@@ -187,8 +187,8 @@ impl<L: LogStore> Replica<L> {
         let raft = &mut self.raw.raft;
         let durable_index = raft.raft_log.committed.min(raft.raft_log.persisted);
         let uncommitted = raft.raft_log.last_index() - durable_index;
-        let waits = raft.state == StateRole::Leader && uncommitted > 0 && may_commit;
-        if !waits || durable_index != self.stall.durable_index {
+        let awaits_commit = raft.state == StateRole::Leader && uncommitted > 0 && may_commit;
+        if !awaits_commit || durable_index != self.stall.durable_index {
             self.stall.durable_index = durable_index;
             self.stall.ticks = 0;
             self.stall.slow_link_ticks = 0;

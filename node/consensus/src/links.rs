@@ -25,9 +25,8 @@ use crate::{io::Traffic, log::LogStore, replica::Replica, settings::SLOW_LINK_TI
 /// as a keep-alive. Raft and earlier releases ignore that field in both.
 const SLOW: u64 = 1;
 
-/// Size in bytes from which a probe counts as large. A probe is an append with which the leader
-/// searches for the end of a follower's log. A large probe is not resent while it may be in
-/// transit.
+/// A probe of at least this many bytes counts as large, and is not resent while it may be in
+/// transit. A probe is an append message that the leader sends to find the end of a follower's log.
 const LARGE_PROBE_BYTES: usize = 16 * 1024;
 
 /// The links to the leader or to the followers, by peer.
@@ -81,24 +80,24 @@ impl<L: LogStore> Replica<L> {
 
     pub(crate) fn record_traffic(&mut self, traffic: &Traffic) {
         let now = self.ticks;
-        let grace = self.timing.grace_ticks();
-        let overdue = self.timing.overdue_ticks();
+        let grace_ticks = self.timing.grace_ticks();
+        let overdue_ticks = self.timing.overdue_ticks();
         let raft = &self.raw.raft;
         for (peer, link) in &mut self.links {
             let is_expected = raft.state == StateRole::Leader || raft.leader_id == *peer;
-            if !is_expected || now - link.last_message < overdue {
+            if !is_expected || now - link.last_message < overdue_ticks {
                 continue;
             }
             if traffic.received.contains(peer) {
-                link.observed_until = now + grace;
+                link.observed_until = now + grace_ticks;
             }
             if traffic.received.iter().chain(&traffic.sent).any(|other| other != peer) {
-                link.shared_until = link.last_message + grace;
+                link.shared_until = link.last_message + grace_ticks;
             }
         }
     }
 
-    /// Records an admitted message.
+    /// Updates the state of the sender's link after a message has passed validation.
     pub(crate) fn record_message(&mut self, kind: MessageType, message: &Message) {
         match kind {
             MessageType::MsgHeartbeat
@@ -114,7 +113,8 @@ impl<L: LogStore> Replica<L> {
                     link.reported_until = self.ticks + self.timing.grace_ticks();
                 }
             }
-            // A candidate is neither a leader nor a follower, even if it still sends bulk data.
+            // Forget the link: a candidate is neither a leader nor a follower, even if it still
+            // sends bulk data.
             MessageType::MsgRequestPreVote | MessageType::MsgRequestVote => {
                 self.links.remove(&message.from);
             }
@@ -176,7 +176,7 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Marks a heartbeat if the follower's messages arrive late.
+    /// Marks a heartbeat with [`SLOW`] if the follower's messages arrive late.
     pub(crate) fn mark_heartbeat(&self, heartbeat: &mut Message) {
         if self.links.get(&heartbeat.to).is_some_and(|link| self.ticks < link.observed_until) {
             heartbeat.reject_hint = SLOW;
@@ -187,10 +187,10 @@ impl<L: LogStore> Replica<L> {
     /// probe, such as the first append after an election, at every heartbeat response.
     pub(crate) fn repeats_probe(&mut self, message: &Message) -> bool {
         let progress = self.raw.raft.prs().get(message.to);
-        let probes = message.msg_type() == MessageType::MsgAppend
+        let is_probe = message.msg_type() == MessageType::MsgAppend
             && progress.is_some_and(|progress| progress.state == ProgressState::Probe);
         let bytes: usize = message.entries.iter().map(|entry| entry.data.len()).sum();
-        if !probes || bytes < LARGE_PROBE_BYTES {
+        if !is_probe || bytes < LARGE_PROBE_BYTES {
             return false;
         }
         let Some(link) = self.links.get_mut(&message.to) else { return false };
@@ -198,12 +198,12 @@ impl<L: LogStore> Replica<L> {
         let probe = Probe { term: message.term, index: message.index, sent_tick: now };
         let pause =
             if link.is_slow(now) { SLOW_LINK_TICKS } else { self.timing.election_ticks() as u64 };
-        let repeats = link.probe.is_some_and(|last| {
+        let is_repeat = link.probe.is_some_and(|last| {
             last.term == probe.term && last.index == probe.index && now - last.sent_tick < pause
         });
-        if !repeats {
+        if !is_repeat {
             link.probe = Some(probe);
         }
-        repeats
+        is_repeat
     }
 }

@@ -108,9 +108,9 @@ impl<L: LogStore> Replica<L> {
                 self.chain.set(index, None);
                 let node = self.nodes.get(&change.node());
                 if mutated("change-when-proposed")
-                    && let Some(after) = self.membership.after(change, node)
+                    && let Some(next_membership) = self.membership.after(change, node)
                 {
-                    self.membership = after.into();
+                    self.membership = next_membership.into();
                 }
             }
         }
@@ -180,8 +180,8 @@ mod tests {
             longer.extend([0x22, 0x01, 0x00]);
             assert_eq!(change_in(&entry(longer)), None, "with a context");
         }
-        let nobody = ConfChange { change_type: 1, ..ConfChange::default() };
-        assert_eq!(change_in(&entry(nobody.encode_to_vec())), None);
+        let without_node = ConfChange { change_type: 1, ..ConfChange::default() };
+        assert_eq!(change_in(&entry(without_node.encode_to_vec())), None);
         assert_eq!(change_in(&entry(vec![])), None);
         assert_eq!(change_in(&entry(vec![0xff; 9])), None);
         assert_eq!(entry_type(&[]), EntryType::EntryNormal);

@@ -1,4 +1,5 @@
-//! Linearizable reads: rounds of read index requests, each shared by all reads that waited for it.
+//! Linearizable reads. Queued reads are grouped into a *round*, which shares one read index
+//! request.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -29,8 +30,8 @@ pub(crate) fn is_context_of(context: &[u8], node: NodeId) -> bool {
     context.starts_with(&node.to_be_bytes())
 }
 
-/// Number of runs (process starts) per peer whose last round is remembered. A message cannot stay
-/// in transit across this many restarts of its sender.
+/// The last read round is remembered for this many runs (process starts) of each peer. A message
+/// cannot stay in transit across this many restarts of its sender.
 const REMEMBERED_RUNS: usize = 16;
 
 /// The last read round that each peer has forwarded, for each run of the peer's process.
@@ -42,7 +43,7 @@ const REMEMBERED_RUNS: usize = 16;
 #[derive(Default)]
 pub(crate) struct ForwardedRounds(BTreeMap<NodeId, VecDeque<PeerRun>>);
 
-/// One run of a peer's process, which its seed identifies.
+/// One run of a peer's process, identified by its random seed.
 struct PeerRun {
     seed: [u8; 8],
     last_round: u64,
@@ -119,8 +120,8 @@ impl Reads {
     /// Records that the leader confirmed `index` as the read index of this round. A reply for a
     /// round that has already failed is ignored.
     pub(crate) fn confirm(&mut self, context: &[u8], index: u64) {
-        if let Some(at) = self.rounds.iter().position(|round| round.context == context) {
-            let round = self.rounds.remove(at).expect("position is within");
+        if let Some(position) = self.rounds.iter().position(|round| round.context == context) {
+            let round = self.rounds.remove(position).expect("position is within");
             self.waiting.push((index, round.reads));
         }
     }
@@ -139,8 +140,9 @@ impl Reads {
 
     /// Removes the rounds that began at or before `tick`, and returns their reads.
     fn take_rounds_up_to(&mut self, tick: u64) -> Vec<u64> {
-        let old = self.rounds.iter().take_while(|round| round.start_tick <= tick).count();
-        let reads: Vec<u64> = self.rounds.drain(..old).flat_map(|round| round.reads).collect();
+        let round_count = self.rounds.iter().take_while(|round| round.start_tick <= tick).count();
+        let reads: Vec<u64> =
+            self.rounds.drain(..round_count).flat_map(|round| round.reads).collect();
         self.count -= reads.len();
         reads
     }
@@ -166,8 +168,8 @@ impl<L: LogStore> Replica<L> {
             let reads = self.reads.take_queued();
             self.complete_reads(reads, false);
         } else if let Some(context) = self.reads.begin_round(self.ticks) {
-            let alone = mutated("leader-reads-alone") && raft.state == StateRole::Leader;
-            if alone || mutated("read-without-quorum") {
+            let skips_quorum = mutated("leader-reads-alone") && raft.state == StateRole::Leader;
+            if skips_quorum || mutated("read-without-quorum") {
                 self.reads.confirm(&context, raft.raft_log.committed);
             }
             self.raw.read_index(context);
@@ -183,8 +185,8 @@ impl<L: LogStore> Replica<L> {
 
     /// Fails the rounds that have timed out without a reply.
     pub(crate) fn expire_reads(&mut self) {
-        let extra = if self.has_slow_link() { SLOW_LINK_TICKS } else { 0 };
-        if let Some(tick) = self.ticks.checked_sub(self.timing.read_ticks() + extra) {
+        let extra_ticks = if self.has_slow_link() { SLOW_LINK_TICKS } else { 0 };
+        if let Some(tick) = self.ticks.checked_sub(self.timing.read_ticks() + extra_ticks) {
             let reads = self.reads.take_rounds_up_to(tick);
             self.complete_reads(reads, false);
         }

@@ -22,8 +22,8 @@ use crate::{
 pub(crate) struct PendingWrite {
     /// The number of the write task.
     task: u64,
-    /// The number of the last `Ready` that this write completes: its own, or a later one that had
-    /// nothing to write.
+    /// The number of the last `Ready` that this write completes. That is the `Ready` that caused
+    /// the write, or a later one that had nothing to write.
     last_ready: u64,
     /// Whether this is the first write of its term.
     begins_term: bool,
@@ -77,13 +77,13 @@ impl<L: LogStore> Replica<L> {
             }
             None => {
                 self.send(messages);
-                let mut light = self.raw.advance_append(ready);
+                let mut light_ready = self.raw.advance_append(ready);
                 assert!(
-                    light.commit_index().is_none() && light.messages().is_empty(),
+                    light_ready.commit_index().is_none() && light_ready.messages().is_empty(),
                     "nothing was persisted, so nothing can follow from it"
                 );
                 self.deliver(committed);
-                self.deliver(light.take_committed_entries());
+                self.deliver(light_ready.take_committed_entries());
             }
         }
     }
@@ -109,12 +109,12 @@ impl<L: LogStore> Replica<L> {
             self.raw.mut_store().reset(mark);
         }
         let entries = ready.take_entries();
-        let written = entries.iter().map(|entry| LogEntry {
+        let log_entries = entries.iter().map(|entry| LogEntry {
             index: entry.index,
             term: entry.term,
             payload: entry.data.clone(),
         });
-        let written = written.collect();
+        let log_entries = log_entries.collect();
         let truncate_from = self.raw.mut_store().append(number, entries);
         // The commit index is written with the entries. A node that has a membership change on disk
         // must know after a crash that the previous change is committed. Otherwise it would
@@ -123,7 +123,7 @@ impl<L: LogStore> Replica<L> {
         let state = HardState { term: state.term, vote: state.vote, commit: state.commit };
         let hard_state = (state != self.written).then_some(state);
         self.written = state;
-        let task = WriteTask { number, snapshot, truncate_from, entries: written, hard_state };
+        let task = WriteTask { number, snapshot, truncate_from, entries: log_entries, hard_state };
         self.output.writes.push(task);
     }
 
@@ -146,8 +146,8 @@ impl<L: LogStore> Replica<L> {
         for message in &mut messages {
             match message.msg_type() {
                 MessageType::MsgSnapshot => {
-                    let mark = message.get_snapshot().get_metadata().index;
-                    self.snapshots.record_offer(message.to, mark, self.ticks);
+                    let snapshot_index = message.get_snapshot().get_metadata().index;
+                    self.snapshots.record_offer(message.to, snapshot_index, self.ticks);
                 }
                 MessageType::MsgHeartbeat => self.mark_heartbeat(message),
                 // raft-rs does not use `reject` in this message. Here it reports a full disk.

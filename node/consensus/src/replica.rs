@@ -37,7 +37,7 @@ use crate::{
 
 /// One node's Raft replica, which orders transactions into blocks. See the crate's documentation.
 pub struct Replica<L: LogStore> {
-    // This node's identity, and the other nodes: as the registry lists them, and as group members.
+    // This node's identity, the registered nodes and the Raft group's membership.
     pub(crate) node: NodeId,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) contacts: BTreeSet<NodeId>,
@@ -231,13 +231,13 @@ impl<L: LogStore> Replica<L> {
     /// Must be called after every call that may change the state of raft-rs.
     pub(crate) fn after_step(&mut self) {
         let may_campaign = self.may_campaign();
-        let longest = self.unfit_election_timeout();
+        let longest_timeout = self.unfit_election_timeout();
         let raft = &mut self.raw.raft;
         // raft-rs draws a new timeout from the system's randomness whenever its role changes. It
         // does not read the value before the next tick, so overwriting it here is early enough.
         let timeout = match may_campaign {
             true => election_timeout(self.timing, self.seed, self.node, raft.term),
-            false => longest,
+            false => longest_timeout,
         };
         raft.set_randomized_election_timeout(timeout);
         // raft-rs appends an empty entry automatically when this node becomes the leader.
@@ -270,23 +270,26 @@ impl<L: LogStore> Replica<L> {
     /// Drops log entries that the synced ledger no longer needs, but keeps some for slow followers.
     fn compact(&mut self, synced: u64) {
         let log = self.raw.store();
-        let safe = synced.min(self.applied.index);
-        let by_count = safe.saturating_sub(self.margin.entries);
-        let by_bytes = log.cutoff_for_size(safe, self.margin.bytes);
+        let safe_index = synced.min(self.applied.index);
+        let by_count = safe_index.saturating_sub(self.margin.entries);
+        let by_bytes = log.cutoff_for_size(safe_index, self.margin.bytes);
         // A change of the commit index alone causes no write, so the stored commit index may be
         // below the applied index. The log must not drop entries above the stored commit index.
         let mut index = by_count.max(by_bytes).min(self.written.commit);
-        if let Some(needed) = self.snapshots.compaction_limit(self.ticks) {
-            index = index
-                .min(needed.max(log.cutoff_for_size(safe, CATCH_UP_MARGINS * self.margin.bytes)));
+        if let Some(catch_up_limit) = self.snapshots.compaction_limit(self.ticks) {
+            index =
+                index
+                    .min(catch_up_limit.max(
+                        log.cutoff_for_size(safe_index, CATCH_UP_MARGINS * self.margin.bytes),
+                    ));
         }
         if self.snapshots.is_installing() || index < log.first() {
             return;
         }
         // Compaction costs a disk write, so it waits until a quarter of the margin can be dropped.
-        let dropped = index + 1 - log.first();
+        let droppable_entries = index + 1 - log.first();
         let bytes = log.bytes(log.first()..=index);
-        if dropped < (self.margin.entries / 4).max(1) && bytes < self.margin.bytes / 4 {
+        if droppable_entries < (self.margin.entries / 4).max(1) && bytes < self.margin.bytes / 4 {
             return;
         }
         let term = log.term(index).expect("an applied index above the log's start is in the log");
@@ -308,9 +311,9 @@ fn keys_of(nodes: &[Node]) -> BTreeMap<KeyId, PublicKey> {
 
 /// Checks that the log has lost no applied or committed entry, and that it matches the ledger.
 fn check_log<L: LogStore>(log: &TailedLog<L>, applied: &Applied) -> Result<(), StartError> {
-    let known = log.initial_state()?.hard_state.commit;
-    if known > log.last() {
-        return Err(StartError::LogLost { last_index: log.last(), known });
+    let commit_index = log.initial_state()?.hard_state.commit;
+    if commit_index > log.last() {
+        return Err(StartError::LogLost { last_index: log.last(), known: commit_index });
     }
     if applied.index + 1 < log.first() {
         let first_index = log.first();

@@ -5,9 +5,9 @@ use precinto_protocol::limits::MAX_BLOCK_BYTES;
 /// Milliseconds between two [`crate::Input::Tick`]s, from a monotonic source.
 pub const TICK_MS: u64 = 50;
 
-/// Maximum ticks (30 s) for which a slow link delays an election, a leader's step-down or the
-/// failure of a read round. A limit is needed because a node whose Raft thread hangs may still send
-/// bulk data.
+/// A slow link can delay an election, a leader's step-down or the failure of a read round by at
+/// most this many ticks (30 s). A limit is needed because a node whose Raft thread hangs may still
+/// send bulk data.
 pub const SLOW_LINK_TICKS: u64 = 30_000 / TICK_MS;
 
 /// Maximum bytes of entries in one append message. A larger entry is sent alone. With this limit, a
@@ -48,24 +48,24 @@ pub const MAX_TRANSACTION_BYTES: usize = 128 * 1024;
 /// resend.
 pub const BATCH_BYTES: usize = 256 * 1024;
 
-/// Maximum milliseconds after a block for which the leader holds back a partial batch because it
-/// has not yet executed that block.
+/// The leader holds back a partial batch while it is still executing the previous block, but for at
+/// most this many milliseconds.
 pub const MAX_FILL_MS: u64 = 250;
 
-/// Uncommitted bytes at which even a full batch waits. This is enough to keep disks and links busy
-/// concurrently.
+/// Once this many bytes are uncommitted, the leader holds back even a full batch. The amount is
+/// enough to keep disks and links busy concurrently.
 pub const MAX_BYTES_IN_FLIGHT: usize = 8 * BATCH_BYTES;
 
-/// Minimum milliseconds between a block in flight and a partial block after it. A local network
-/// commits sooner than this, so its blocks stay large.
+/// While a block is in flight, the leader waits at least this many milliseconds before it proposes
+/// a partial batch. A local network commits sooner than this, so its blocks stay large.
 pub const PIPELINE_GAP_MS: u64 = 12;
 
-/// Milliseconds that each block in flight adds to that minimum gap. At most 8 partial blocks then
-/// share a round trip of 200 ms.
+/// Milliseconds added to [`PIPELINE_GAP_MS`] for each block in flight. With a round trip of 200 ms,
+/// at most 8 partial batches are then in flight.
 pub const PIPELINE_GAP_PER_BLOCK_MS: u64 = 2;
 
-/// Number of unapplied entries in the leader's log at which the leader stops proposing blocks. The
-/// ledger therefore advances no faster than its leader executes.
+/// The leader stops proposing blocks once its log has this many unapplied entries. The ledger
+/// therefore advances no faster than its leader executes.
 pub const MAX_UNAPPLIED_ENTRIES: u64 = 32;
 
 /// Maximum entries by which a learner may lag when it is promoted to voter. This allows for the
@@ -84,8 +84,8 @@ pub const APPLY_WINDOW_BYTES: usize = 16 * 1024 * 1024;
 /// apply thread will need them soon.
 pub const TAIL_BYTES: usize = 16 * 1024 * 1024;
 
-/// Bytes that each entry counts in a window besides its payload. This bounds the number of empty
-/// entries.
+/// Bytes added to each entry's payload size when it is counted against [`TAIL_BYTES`] or
+/// [`APPLY_WINDOW_BYTES`]. This bounds the number of empty entries.
 pub const ENTRY_OVERHEAD_BYTES: usize = 64;
 
 /// Entries retained below the synced ledger height, so that a follower that was briefly offline
@@ -102,22 +102,24 @@ pub const MAX_READS: usize = 16_384;
 /// Maximum read rounds in flight. Later reads wait for the next round and share it.
 pub const MAX_READ_ROUNDS: usize = 8;
 
-/// Number of pending reads at which a leader stops accepting reads that followers forward.
+/// A leader with this many pending reads stops accepting forwarded reads.
 pub const MAX_FORWARDED_READS: usize = 1_024;
 
 /// The multiple of [`MARGIN_BYTES`] that is retained while a follower catches up from a snapshot.
 /// It covers the entries that may be written while the follower downloads gigabytes.
 pub const CATCH_UP_MARGINS: u64 = 8;
 
-/// Ticks (one hour) for which entries are retained for a follower that was offered a snapshot.
+/// After a follower is offered a snapshot, the log retains the later entries for this many ticks
+/// (one hour).
 pub const CATCH_UP_TICKS: u64 = 72_000;
 
-/// Ticks (15 minutes) for which entries are retained after a follower has downloaded the whole
-/// snapshot. In this time the follower verifies and installs it.
+/// After a follower has downloaded a snapshot, the log retains the later entries for at most this
+/// many ticks (15 minutes). In this time the follower verifies and installs the snapshot.
 pub const INSTALL_TICKS: u64 = 18_000;
 
 /// Maximum amount by which a peer's term may exceed this node's term. An election takes about a
-/// second, so this many take a lifetime. A larger jump is invalid and would risk an overflow.
+/// second, so this many elections would take over a century. A larger jump is invalid and would
+/// risk an overflow.
 pub const MAX_TERM_JUMP: u64 = 1 << 32;
 
 /// An upper bound that no real Raft index reaches. Arithmetic on smaller indices cannot overflow.

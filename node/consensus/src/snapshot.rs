@@ -34,7 +34,8 @@ pub(crate) struct Snapshots {
     staged: Option<(Applied, Membership)>,
     /// The snapshot that was passed to raft-rs. The write that installs it is in progress.
     installing: Option<Applied>,
-    /// Followers that were sent an offer, each with the tick at which the wait for it began.
+    /// Maps each follower that was sent an offer to the tick at which this node began to wait for
+    /// the outcome.
     sending: BTreeMap<NodeId, u64>,
     /// Followers that were offered a snapshot and are still far behind.
     catch_ups: BTreeMap<NodeId, CatchUp>,
@@ -61,11 +62,12 @@ impl Snapshots {
     /// Records that a follower was offered a snapshot, so that the log retains the entries after
     /// it. Without them the follower would need another snapshot, and under load yet another.
     pub(crate) fn record_offer(&mut self, node: NodeId, from: u64, tick: u64) {
-        let new = || CatchUp { from, until_tick: tick + CATCH_UP_TICKS };
-        let catch_up = self.catch_ups.entry(node).or_insert_with(new);
-        // The retention for an older snapshot has expired: that snapshot was unusable or too late.
+        let new_catch_up = || CatchUp { from, until_tick: tick + CATCH_UP_TICKS };
+        let catch_up = self.catch_ups.entry(node).or_insert_with(new_catch_up);
+        // Restart the retention if it has expired for an older snapshot. That snapshot was unusable
+        // or arrived too late.
         if catch_up.until_tick <= tick && catch_up.from < from {
-            *catch_up = new();
+            *catch_up = new_catch_up();
         }
     }
 
@@ -122,8 +124,8 @@ impl<L: LogStore> Replica<L> {
             return;
         }
         let raft = &self.raw.raft;
-        let follows = raft.state == StateRole::Follower && raft.leader_id != INVALID_ID;
-        if !follows || !self.unpersisted.is_empty() {
+        let has_leader = raft.state == StateRole::Follower && raft.leader_id != INVALID_ID;
+        if !has_leader || !self.unpersisted.is_empty() {
             return;
         }
         let mut snapshot = Snapshot::default();
@@ -193,11 +195,11 @@ impl<L: LogStore> Replica<L> {
                 sending.insert(node, since);
             }
         }
-        let overdue = |since: &u64| self.ticks - since >= self.timing.snapshot_retry_ticks();
-        let late: Vec<_> =
-            sending.iter().filter(|(_, since)| overdue(since)).map(|(node, _)| *node).collect();
+        let is_overdue = |since: &u64| self.ticks - since >= self.timing.snapshot_retry_ticks();
+        let overdue_nodes: Vec<_> =
+            sending.iter().filter(|(_, since)| is_overdue(since)).map(|(node, _)| *node).collect();
         self.snapshots.sending = sending;
-        for node in late {
+        for node in overdue_nodes {
             self.on_snapshot_delivered(node, false);
         }
     }

@@ -34,7 +34,7 @@ pub struct Status {
     pub term: u64,
     /// The leader of that term, if known.
     pub leader: Option<NodeId>,
-    /// Whether the leader is known to have committed an entry in its term. Until then, the leader
+    /// Whether the leader is known to have committed an entry in its term. Until it has, the leader
     /// does not know which entries its predecessors committed, and serves no linearizable read.
     pub settled: bool,
     /// Highest raft index known to be committed.

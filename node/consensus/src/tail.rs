@@ -38,8 +38,8 @@ pub(crate) struct TailedLog<L> {
     last_index: u64,
     tail: VecDeque<TailEntry>,
     tail_bytes: usize,
-    /// Payload sizes of the entries appended since the replica started. The last is for
-    /// `last_index`.
+    /// Payload sizes of the entries appended since the replica started. The last element belongs to
+    /// the entry at `last_index`.
     sizes: VecDeque<u64>,
     persisted_task: u64,
     source: Option<SnapshotSource>,
@@ -82,8 +82,8 @@ impl<L: LogStore> TailedLog<L> {
         self.last_index
     }
 
-    /// Appends entries that `task` will write, after dropping what they replace. Returns the first
-    /// index dropped, if any.
+    /// Appends the entries that `task` will write, after dropping the entries that they replace.
+    /// Returns the first index dropped, if any.
     pub(crate) fn append(&mut self, task: u64, entries: Vec<Entry>) -> Option<u64> {
         let first = entries.first()?.index;
         assert!(
@@ -97,8 +97,8 @@ impl<L: LogStore> TailedLog<L> {
             let dropped = self.tail.pop_back().expect("the loop found it");
             self.tail_bytes -= size(&dropped.entry);
         }
-        let replaced_sizes = self.last_index + 1 - first;
-        self.sizes.truncate(self.sizes.len().saturating_sub(replaced_sizes as usize));
+        let replaced_count = self.last_index + 1 - first;
+        self.sizes.truncate(self.sizes.len().saturating_sub(replaced_count as usize));
         for entry in entries {
             self.last_index = entry.index;
             self.sizes.push_back(entry.data.len() as u64);
@@ -146,24 +146,25 @@ impl<L: LogStore> TailedLog<L> {
         indices.map(|index| self.size_of(index)).sum()
     }
 
-    /// Returns the index up to which entries must be dropped so that the rest, up to `last`, total
-    /// at most `bytes`. Returns 0 if no entry must be dropped.
-    pub(crate) fn cutoff_for_size(&self, last: u64, bytes: u64) -> u64 {
-        let mut retained = 0;
+    /// Returns the last index to drop so that the remaining entries fit in `max_bytes`. Entries
+    /// after `last` are not counted. Returns 0 if nothing needs to be dropped.
+    pub(crate) fn cutoff_for_size(&self, last: u64, max_bytes: u64) -> u64 {
+        let mut retained_bytes = 0;
         let first_sized_index = self.last_index + 1 - self.sizes.len() as u64;
         (first_sized_index..=last)
             .rev()
             .find(|index| {
-                retained += self.size_of(*index);
-                retained > bytes
+                retained_bytes += self.size_of(*index);
+                retained_bytes > max_bytes
             })
             .unwrap_or(0)
     }
 
     fn size_of(&self, index: u64) -> u64 {
         let first_sized_index = self.last_index + 1 - self.sizes.len() as u64;
-        let at = index.checked_sub(first_sized_index).and_then(|at| self.sizes.get(at as usize));
-        at.copied().unwrap_or(0)
+        let size =
+            index.checked_sub(first_sized_index).and_then(|offset| self.sizes.get(offset as usize));
+        size.copied().unwrap_or(0)
     }
 
     pub(crate) fn set_source(&mut self, source: SnapshotSource) {
@@ -260,11 +261,11 @@ impl<L: LogStore> Storage for TailedLog<L> {
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<Snapshot> {
         // A snapshot older than the start of the log would leave a gap. A snapshot from before the
         // follower joined the group is useless to that follower.
-        let usable = |source: &&SnapshotSource| {
+        let is_usable = |source: &&SnapshotSource| {
             source.mark.index >= request_index.max(self.truncated.index)
                 && source.membership.contains(to)
         };
-        let Some(source) = self.source.as_ref().filter(usable) else {
+        let Some(source) = self.source.as_ref().filter(is_usable) else {
             self.wanted.borrow_mut().insert(to);
             return Err(StorageError::SnapshotTemporarilyUnavailable.into());
         };

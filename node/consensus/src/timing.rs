@@ -1,4 +1,4 @@
-//! Raft's heartbeat interval and election timeout, and the time limits that follow from them.
+//! Raft's heartbeat interval and election timeout, and the time limits derived from them.
 
 use crate::settings::TICK_MS;
 
@@ -67,17 +67,18 @@ impl Timing {
         self.election as usize
     }
 
-    /// Ticks without a message after which a peer's heartbeat or response is overdue.
+    /// A peer's heartbeat or response is overdue after this many ticks of silence.
     pub(crate) fn overdue_ticks(self) -> u64 {
         self.heartbeat + 2
     }
 
-    /// Ticks after its last reply for which a voter counts as responsive.
+    /// A voter counts as responsive for this many ticks after its last reply.
     pub(crate) fn responsive_ticks(self) -> u64 {
         2 * self.election
     }
 
-    /// Ticks after which a read round without a reply fails. raft-rs drops some requests silently.
+    /// A read round fails after this many ticks without a reply. The timeout is needed because
+    /// raft-rs drops some requests silently.
     pub(crate) fn read_ticks(self) -> u64 {
         4 * self.election
     }
@@ -89,9 +90,9 @@ impl Timing {
         4 * self.election
     }
 
-    /// Ticks without a commit after which a leader steps down, because the voters refuse its blocks
-    /// or its disk hangs. The ticks count only while entries are pending, and a quorum responds and
-    /// has free disk space.
+    /// A leader steps down after this many ticks without a commit, which happens if the voters
+    /// refuse its blocks or its disk hangs. Ticks count only while entries are pending, and a
+    /// quorum responds and has free disk space.
     pub(crate) fn stall_ticks(self) -> u64 {
         6 * self.election
     }

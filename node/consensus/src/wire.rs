@@ -31,8 +31,8 @@ pub enum MessageRefusal {
     /// The message is addressed to another node.
     #[error("message is for node {0}")]
     WrongRecipient(NodeId),
-    /// The peer is not in the group as this node knows it. Such a peer may send requests if it is
-    /// registered or reported as registered, but never replies.
+    /// The peer is not in the group as this node knows it. Replies from such a peer are always
+    /// refused. Its requests are accepted only if it is registered or reported as registered.
     #[error("the sender is not in the group")]
     UnknownPeer,
     /// The message's term is too high to have been reached.
@@ -92,11 +92,11 @@ pub(crate) fn decode(
     if message.to != node {
         return Err(MessageRefusal::WrongRecipient(message.to));
     }
-    let kind = well_formed(&message).map_err(MessageRefusal::Malformed)?;
+    let kind = check_well_formed(&message).map_err(MessageRefusal::Malformed)?;
     Ok((kind, message))
 }
 
-fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
+fn check_well_formed(message: &Message) -> Result<MessageType, &'static str> {
     let kind = MessageType::from_i32(message.msg_type).ok_or("unknown type")?;
     let indices = [message.index, message.commit, message.reject_hint, message.term];
     if indices.into_iter().any(|index| index > MAX_INDEX) {
@@ -113,9 +113,9 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
         return Err("missing or unexpected term");
     }
     match kind {
-        MessageType::MsgAppend => append_is_well_formed(message)?,
-        MessageType::MsgSnapshot => snapshot_is_well_formed(message)?,
-        MessageType::MsgReadIndex | MessageType::MsgReadIndexResp => read_is_well_formed(message)?,
+        MessageType::MsgAppend => check_append(message)?,
+        MessageType::MsgSnapshot => check_snapshot(message)?,
+        MessageType::MsgReadIndex | MessageType::MsgReadIndexResp => check_read(message)?,
         MessageType::MsgAppendResponse
         | MessageType::MsgRequestVote
         | MessageType::MsgRequestVoteResponse
@@ -138,7 +138,7 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
 }
 
 /// Checks that the entries are consecutive, follow the previous entry, and never decrease in term.
-fn append_is_well_formed(message: &Message) -> Result<(), &'static str> {
+fn check_append(message: &Message) -> Result<(), &'static str> {
     if (message.index == 0) != (message.log_term == 0) {
         return Err("previous entry without a term");
     }
@@ -160,7 +160,7 @@ fn append_is_well_formed(message: &Message) -> Result<(), &'static str> {
     if term > message.term { Err("entry has a later term than the message") } else { Ok(()) }
 }
 
-fn snapshot_is_well_formed(message: &Message) -> Result<(), &'static str> {
+fn check_snapshot(message: &Message) -> Result<(), &'static str> {
     let snapshot = message.get_snapshot();
     let metadata = snapshot.get_metadata();
     if metadata.index == 0 || metadata.index > MAX_INDEX {
@@ -178,7 +178,7 @@ fn snapshot_is_well_formed(message: &Message) -> Result<(), &'static str> {
     Ok(())
 }
 
-fn read_is_well_formed(message: &Message) -> Result<(), &'static str> {
+fn check_read(message: &Message) -> Result<(), &'static str> {
     match &message.entries[..] {
         [entry] if entry.data.len() == READ_CONTEXT_BYTES => Ok(()),
         _ => Err("read message without a valid context"),

@@ -133,16 +133,16 @@ pub struct JobResult {
 }
 
 impl JobResult {
-    /// Removes the transactions that ended from the pending table, and returns their ids. Call this
-    /// before reporting any result of the job.
+    /// Removes the executed and expired transactions from the pending table, and returns their ids.
+    /// Call this before reporting any result of the job.
     ///
     /// # Errors
     /// Any storage error.
     pub fn settle(&self, pending: &Pending) -> Result<Vec<TransactionId>, StorageError> {
         let Some(view) = &self.installed else {
-            let mut ended: Vec<_> = self.finished().collect();
-            ended.extend(pending.finish(self.finished(), self.time_ms));
-            return Ok(ended);
+            let mut finished_ids: Vec<_> = self.finished().collect();
+            finished_ids.extend(pending.finish(self.finished(), self.time_ms));
+            return Ok(finished_ids);
         };
         pending.remove_covered_by_snapshot(self.time_ms, |expires_ms, id| {
             Ok(view.state(SystemKey::replay(expires_ms, id).as_bytes())?.is_some())
@@ -269,9 +269,9 @@ impl Applier {
         let changed = self.executor.change_members(change, &view);
         let changed = changed.map_err(|error| ApplyError::Execution { index, error })?;
         self.advance(index, term)?;
-        // Sync here, unlike for blocks. The Raft log does not persist a commit index on its own, so
-        // a crash could make the node forget the change. The node would then keep requesting votes
-        // from former voters that may be permanently gone.
+        // Unlike a block, a membership change is synced immediately. A new commit index alone
+        // causes no write to the Raft log, so a crash could make the node forget the change. The
+        // node would then keep requesting votes from former voters that may be permanently gone.
         self.ledger.get().sync()?;
         let membership = self.executor.membership().clone();
         let result = self.base_result(Input::Changed { applied: self.last, membership });
@@ -302,9 +302,9 @@ impl Applier {
             }
             Err(error) => return Err(ApplyError::Execution { index, error }),
         };
-        let activated = effects.writes.plain.contains_key(&RegistryKey::protocol());
+        let protocol_changed = effects.writes.plain.contains_key(&RegistryKey::protocol());
         let prefix = RegistryKey::nodes();
-        let registered = effects.writes.plain.keys().any(|key| prefix.is_prefix_of(key));
+        let nodes_changed = effects.writes.plain.keys().any(|key| prefix.is_prefix_of(key));
         let membership = cbor::encode(self.executor.membership());
         let batch = batch(EntryId { index, term }, bytes, &mut effects, membership);
         let ledger = self.ledger.get();
@@ -315,8 +315,8 @@ impl Applier {
         self.provable.executed(Version { block: batch.summary, trie, view }, writes);
         self.last = Applied { index, term, content: effects.content, time_ms: effects.time_ms };
         self.height = effects.height;
-        let nodes = registered.then(|| self.nodes()).transpose()?;
-        let protocol = activated.then(|| self.protocol()).transpose()?;
+        let nodes = nodes_changed.then(|| self.nodes()).transpose()?;
+        let protocol = protocol_changed.then(|| self.protocol()).transpose()?;
         Ok(JobResult {
             nodes,
             protocol,

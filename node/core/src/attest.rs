@@ -55,9 +55,9 @@ use crate::{
 /// node an fsync.
 pub const SLOT_MS: u64 = 50;
 
-/// Whether `block`, which came after `before`, is the first of a slot.
-pub(crate) fn opens_slot(before: &BlockSummary, block: &BlockSummary) -> bool {
-    before.time_ms / SLOT_MS != block.time_ms / SLOT_MS
+/// Whether `block`, which came after `previous`, is the first of a slot.
+pub(crate) fn opens_slot(previous: &BlockSummary, block: &BlockSummary) -> bool {
+    previous.time_ms / SLOT_MS != block.time_ms / SLOT_MS
 }
 
 /// The identity, key and ledger with which a node attests.
@@ -72,13 +72,14 @@ pub struct Attester {
     pub key: SigningKey,
     /// The ledger that this node attests.
     pub ledger: LedgerCell,
-    /// The retained versions, which receive the signatures that agree with the ledger.
+    /// The ledger versions retained for proofs. Signatures that agree with the ledger are added to
+    /// them.
     pub provable: Provable,
 }
 
 impl Attester {
-    /// Excludes another node's signatures from proofs. A node always counts its own, which agree
-    /// with its ledger.
+    /// Excludes a node's signatures from proofs. Does nothing for this node, whose signatures
+    /// always agree with its ledger.
     fn distrust(&self, node: NodeId) -> Result<(), StorageError> {
         if node == self.node { Ok(()) } else { self.provable.distrust(node) }
     }
@@ -98,8 +99,8 @@ pub enum Notice {
     Contradiction {
         /// The contradicting checkpoint.
         signed: SignedCheckpoint,
-        /// Whether this is the node's first contradiction. If so, the caller forwards the
-        /// checkpoint to all nodes.
+        /// Whether this is the signer's first contradicting checkpoint. If so, the caller forwards
+        /// the checkpoint to all nodes.
         first: bool,
     },
     /// Half of the members contradict this node. The node stops signing, and should refuse writes.
@@ -149,7 +150,7 @@ pub struct Attestation {
     disputes: dispute::Disputes,
     /// The checkpoint that this node signed last, possibly before a restart.
     newest: Option<SignedCheckpoint>,
-    /// The block of `newest`, unless that was signed before a restart.
+    /// The block at which `newest` ends. `None` if that checkpoint was signed before a restart.
     newest_block: Option<BlockSummary>,
     /// Whether signing is suspended, because neither side of a dispute has a majority.
     suspended: bool,
@@ -241,15 +242,15 @@ impl Attestation {
         Ok((!skip).then(|| Draft { signed: self.sign(checkpoint, time_s), block, ledger }))
     }
 
-    /// Returns the attested log size: the number of leaves that as many members have signed as the
-    /// channel requires.
+    /// Returns the attested log size: the largest size that the required number of members have
+    /// signed.
     ///
     /// # Errors
     /// Any storage error.
     pub fn attested(&self) -> Result<u64, StorageError> {
         let signers = signer_set(&self.attester.ledger.view())?;
-        let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
-        Ok(self.comparison.attested(&signers, (self.attester.node, own)))
+        let local_size = self.newest.map_or(0, |newest| newest.checkpoint.size);
+        Ok(self.comparison.attested(&signers, (self.attester.node, local_size)))
     }
 
     /// Returns the log size that more than half of the members have signed, as a proof requires.
@@ -258,8 +259,12 @@ impl Attestation {
     /// Any storage error.
     pub fn signed_by_majority(&self) -> Result<u64, StorageError> {
         let signers = signer_set(&self.attester.ledger.view())?;
-        let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
-        Ok(self.comparison.signed_by(signers.majority(), &signers, (self.attester.node, own)))
+        let local_size = self.newest.map_or(0, |newest| newest.checkpoint.size);
+        Ok(self.comparison.signed_by(
+            signers.majority(),
+            &signers,
+            (self.attester.node, local_size),
+        ))
     }
 
     /// Handles the result of saving a draft. Returns the checkpoint if it may now be sent to peers.
@@ -295,14 +300,14 @@ impl Attestation {
         from: NodeId,
     ) -> Result<(), StorageError> {
         let key = self.keys.get(&signed.node);
-        let ours = self.is_ours(&signed.checkpoint);
-        if ours && key.is_none() && signed.node == from {
+        let is_ours = self.is_ours(&signed.checkpoint);
+        if is_ours && key.is_none() && signed.node == from {
             // The peer was just retired, or this ledger has not reached its registration yet.
             return Ok(());
         }
-        let by_other =
+        let is_signed_by_peer =
             signed.node != self.attester.node && key.is_some_and(|key| signed.verify(key));
-        if !ours || !by_other {
+        if !is_ours || !is_signed_by_peer {
             self.report_dropped("bad-checkpoint", from);
             return Ok(());
         }
@@ -318,7 +323,8 @@ impl Attestation {
         evidence::header_at_size(&self.attester.ledger.view(), size)
     }
 
-    /// Compares the waiting checkpoints whose size this node's log has now reached.
+    /// Compares the checkpoints that were waiting for this node's log to grow, if the log is now
+    /// long enough.
     ///
     /// # Errors
     /// Any storage error, after which the node must stop.
@@ -358,57 +364,57 @@ impl Attestation {
         self.nodes.iter().any(|node| node.id == self.attester.node && node.is_active())
     }
 
-    fn check(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
+    fn check(&mut self, signed: SignedCheckpoint) -> Result<(), StorageError> {
         let view = self.attester.ledger.view();
-        match boundary(&view, theirs.checkpoint.size)? {
-            Boundary::At(summary) if summary.log_root == theirs.checkpoint.root => {
-                self.record_agreement(&theirs)?;
+        match boundary(&view, signed.checkpoint.size)? {
+            Boundary::At(summary) if summary.log_root == signed.checkpoint.root => {
+                self.record_agreement(&signed)?;
             }
-            Boundary::At(_) => self.record_contradiction(theirs)?,
-            Boundary::Ahead => self.comparison.wait(theirs),
+            Boundary::At(_) => self.record_contradiction(signed)?,
+            Boundary::Ahead => self.comparison.wait(signed),
             // No honest node signs inside a block, but such a checkpoint misleads nobody if its
             // root is correct.
-            Boundary::Within => match root_at(&view, theirs.checkpoint.size)? {
-                Some(root) if root != theirs.checkpoint.root => {
-                    self.record_contradiction(theirs)?
+            Boundary::Within => match root_at(&view, signed.checkpoint.size)? {
+                Some(root) if root != signed.checkpoint.root => {
+                    self.record_contradiction(signed)?
                 }
-                _ => self.report_dropped("checkpoint-within-block", theirs.node),
+                _ => self.report_dropped("checkpoint-within-block", signed.node),
             },
             Boundary::Unknown => {}
         }
         Ok(())
     }
 
-    fn record_agreement(&mut self, theirs: &SignedCheckpoint) -> Result<(), StorageError> {
-        self.attester.provable.cosigned(theirs)?;
-        if !self.comparison.record_agreement(theirs.node, theirs.checkpoint.size) {
+    fn record_agreement(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
+        self.attester.provable.cosigned(signed)?;
+        if !self.comparison.record_agreement(signed.node, signed.checkpoint.size) {
             return Ok(());
         }
         let ledger = self.attester.ledger.get();
-        let stored = stored(theirs);
+        let stored = stored(signed);
         if unless_writes_disabled(ledger.save_peer_checkpoint(&stored))?.is_some() {
             unless_writes_disabled(prune(&ledger, &stored))?;
         }
-        self.strengthen_evidence(theirs)?;
+        self.strengthen_evidence(signed)?;
         self.apply_verdict();
         Ok(())
     }
 
-    fn record_contradiction(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
-        let node = theirs.node;
-        let size = theirs.checkpoint.size;
-        if let Some(before) = self.comparison.contradiction(node, size).copied() {
+    fn record_contradiction(&mut self, signed: SignedCheckpoint) -> Result<(), StorageError> {
+        let node = signed.node;
+        let size = signed.checkpoint.size;
+        if let Some(previous) = self.comparison.contradiction(node, size).copied() {
             // The node either repeated its checkpoint, or signed different roots for the same size.
-            return match before.checkpoint.conflicts_with(&theirs.checkpoint) {
-                true => self.store_equivocation(before, theirs),
+            return match previous.checkpoint.conflicts_with(&signed.checkpoint) {
+                true => self.store_equivocation(previous, signed),
                 false => Ok(()),
             };
         }
         let first = self.comparison.strength(node).is_none();
-        self.notices.push(Notice::Contradiction { signed: theirs, first });
-        self.comparison.record_contradiction(theirs);
+        self.notices.push(Notice::Contradiction { signed, first });
+        self.comparison.record_contradiction(signed);
         self.attester.distrust(node)?;
-        self.build_evidence(&theirs)?;
+        self.build_evidence(&signed)?;
         self.apply_verdict();
         Ok(())
     }
@@ -416,8 +422,9 @@ impl Attestation {
     /// Uses a checkpoint that agrees with this node's log to strengthen the evidence against
     /// contradicting nodes.
     fn strengthen_evidence(&mut self, agreeing: &SignedCheckpoint) -> Result<(), StorageError> {
-        let open = self.comparison.unproven_contradictions(agreeing.node, agreeing.checkpoint.size);
-        open.iter().try_for_each(|signed| self.build_evidence(signed))
+        let unproven =
+            self.comparison.unproven_contradictions(agreeing.node, agreeing.checkpoint.size);
+        unproven.iter().try_for_each(|signed| self.build_evidence(signed))
     }
 
     /// Builds and stores evidence against the signer of `signed`, which contradicts this node.
@@ -501,12 +508,12 @@ fn attestation_keys(nodes: &[Node]) -> BTreeMap<NodeId, PublicKey> {
 
 /// Returns the first stored block in the slot of `block`.
 fn first_of_slot(view: &LedgerView, mut block: BlockSummary) -> Result<BlockSummary, StorageError> {
-    while let Some(before) =
+    while let Some(previous) =
         block.height.checked_sub(1).map(|height| view.summary(height)).transpose()?
-        && let Some(before) = before
-        && !opens_slot(&before, &block)
+        && let Some(previous) = previous
+        && !opens_slot(&previous, &block)
     {
-        block = before;
+        block = previous;
     }
     Ok(block)
 }

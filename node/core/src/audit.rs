@@ -38,7 +38,7 @@ pub enum Refusal {
     /// No node with this key is registered.
     #[error("signed by {0}, which is not the key of a registered node")]
     UnknownLeader(KeyId),
-    /// The block's Raft index or term does not follow the previous block's.
+    /// The block's Raft index is not higher than the previous block's, or its term is lower.
     #[error("the block's position in the Raft log is not after the previous block's")]
     OutOfOrder,
     /// The block does not continue the previous block.
@@ -233,8 +233,8 @@ impl Audit {
         let origin = self.replay.origin();
         // Earlier epochs count too: a node may have signed its newest checkpoint before a recovery,
         // and the log continues across epochs.
-        let ours = genesis == origin.channel && epoch <= u64::from(origin.epoch);
+        let is_ours = genesis == origin.channel && epoch <= u64::from(origin.epoch);
         let key = PublicKey::from_bytes(key).ok()?;
-        (ours && signed.verify(&key)).then_some(signed.checkpoint)
+        (is_ours && signed.verify(&key)).then_some(signed.checkpoint)
     }
 }

@@ -62,7 +62,7 @@ impl fmt::Display for Source {
     }
 }
 
-/// The result of a step, and what the caller does before the next one.
+/// The result of a step, which tells the caller what to do before the next step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
     /// The ledger has the whole history, until another snapshot replaces it.
@@ -109,7 +109,8 @@ pub enum BackfillError {
     Segment(#[from] OpenError),
 }
 
-/// The state of one attempt to supply the blocks up to the ledger's base.
+/// The state of one attempt to supply the blocks up to the ledger's *base*, the height after which
+/// its stored blocks begin.
 struct Attempt {
     segment: Segment,
     ledger: Ledger,
@@ -139,7 +140,8 @@ pub struct Backfill {
     /// The opened archive. `None` if no archive has been opened, and `Some(None)` if opening it
     /// failed.
     archive: Option<Option<LedgerView>>,
-    /// Sources that have failed, the most recent last. The others are preferred.
+    /// Sources that have failed, the most recent last. Sources that are not in this list are tried
+    /// first.
     demoted: Vec<Source>,
     /// Number of abandoned attempts since the history last grew.
     failed_attempts: u32,
@@ -159,7 +161,7 @@ impl Backfill {
         }
     }
 
-    /// Returns the height that the present replay has reached; 0 without one.
+    /// Returns the height that the current replay has reached, or 0 if no replay is running.
     pub fn replayed(&self) -> u64 {
         self.attempt.as_ref().map_or(0, |attempt| height(&attempt.ledger))
     }
@@ -311,10 +313,10 @@ impl Backfill {
         let segments = directory.segments()?;
         let has_other_source = directory.has_archive() || histories.values().any(|from| *from == 0);
         let is_distrusted = self.failed_attempts >= DISTRUST_AFTER_FAILURES && has_other_source;
-        let usable = |segment: &&Segment| {
+        let is_usable = |segment: &&Segment| {
             !is_distrusted && segment.base < base && segment.end > Some(segment.base)
         };
-        let replaced = segments.iter().filter(usable).max_by_key(|segment| segment.end);
+        let replaced = segments.iter().filter(is_usable).max_by_key(|segment| segment.end);
         let segment = match replaced {
             Some(segment) if segment.end >= Some(base) => segment.clone(),
             _ => Segment::replay(replaced.and_then(|segment| segment.end).unwrap_or(0)),
@@ -365,7 +367,8 @@ impl Backfill {
             }
             attempt.failed.clear();
             if attempt.contradictions == 0 && self.failed_attempts >= DISTRUST_AFTER_FAILURES {
-                // Plan again: a suspected replaced ledger may be the only source after all.
+                // Plan again: the replaced ledger that was distrusted may be the only source after
+                // all.
                 self.attempt = None;
                 self.failed_attempts = 0;
             }
@@ -376,7 +379,7 @@ impl Backfill {
             return Ok(Step::Fetch { peer, from });
         }
         // Read one block at a time, so that a peer can take over when the archive reaches blocks
-        // that a recovery cut off.
+        // that a recovery discarded.
         match archive.map(|view| read_block_range(&view, from, 0)).transpose() {
             Ok(Some(BlockRead::Available(range))) if !range.blocks.is_empty() => {
                 self.receive(range.blocks);

@@ -16,8 +16,8 @@ pub enum BlockRead {
 }
 
 /// Reads blocks from height `from` (at least 1), up to `max_bytes` in total. The first block is
-/// returned even if it is larger. Stops before an unreadable block, which is an error only if it is
-/// the first.
+/// returned even if it is larger. Reading stops at an unreadable block, and fails only if that is
+/// the first block.
 ///
 /// # Errors
 /// Any storage error.
@@ -27,7 +27,7 @@ pub fn read_block_range(
     max_bytes: usize,
 ) -> Result<BlockRead, StorageError> {
     let newest = view.head()?.map_or(0, |head| head.block.height);
-    // The ledger has only the summary of the block at the snapshot's height.
+    // The block at the snapshot's height is unavailable too: the ledger stores only its summary.
     let base = view.base()?;
     if from <= base {
         return Ok(BlockRead::BeforeSnapshot { first: base + 1 });

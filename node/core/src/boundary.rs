@@ -28,17 +28,19 @@ pub fn boundary(view: &LedgerView, size: u64) -> Result<Boundary, StorageError> 
     if block.log_size == size {
         return Ok(Boundary::At(block));
     }
-    let before = block.height.checked_sub(1).map(|height| view.summary(height)).transpose()?;
-    Ok(if before.flatten().is_some() { Boundary::Within } else { Boundary::Unknown })
+    let previous = block.height.checked_sub(1).map(|height| view.summary(height)).transpose()?;
+    Ok(if previous.flatten().is_some() { Boundary::Within } else { Boundary::Unknown })
 }
 
-/// Returns the first stored block for which `reaches` is true. `reaches` must be monotonic: once
-/// true, it stays true at greater heights.
+/// Returns the first stored block for which `predicate` is true. `predicate` must be monotonic:
+/// once true, it stays true at greater heights.
 pub(crate) fn first_block(
     view: &LedgerView,
-    reaches: impl Fn(&BlockSummary) -> bool,
+    predicate: impl Fn(&BlockSummary) -> bool,
 ) -> Result<Option<BlockSummary>, StorageError> {
-    let Some(head) = view.head()?.map(|head| head.block).filter(&reaches) else { return Ok(None) };
+    let Some(head) = view.head()?.map(|head| head.block).filter(&predicate) else {
+        return Ok(None);
+    };
     let mut low = 0;
     let mut first = head;
     let mut step = 1_u64;
@@ -47,7 +49,7 @@ pub(crate) fn first_block(
         let middle = (low + (first.height - low) / 2).max(first.height.saturating_sub(step));
         step = step.saturating_mul(2);
         match view.summary(middle)? {
-            Some(block) if reaches(&block) => first = block,
+            Some(block) if predicate(&block) => first = block,
             // A ledger that started from a snapshot lacks the oldest blocks.
             Some(_) | None => low = middle + 1,
         }

@@ -47,7 +47,7 @@ pub(crate) struct BufferedState<'a> {
 }
 
 impl BufferedState<'_> {
-    /// Returns the result of `find` for the newest block that has one.
+    /// Calls `find` on each block, newest first, and returns the first result that is `Some`.
     fn newest<'a, T>(&'a self, find: impl Fn(&'a BlockBatch) -> Option<T>) -> Option<T> {
         self.blocks.iter().rev().find_map(|block| find(block))
     }
@@ -57,15 +57,16 @@ impl BufferedState<'_> {
 /// deleted.
 fn find_write<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a Option<Vec<u8>>> {
     let writes = &block.state_writes;
-    let at = writes.binary_search_by(|(written, _)| written.as_slice().cmp(key.as_bytes())).ok()?;
-    Some(&writes[at].1)
+    let position =
+        writes.binary_search_by(|(written, _)| written.as_slice().cmp(key.as_bytes())).ok()?;
+    Some(&writes[position].1)
 }
 
 /// Returns the entries that the block appends to a record log, if any.
 fn find_append<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a RecordLogAppend> {
     let logs = &block.record_logs;
-    let at = logs.binary_search_by(|log| log.key.as_slice().cmp(key.as_bytes())).ok()?;
-    Some(&logs[at])
+    let position = logs.binary_search_by(|log| log.key.as_slice().cmp(key.as_bytes())).ok()?;
+    Some(&logs[position])
 }
 
 impl StateView for BufferedState<'_> {
@@ -117,8 +118,8 @@ impl StateView for BufferedState<'_> {
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError> {
         let log = self.newest(|block| find_append(block, key).filter(|log| log.first <= index));
         let Some(log) = log else { return self.ledger.record_log_entry(key, index) };
-        let at = usize::try_from(index - log.first).ok();
-        Ok(at.and_then(|at| log.entries.get(at)).cloned())
+        let position = usize::try_from(index - log.first).ok();
+        Ok(position.and_then(|position| log.entries.get(position)).cloned())
     }
 }
 
@@ -195,7 +196,7 @@ mod tests {
     }
 
     proptest! {
-        /// Reads give the same results however many of the blocks are already written.
+        /// Reads return the same results no matter how many blocks are already written.
         #[test]
         fn buffered_and_written_blocks_give_the_same_state(
             blocks in prop::collection::vec((changes(), 0..4_u64), 1..8),

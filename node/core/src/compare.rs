@@ -17,8 +17,8 @@ use precinto_protocol::{
 /// malicious peer can sign any number of them, but evicts only its own.
 const MAX_SIZES: usize = 64;
 
-/// Maximum number of checkpoints per peer that wait for this node's log to reach their size. That
-/// is over three minutes of load, in about a megabyte.
+/// Maximum number of checkpoints retained per peer while they are ahead of this node's log. The
+/// limit covers over three minutes under load, and takes about a megabyte.
 const MAX_WAITING: usize = 4096;
 
 /// The strength of the evidence against a node that signed a different history. Evidence is stored
@@ -67,8 +67,8 @@ pub(crate) struct PeerComparison {
     agreed: BTreeMap<NodeId, u64>,
     /// Checkpoints whose root differs from this node's, by node and size.
     contradicted: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
-    /// For each node that proved that its log differs from this node's, the smallest size at which
-    /// the logs are known to differ.
+    /// Maps a node to the smallest size at which its log is known to differ from this node's.
+    /// Contains only nodes that have proved the difference.
     diverged_at: BTreeMap<NodeId, u64>,
     /// The strength of the evidence against each node that ever contradicted this node. The
     /// signatures of these nodes no longer count.
@@ -76,10 +76,11 @@ pub(crate) struct PeerComparison {
 }
 
 impl PeerComparison {
-    /// Creates an empty comparison for a node of the member `own`. `nodes` are the channel's nodes.
-    pub(crate) fn new(own: MemberId, nodes: &[Node]) -> PeerComparison {
+    /// Creates an empty comparison for a node of the member `local_member`. `nodes` are the
+    /// channel's nodes.
+    pub(crate) fn new(local_member: MemberId, nodes: &[Node]) -> PeerComparison {
         PeerComparison {
-            own,
+            own: local_member,
             members: members(nodes),
             waiting: BTreeMap::new(),
             agreed: BTreeMap::new(),
@@ -112,11 +113,11 @@ impl PeerComparison {
     /// Removes and returns the waiting checkpoints of at most `size` leaves, each node's in
     /// ascending order.
     pub(crate) fn take_waiting(&mut self, size: u64) -> Vec<SignedCheckpoint> {
-        let reached = |sizes: &mut BTreeMap<u64, SignedCheckpoint>| {
+        let take_reached = |sizes: &mut BTreeMap<u64, SignedCheckpoint>| {
             let ahead = sizes.split_off(&size.saturating_add(1));
             std::mem::replace(sizes, ahead).into_values()
         };
-        self.waiting.values_mut().flat_map(reached).collect()
+        self.waiting.values_mut().flat_map(take_reached).collect()
     }
 
     /// Records that `node` signed this node's root at `size`. Returns whether that is the node's
@@ -136,9 +137,9 @@ impl PeerComparison {
     }
 
     /// Records a checkpoint whose root differs from this node's.
-    pub(crate) fn record_contradiction(&mut self, theirs: SignedCheckpoint) {
-        let sizes = self.contradicted.entry(theirs.node).or_default();
-        sizes.insert(theirs.checkpoint.size, theirs);
+    pub(crate) fn record_contradiction(&mut self, signed: SignedCheckpoint) {
+        let sizes = self.contradicted.entry(signed.node).or_default();
+        sizes.insert(signed.checkpoint.size, signed);
         if sizes.len() > MAX_SIZES {
             sizes.pop_first();
         }
@@ -161,10 +162,10 @@ impl PeerComparison {
 
     /// Whether these nodes belong to more than half of the members.
     pub(crate) fn is_majority(&self, nodes: &[NodeId]) -> bool {
-        2 * self.members_of(nodes.iter()) > self.members()
+        2 * self.count_members(nodes.iter()) > self.members()
     }
 
-    fn members_of<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> usize {
+    fn count_members<'a>(&self, nodes: impl Iterator<Item = &'a NodeId>) -> usize {
         nodes.filter_map(|node| self.members.get(node)).collect::<BTreeSet<_>>().len()
     }
 
@@ -173,13 +174,13 @@ impl PeerComparison {
     /// prove that `node` signed two histories, or help to outvote another node.
     pub(crate) fn unproven_contradictions(&self, node: NodeId, size: u64) -> Vec<SignedCheckpoint> {
         let first_unproven = |(accused, sizes): (&NodeId, &BTreeMap<u64, SignedCheckpoint>)| {
-            let enough = if *accused == node {
+            let target_strength = if *accused == node {
                 EvidenceStrength::Equivocated
             } else {
                 EvidenceStrength::Outvoted
             };
-            let open = self.strength(*accused)? < enough;
-            let (_, signed) = sizes.range(..=size).next().filter(|_| open)?;
+            let can_strengthen = self.strength(*accused)? < target_strength;
+            let (_, signed) = sizes.range(..=size).next().filter(|_| can_strengthen)?;
             Some(*signed)
         };
         self.contradicted.iter().filter_map(first_unproven).collect()
@@ -213,18 +214,23 @@ impl PeerComparison {
         verdict
     }
 
-    /// Returns the largest log size that as many members have signed as `signers` requires for
-    /// attestation. Ignores nodes that contradicted this one. `own` is this node's id and the size
-    /// that it signed last.
-    pub(crate) fn attested(&self, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
-        self.signed_by(signers.attesting(), signers, own)
+    /// Returns the largest log size that enough members have signed to attest it; `signers` defines
+    /// how many are enough. Ignores nodes that contradicted this one. `local_signature` is this
+    /// node's id and the size that it signed last.
+    pub(crate) fn attested(&self, signers: &SignerSet, local_signature: (NodeId, u64)) -> u64 {
+        self.signed_by(signers.attesting(), signers, local_signature)
     }
 
     /// Like `attested`, but requires the signatures of `count` members.
-    pub(crate) fn signed_by(&self, count: usize, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
+    pub(crate) fn signed_by(
+        &self,
+        count: usize,
+        signers: &SignerSet,
+        local_signature: (NodeId, u64),
+    ) -> u64 {
         let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
         let agreed = self.agreed.iter().filter(|(node, _)| self.strength(**node).is_none());
-        for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([own]) {
+        for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([local_signature]) {
             if let Some(signer) = signers.signer(node) {
                 let signed = members.entry(&signer.member).or_default();
                 *signed = size.max(*signed);
@@ -241,7 +247,7 @@ impl PeerComparison {
         let nodes = self.contradicted.iter().filter(|(_, sizes)| sizes.contains_key(&size));
         let diverged =
             self.diverged_at.iter().filter(|(_, from)| **from <= size).map(|(node, _)| node);
-        self.members_of(nodes.map(|(node, _)| node).chain(diverged))
+        self.count_members(nodes.map(|(node, _)| node).chain(diverged))
     }
 
     /// Counts the members with a node that agrees with this one at `size`, including this node's

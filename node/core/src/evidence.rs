@@ -62,8 +62,8 @@ fn two_histories(
     Ok(path.map(|path| Misconduct::TwoHistories { first: *signed, second, path }))
 }
 
-/// Builds the claim that other members signed this ledger's history, from the checkpoint that most
-/// of them signed. The claim has no cosignatures if no consistency path from `local` to that
+/// Builds the claim that other members signed this ledger's history. Uses the checkpoint with the
+/// most signers. The claim has no cosignatures if no consistency path from `local` to that
 /// checkpoint is available.
 fn outvoted(
     view: &LedgerView,
@@ -114,8 +114,8 @@ pub(crate) fn path(
     Ok(proof.map(|proof| consistency_path(local.size, &local.root, &proof)))
 }
 
-/// Stores evidence against the leader that signed the block with these `effects`, if the block has
-/// an item that the leader should have refused. Stores it at most once per leader.
+/// Stores evidence against a block's leader if `effects` show an item that the leader should have
+/// refused. Such evidence is stored at most once per leader.
 ///
 /// # Errors
 /// Any storage error.
@@ -147,21 +147,24 @@ pub(crate) fn header_at_size(
 /// [`store_two_blocks`].
 pub(crate) fn compare_blocks(
     ledger: &Ledger,
-    theirs: &SignedHeader,
+    peer_header: &SignedHeader,
     nodes: &[Node],
 ) -> Result<(), StorageError> {
     let view = ledger.view();
-    let index = theirs.header.raft_index;
-    let Some(own) = first_block(&view, |block| block.raft_index >= index)? else { return Ok(()) };
-    if own.content == theirs.header.content {
-        let before = view.summary(own.height.saturating_sub(1))?;
-        if before.is_some_and(|block| block.content == theirs.header.previous) {
+    let index = peer_header.header.raft_index;
+    let Some(local_block) = first_block(&view, |block| block.raft_index >= index)? else {
+        return Ok(());
+    };
+    if local_block.content == peer_header.header.content {
+        let previous = view.summary(local_block.height.saturating_sub(1))?;
+        if previous.is_some_and(|block| block.content == peer_header.header.previous) {
             // The blocks are the same. This usual case does not need to read the block.
             return Ok(());
         }
     }
-    let own = signed_header(&view, own.height)?;
-    own.map_or(Ok(()), |own| store_two_blocks(ledger, [own, *theirs], nodes))
+    let local_block = signed_header(&view, local_block.height)?;
+    local_block
+        .map_or(Ok(()), |local_block| store_two_blocks(ledger, [local_block, *peer_header], nodes))
 }
 
 /// Stores evidence against a leader if it signed both headers, and they are different blocks for
@@ -195,10 +198,10 @@ fn leader(key: KeyId, nodes: &[Node]) -> Option<&Node> {
 
 /// Stores evidence, unless evidence of the same kind against the same node is already stored.
 fn store_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> {
-    let same = |stored: &Evidence| {
+    let is_duplicate = |stored: &Evidence| {
         stored.node == evidence.node && stored.misconduct.code() == evidence.misconduct.code()
     };
-    if load_all(&ledger.view())?.iter().any(same) {
+    if load_all(&ledger.view())?.iter().any(is_duplicate) {
         return Ok(());
     }
     ledger.save_evidence(&evidence.encode()).map(drop)
@@ -246,8 +249,8 @@ pub fn load_all(view: &LedgerView) -> Result<Vec<Evidence>, StorageError> {
     Ok(entries.iter().filter_map(|stored| Evidence::decode(&stored.bytes).ok()).collect())
 }
 
-/// Returns the height of the block that recorded evidence of this kind of misconduct against
-/// `node`, if any. The ledger has at most one report per node and kind.
+/// Returns the height at which the ledger recorded a report against `node` for this kind of
+/// misconduct, if it did. The ledger has at most one report per node and kind.
 ///
 /// # Errors
 /// See [`ProveError`].

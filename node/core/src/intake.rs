@@ -72,8 +72,8 @@ pub struct ForwardReply {
     /// Number of transactions that the leader accepted. The others may be sent again.
     #[n(0)]
     pub accepted: u64,
-    /// Positions in the request of the transactions that the leader deferred, because a rate limit
-    /// or a limit of pending transactions was reached.
+    /// The transactions that the leader deferred, as indices into the request. The leader defers a
+    /// transaction when a rate limit or a limit of pending transactions is reached.
     #[n(1)]
     pub deferred: Vec<u64>,
 }
@@ -81,7 +81,7 @@ pub struct ForwardReply {
 /// Encoded transactions with their ids, in sending order.
 pub type Batch = Vec<(TransactionId, Vec<u8>)>;
 
-/// The destination of the transactions that are due.
+/// The destination of the transactions that are ready to be sent.
 pub enum Route {
     /// Send nothing: no leader is known, or no transaction is due.
     Nowhere,
@@ -159,11 +159,11 @@ impl Intake {
         transactions.into_iter().map(accept_one).collect()
     }
 
-    /// Returns the `due` transactions with their destination, which depends on the leader in
-    /// `status`. Marks them as sent at `now`.
-    pub fn route(&self, status: &Status, due: Due, now: Now) -> Route {
+    /// Returns the transactions that `selection` selects, and marks them as sent at `now`. Their
+    /// destination depends on the leader in `status`.
+    pub fn route(&self, status: &Status, selection: Due, now: Now) -> Route {
         let Some(leader) = status.leader else { return Route::Nowhere };
-        let transactions = match due {
+        let transactions = match selection {
             Due::New => self.pending.take_unsent(status.term, now.steady),
             Due::All => self.pending.take_due(status.term, now.steady),
         };
@@ -176,12 +176,13 @@ impl Intake {
         }
     }
 
-    /// Delays resends, because transactions are slow in transit.
-    pub fn postpone(&self, by: Duration) {
-        self.pending.postpone(by);
+    /// Delays all resends. Call this while a slow link holds up transactions in transit.
+    pub fn postpone(&self, delay: Duration) {
+        self.pending.postpone(delay);
     }
 
-    /// Marks transactions that did not reach their destination as due immediately.
+    /// Records that these transactions did not reach their destination, so that they are resent
+    /// without delay.
     pub fn mark_unsent(&self, ids: impl IntoIterator<Item = TransactionId>) {
         self.pending.mark_unsent(ids);
     }
@@ -219,7 +220,7 @@ impl Intake {
             deferred: (0..)
                 .zip(&results)
                 .filter(|(_, result)| is_deferred(result))
-                .map(|(at, _)| at)
+                .map(|(position, _)| position)
                 .collect(),
         }
     }
@@ -255,7 +256,7 @@ impl RequestContext<'_> {
             Err(_) => (precheck(&bytes, keys), None),
         };
         let admitted = self.admission.admit_prechecked(item);
-        let transaction = admitted.map_err(|refused| self.refine_error(refused, &bytes))?;
+        let transaction = admitted.map_err(|refusal| self.refine_error(refusal, &bytes))?;
         let (id, member) = author.expect("an admitted transaction has an author");
         if pending.contains(&id) {
             return Ok(id);
@@ -279,15 +280,15 @@ impl RequestContext<'_> {
     /// An expired transaction that this node knows is a late retry, so the client gets its status,
     /// which may be `committed`. Only ledger time justifies the error `expired`, because a client
     /// that receives it may repeat the operation in a new transaction.
-    fn refine_error(&self, refused: AdmissionError, bytes: &[u8]) -> IntakeError {
+    fn refine_error(&self, refusal: AdmissionError, bytes: &[u8]) -> IntakeError {
         let Intake { pending, ledger, .. } = self.intake;
-        let (AdmissionError::Expired, Ok(transaction)) = (&refused, Transaction::decode(bytes))
+        let (AdmissionError::Expired, Ok(transaction)) = (&refusal, Transaction::decode(bytes))
         else {
-            return refused.into();
+            return refusal.into();
         };
         let id = transaction.id();
-        // Use one view for both look-ups, because the backfill may add the transaction's block
-        // between them.
+        // Use the same view for `outcome` and `may_be_before_snapshot`, because the backfill may
+        // add the transaction's block between the two calls.
         let is_pending = pending.contains(&id);
         let view = ledger.view();
         if is_pending || view.outcome(&id.0).is_ok_and(|outcome| outcome.is_some()) {
@@ -299,7 +300,7 @@ impl RequestContext<'_> {
         }
         match may_be_before_snapshot(view, expires_ms) {
             Ok(true) => IntakeError::BeforeSnapshot,
-            Ok(false) => refused.into(),
+            Ok(false) => refusal.into(),
             Err(error) => error.into(),
         }
     }
@@ -309,15 +310,15 @@ impl RequestContext<'_> {
 /// by installing a snapshot. No block executes a transaction that expires more than `max-expiry-ms`
 /// after the block's time.
 fn may_be_before_snapshot(view: LedgerView, expires_ms: u64) -> Result<bool, ViewError> {
-    let unreadable = |error: StorageError| ViewError::Io(error.to_string());
+    let to_view_error = |error: StorageError| ViewError::Io(error.to_string());
     // A snapshot has the summary of its newest block, but not the block itself.
-    let Some(first) = view.summaries(1, 1).map_err(unreadable)?.pop() else { return Ok(false) };
-    if view.block(first.height).map_err(unreadable)?.is_some() {
+    let Some(first) = view.summaries(1, 1).map_err(to_view_error)?.pop() else { return Ok(false) };
+    if view.block(first.height).map_err(to_view_error)?.is_some() {
         return Ok(false);
     }
     let state = StatePort(view);
-    let ahead_ms = Registry::new(&state).parameter(parameter::MAX_EXPIRY_MS)?;
-    Ok(expires_ms <= first.time_ms.saturating_add(ahead_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS)))
+    let max_expiry_ms = Registry::new(&state).parameter(parameter::MAX_EXPIRY_MS)?;
+    Ok(expires_ms <= first.time_ms.saturating_add(max_expiry_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS)))
 }
 
 /// Splits the transactions, in order, into requests that fit the request lane.

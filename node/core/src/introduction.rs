@@ -1,5 +1,5 @@
-//! A proof of the registry's nodes, by which a new node introduces itself to a node that missed its
-//! registration.
+//! Introductions: proofs of the registry's node list. A new node sends one to any peer that missed
+//! its registration.
 
 use precinto_protocol::{
     block::Origin,
@@ -17,10 +17,11 @@ use crate::{
 /// The reason why an introduction was refused.
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
-    /// The proof is invalid, or does not follow from this node's signer set.
+    /// The proof is invalid, or its signers cannot be traced back to this node's signer set.
     #[error(transparent)]
     Proof(#[from] ProofError),
-    /// The proof could list nodes that this node knows to be retired.
+    /// The proof is not newer than this node's ledger, so it could list nodes that have since been
+    /// retired.
     #[error("the proof is not newer than this node's ledger")]
     Outdated,
     /// The proof is from another epoch. Nodes of different epochs refuse each other.

@@ -9,7 +9,7 @@
 //! simulator's event queue call the same steps.
 //!
 //! ```text
-//!  Output.writes      --> log::Gathered::write (one fsync)  --> Input::Persisted
+//!  Output.writes      --> log::GroupCommit::write (1 fsync) --> Input::Persisted
 //!  Output.committed   --> apply::prepare --> apply::Applier --> Input::Applied, Changed, Members
 //!  a client's request --> intake::Intake, pending::Pending  --> Input::Submit, or forwarded to
 //!                                                               the leader

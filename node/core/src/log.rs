@@ -8,8 +8,8 @@ use crate::mutated::mutated;
 /// Maximum number of tasks in one write.
 const MAX_TASKS: usize = 64;
 
-/// Payload size at which a write takes no more tasks. A larger fsync costs more time than merging
-/// saves.
+/// A write accepts no more tasks once its payload reaches this many bytes. Beyond this size, the
+/// slower fsync outweighs the gain from merging tasks.
 const MAX_BYTES: usize = 1024 * 1024;
 
 /// Write tasks that are made durable together.

@@ -6,8 +6,8 @@ use precinto_storage::{LedgerView, StorageError};
 /// Looks up the hash of a complete subtree by level and index.
 pub type SubtreeLookup<'a> = &'a mut dyn FnMut(u8, u64) -> Option<Hash>;
 
-/// Returns the path that `build` builds from the ledger's tree nodes. Returns `None` if a node is
-/// missing because the ledger started from a snapshot.
+/// Calls `build` with a lookup of the ledger's tree nodes, and returns the resulting path. Returns
+/// `None` if a tree node is missing because the ledger started from a snapshot.
 ///
 /// # Errors
 /// Any storage error.
@@ -18,14 +18,14 @@ pub fn log_path(
     view: &LedgerView,
     build: impl FnOnce(SubtreeLookup<'_>) -> Result<Vec<Hash>, LogProofError>,
 ) -> Result<Option<Vec<Hash>>, StorageError> {
-    let mut failed = None;
+    let mut storage_error = None;
     let path = build(&mut |level, index| {
         view.path_node(level, index).unwrap_or_else(|error| {
-            failed = Some(error);
+            storage_error = Some(error);
             None
         })
     });
-    match (path, failed) {
+    match (path, storage_error) {
         (_, Some(error)) => Err(error),
         (Ok(path), None) => Ok(Some(path)),
         (Err(LogProofError::MissingNode { .. }), None) => Ok(None),

@@ -44,10 +44,11 @@ pub fn look_up_statuses(
     };
     let unfinished: Vec<LocalStatus> = ids.iter().map(unfinished).collect();
     let view = ledger.view();
-    let finished = |(id, unfinished): (&TransactionId, LocalStatus)| {
+    let resolve_status = |(id, unfinished): (&TransactionId, LocalStatus)| {
         let outcome = view.outcome(&id.0)?;
         Ok(outcome.map_or(unfinished, LocalStatus::Finished))
     };
-    let statuses = ids.iter().zip(unfinished).map(finished).collect::<Result<_, StorageError>>()?;
+    let statuses =
+        ids.iter().zip(unfinished).map(resolve_status).collect::<Result<_, StorageError>>()?;
     Ok(StatusLookup { statuses, view })
 }

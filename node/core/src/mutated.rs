@@ -1,4 +1,4 @@
-//! Deliberate bugs, which exist only with the feature `mutations`.
+//! Deliberate bugs for mutation testing. They exist only with the `mutations` feature.
 
 #[cfg(feature = "mutations")]
 pub(crate) use precinto_mutation::active as mutated;

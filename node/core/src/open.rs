@@ -53,7 +53,7 @@ pub enum OpenError {
 pub fn open(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, OpenError> {
     match ledger.head() {
         Some(_) => restore(&ledger.view(), genesis, tools),
-        None => begin(ledger, genesis, tools),
+        None => write_genesis(ledger, genesis, tools),
     }
 }
 
@@ -68,10 +68,10 @@ pub fn applied(head: &Head) -> Applied {
 }
 
 /// Writes the genesis to an empty ledger, at height 0.
-fn begin(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, OpenError> {
+fn write_genesis(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, OpenError> {
     let (executor, effects) =
         Executor::from_genesis(genesis, tools.runtime.clone(), tools.keys.clone())?;
-    let empty = Frontier::new();
+    let empty_log = Frontier::new();
     ledger.commit_block(&BlockBatch {
         summary: BlockSummary {
             height: 0,
@@ -81,7 +81,7 @@ fn begin(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, 
             time_ms: genesis.created_ms,
             state_root: effects.state_root,
             log_size: 0,
-            log_root: empty.root(),
+            log_root: empty_log.root(),
             outcomes: 0,
             events: 0,
         },
@@ -98,7 +98,7 @@ fn begin(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, 
         log_nodes: Vec::new(),
         outcomes: Vec::new(),
         events: Vec::new(),
-        frontier: empty,
+        frontier: empty_log,
         membership: cbor::encode(executor.membership()),
     })?;
     ledger.sync()?;

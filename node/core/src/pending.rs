@@ -65,7 +65,8 @@ struct SendAttempt {
 struct State {
     entries: BTreeMap<TransactionId, Entry>,
     by_expiry: BTreeSet<(u64, TransactionId)>,
-    /// Number of pending transactions of each member. The registry's members bound the map's size.
+    /// Number of pending transactions of each member. The map has at most one entry per registered
+    /// member.
     members: BTreeMap<MemberId, usize>,
     unsent: Vec<TransactionId>,
     next_sequence: u64,
@@ -213,17 +214,19 @@ impl Pending {
     pub fn take_due(&self, term: u64, now: Duration) -> Vec<(TransactionId, Vec<u8>)> {
         let mut state = self.0.lock();
         state.unsent.clear();
-        let due = |entry: &Entry| {
+        let is_due = |entry: &Entry| {
             entry
                 .sent
                 .is_none_or(|sent| sent.term != term || now.saturating_sub(sent.at) >= RESEND_AFTER)
                 && !(mutated("forward-once") && entry.sent.is_some())
         };
-        let due = state.entries.iter().filter(|(_, entry)| due(entry)).map(|(id, _)| *id).collect();
-        state.send(due, term, now)
+        let due_ids =
+            state.entries.iter().filter(|(_, entry)| is_due(entry)).map(|(id, _)| *id).collect();
+        state.send(due_ids, term, now)
     }
 
-    /// Marks transactions that did not reach the leader as due immediately.
+    /// Records that these transactions did not reach the leader, so that they are resent without
+    /// delay.
     pub fn mark_unsent(&self, ids: impl IntoIterator<Item = TransactionId>) {
         let mut state = self.0.lock();
         for id in ids {
@@ -235,14 +238,16 @@ impl Pending {
         }
     }
 
-    /// Delays the resend of every transaction that was sent. A new term still makes it due.
-    pub fn postpone(&self, by: Duration) {
+    /// Delays the resend of every transaction that was sent. A new term still triggers an immediate
+    /// resend.
+    pub fn postpone(&self, delay: Duration) {
         for sent in self.0.lock().entries.values_mut().filter_map(|entry| entry.sent.as_mut()) {
-            sent.at += by;
+            sent.at += delay;
         }
     }
 
-    /// Marks transactions that the leader deferred as due again after [`RESEND_DEFERRED_AFTER`].
+    /// Records that the leader deferred these transactions. They are resent after
+    /// [`RESEND_DEFERRED_AFTER`].
     pub fn defer(&self, ids: impl IntoIterator<Item = TransactionId>, now: Duration) {
         let backdated = now.checked_sub(RESEND_AFTER - RESEND_DEFERRED_AFTER);
         let mut state = self.0.lock();

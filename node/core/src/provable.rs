@@ -30,11 +30,11 @@ use crate::{attest::opens_slot, retained::RetainedVersion};
 /// Maximum number of states that wait for signatures. At the limit, every second state is dropped.
 const MAX_WAITING: usize = 64;
 
-/// Limit on the estimated memory of the waiting states, above which the oldest are dropped. The
-/// newest two are always retained.
+/// Limit on the estimated memory of the waiting states. Above it, the oldest states are dropped,
+/// but the newest two are always retained.
 const MAX_WAITING_BYTES: u64 = 128 * 1024 * 1024;
 
-/// Estimated bytes that one written key copies: a bucket of the tree, and the branches above it.
+/// Estimated bytes copied when one key is written: a bucket of the tree, and the branches above it.
 const BYTES_PER_WRITE: u64 = 2048;
 
 /// Approximate bytes of one key in the tree.
@@ -71,7 +71,7 @@ pub struct Provable(Arc<Mutex<Versions>>);
 #[derive(Default)]
 struct Versions {
     newest: Option<Arc<RetainedVersion>>,
-    /// Number of keys that all versions so far have written.
+    /// Total number of key writes in all versions so far.
     writes: u64,
     /// Versions that wait for signatures, oldest first.
     waiting: VecDeque<SignedVersion>,
@@ -117,7 +117,8 @@ impl Provable {
         Ok(())
     }
 
-    /// Adds the version after an executed block, which wrote `writes` keys of the state.
+    /// Adds the version that results from an executed block. `writes` is the number of state keys
+    /// that the block wrote.
     pub fn executed(&self, version: Version, writes: usize) {
         self.update(|versions| versions.executed(version, writes));
     }
@@ -146,8 +147,8 @@ impl Provable {
         self.0.lock().newest.clone()
     }
 
-    /// Runs `change` under the lock, then drops the versions that it released. Dropping a version
-    /// frees tree nodes and a database snapshot, for which other threads must not wait.
+    /// Runs `change` under the lock, and drops the released versions after unlocking. Dropping a
+    /// version frees tree nodes and a database snapshot, and other threads must not wait for that.
     fn update<T>(&self, change: impl FnOnce(&mut Versions) -> T) -> T {
         let mut versions = self.0.lock();
         let result = change(&mut versions);
@@ -162,16 +163,16 @@ impl Versions {
     fn executed(&mut self, version: Version, writes: usize) {
         self.writes += writes as u64;
         let version = RetainedVersion::new(version, self.writes);
-        let before = self.newest.replace(version.clone());
-        if before.as_ref().is_none_or(|before| opens_slot(&before.block, &version.block)) {
+        let previous = self.newest.replace(version.clone());
+        if previous.as_ref().is_none_or(|previous| opens_slot(&previous.block, &version.block)) {
             self.add_waiting(&version);
         }
-        self.released.extend(before);
-        let oldest = version.block.height.saturating_sub(MAX_AGE_BLOCKS);
-        let is_expired = |candidate: &SignedVersion| candidate.version.block.height < oldest;
+        self.released.extend(previous);
+        let min_height = version.block.height.saturating_sub(MAX_AGE_BLOCKS);
+        let is_expired = |candidate: &SignedVersion| candidate.version.block.height < min_height;
         let proven = self.proven.take_if(|proven| is_expired(proven));
-        let waiting = self.waiting.partition_point(is_expired);
-        let expired = proven.into_iter().chain(self.waiting.drain(..waiting));
+        let expired_count = self.waiting.partition_point(is_expired);
+        let expired = proven.into_iter().chain(self.waiting.drain(..expired_count));
         self.released.extend(expired.map(|candidate| candidate.version));
     }
 
@@ -191,18 +192,18 @@ impl Versions {
         let Versions { waiting, proven, .. } = self;
         let position =
             waiting.iter().position(|candidate| candidate.version.block.log_size == size);
-        let known = match position {
+        let signed_version = match position {
             Some(position) => &mut waiting[position],
             None => match proven {
                 Some(proven) if proven.version.block.log_size == size => proven,
                 _ => return Ok(()),
             },
         };
-        if known.cosignatures.iter().all(|other| other.node != signed.node) {
-            known.cosignatures.push(*signed);
+        if signed_version.cosignatures.iter().all(|other| other.node != signed.node) {
+            signed_version.cosignatures.push(*signed);
         }
         if let Some(position) = position
-            && known.is_proven()?
+            && signed_version.is_proven()?
         {
             let older = self.proven.take().into_iter().chain(self.waiting.drain(..position));
             self.released.extend(older.map(|candidate| candidate.version));
@@ -213,8 +214,8 @@ impl Versions {
 
     fn add_waiting(&mut self, version: &Arc<RetainedVersion>) {
         let size = version.block.log_size;
-        let newer = |candidate: &SignedVersion| candidate.version.block.log_size < size;
-        if !self.proven.iter().chain(self.waiting.back()).all(newer) {
+        let is_older = |candidate: &SignedVersion| candidate.version.block.log_size < size;
+        if !self.proven.iter().chain(self.waiting.back()).all(is_older) {
             return;
         }
         if self.waiting.len() >= MAX_WAITING {
@@ -237,11 +238,11 @@ impl Versions {
 
     /// Estimates the memory that the waiting versions do not share with their successors.
     fn waiting_bytes(&self) -> u64 {
-        let unshared = |(older, newer): (&SignedVersion, &SignedVersion)| {
+        let unshared_bytes = |(older, newer): (&SignedVersion, &SignedVersion)| {
             let copied = (newer.version.writes - older.version.writes) * BYTES_PER_WRITE;
             copied.min(older.version.trie.len() * BYTES_PER_KEY)
         };
-        self.waiting.iter().zip(self.waiting.iter().skip(1)).map(unshared).sum()
+        self.waiting.iter().zip(self.waiting.iter().skip(1)).map(unshared_bytes).sum()
     }
 }
 

@@ -85,12 +85,13 @@ impl Sealing {
     /// # Errors
     /// See [`ProveError`].
     pub fn of(view: &LedgerView, provable: &Provable) -> Result<Sealing, ProveError> {
-        let Some(wanted) = view.state(RegistryKey::next_signer_set().as_bytes())? else {
+        let Some(pending_set) = view.state(RegistryKey::next_signer_set().as_bytes())? else {
             return Ok(Sealing::Nothing);
         };
         let seal = provable.proven().map(|proven| proven.seal()).transpose()?.flatten();
-        // A state from before the latest change of the registry has a different pending set.
-        let seal = seal.filter(|seal| cbor::encode(&seal.next) == wanted);
+        // Ignore a seal of a different pending set. It comes from a state before the registry's
+        // latest change.
+        let seal = seal.filter(|seal| cbor::encode(&seal.next) == pending_set);
         let members = signer_set(view)?.members();
         Ok(match seal.map(Box::new) {
             None => Sealing::NotYet,
@@ -124,20 +125,20 @@ impl SignedVersion {
     ) -> Result<Vec<u8>, ProveError> {
         let Version { block, trie, .. } = &**self.version;
         let is_older = block.height < requested.block.height && !mutated("prove-outdated");
-        let changed =
+        let has_changed =
             |key: &StateKey| is_older && trie.prefix_hash(key) != requested.trie.prefix_hash(key);
         if queries
             .iter()
-            .any(|query| matches!(query, ProofQuery::Records(prefix) if changed(prefix)))
+            .any(|query| matches!(query, ProofQuery::Records(prefix) if has_changed(prefix)))
         {
             return Err(ProveError::Outdated(block.height));
         }
         let (bundle, file) = self.bundle(queries, live)?;
         let signers = self.version.signers()?;
-        // While a removed member is still a signer, the bundle's holder could omit the listing that
-        // shows the removal, and a verifier would not notice.
+        // Refuse the proof while a removed member is still a signer. The bundle's holder could omit
+        // the listing that shows the removal, and a verifier would not notice.
         let is_leaving = |(member, key): (MemberId, StateKey)| {
-            changed(&key) || (trie.prefix_count(&key) > 0 && is_signer(signers, &member))
+            has_changed(&key) || (trie.prefix_count(&key) > 0 && is_signer(signers, &member))
         };
         if former_keys(&bundle).any(is_leaving)
             || (is_older && bundle.may_differ(block.time_ms, requested.block.time_ms))
@@ -198,9 +199,9 @@ impl SignedVersion {
         let mut members: Vec<&MemberId> = Vec::new();
         signed.retain(|signed| {
             let Some(signer) = signers.signer(signed.node) else { return false };
-            let first = !members.contains(&&signer.member);
+            let is_first = !members.contains(&&signer.member);
             members.push(&signer.member);
-            first
+            is_first
         });
         let cosignatures = signed.iter().map(Cosignature::from).collect();
         Ok(Head { cosignatures, ..unsigned.clone() })
@@ -316,10 +317,11 @@ pub fn dated_seals(view: &LedgerView) -> Result<Vec<DatedSeal>, ProveError> {
     log_entries(view, &RegistryKey::seals())?.into_iter().map(dated).collect()
 }
 
-/// Returns the members that a bundle names, each with the registry key of its removal.
+/// Returns the members that appear in a bundle, each with the registry key under which its removal
+/// would be recorded.
 fn former_keys(bundle: &ProofBundle) -> impl Iterator<Item = (MemberId, StateKey)> + use<> {
-    let named = bundle.named_members().into_iter();
-    named.filter_map(|id| RegistryKey::former_member(&id).ok().map(|key| (id, key)))
+    let members = bundle.named_members().into_iter();
+    members.filter_map(|id| RegistryKey::former_member(&id).ok().map(|key| (id, key)))
 }
 
 fn is_signer(signers: &SignerSet, member: &str) -> bool {
@@ -398,11 +400,11 @@ mod tests {
     }
 
     /// Returns a version whose state has only this record.
-    fn holding(key: &StateKey, value: Vec<u8>) -> SignedVersion {
-        holding_all(&[(key.clone(), value)])
+    fn version_with_record(key: &StateKey, value: Vec<u8>) -> SignedVersion {
+        version_with_state(&[(key.clone(), value)])
     }
 
-    fn holding_all(state: &[(StateKey, Vec<u8>)]) -> SignedVersion {
+    fn version_with_state(state: &[(StateKey, Vec<u8>)]) -> SignedVersion {
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         let ledger = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
         let leaf = cbor::encode(&leaf());
@@ -481,11 +483,11 @@ mod tests {
         // Returns the number of claims, or `None` if the proof is outdated. The signed state has
         // height and time 0.
         let claims = |signed: &[_], requested: &[_], height, time_ms| {
-            let mut requested = Version::clone(&holding_all(requested).version);
+            let mut requested = Version::clone(&version_with_state(requested).version);
             requested.block.height = height;
             requested.block.time_ms = time_ms;
             let queries = [ProofQuery::Records(arrangement(0).0)];
-            match holding_all(signed).prove_current(&queries, &requested, &requested.view) {
+            match version_with_state(signed).prove_current(&queries, &requested, &requested.view) {
                 Err(ProveError::Outdated(0)) => None,
                 file => Some(ProofBundle::decode(&file.unwrap()).unwrap().claims.len()),
             }
@@ -508,15 +510,18 @@ mod tests {
         let signer = |node: u64| Signer { node, member: format!("m{node}"), key: [0; 32] };
         let set =
             SignerSet { version: 1, attest_members: None, signers: [1, 2].map(signer).into() };
-        let holding_set = || holding(&RegistryKey::signer_set(), cbor::encode(&set));
+        let version_with_signers =
+            || version_with_record(&RegistryKey::signer_set(), cbor::encode(&set));
         let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size: 1, root: Hash::ZERO };
         let signed = |node| SignedCheckpoint { checkpoint, node, time_s: 1, signature: [0; 64] };
         let queries = [ProofQuery::Records(RegistryKey::signer_set())];
-        let mut reused = holding_set();
+        let mut reused = version_with_signers();
         for nodes in [vec![2], vec![1, 2], vec![1]] {
             reused.cosignatures = nodes.iter().copied().map(signed).collect();
-            let fresh =
-                SignedVersion { cosignatures: reused.cosignatures.clone(), ..holding_set() };
+            let fresh = SignedVersion {
+                cosignatures: reused.cosignatures.clone(),
+                ..version_with_signers()
+            };
             let bundle = fresh.prove(&queries).unwrap();
             assert_eq!(
                 bundle.head.cosignatures.iter().map(|it| it.node).collect::<Vec<_>>(),
@@ -532,7 +537,8 @@ mod tests {
             let name = "aeo".into();
             let policies = Vec::new();
             let entry = ContractEntry { id, name, version: 1, code_hash: Hash::ZERO, policies };
-            let signed = holding(&RegistryKey::contract("aeo").unwrap(), cbor::encode(&entry));
+            let signed =
+                version_with_record(&RegistryKey::contract("aeo").unwrap(), cbor::encode(&entry));
             let found = ["aeo", "other", "aeo"].map(|it| signed.version.contract_id(it).unwrap());
             assert_eq!(found, [Some(id), None, Some(id)]);
         }
@@ -542,7 +548,9 @@ mod tests {
     fn a_bundle_never_exceeds_the_size_limit_of_verifiers() {
         let key = StateKey::new(7).component(b"record").unwrap();
         let all = MAX_BUNDLE_BYTES - key.as_bytes().len();
-        let proven = |size| holding(&key, vec![7; size]).prove(&[ProofQuery::Records(key.clone())]);
+        let proven = |size| {
+            version_with_record(&key, vec![7; size]).prove(&[ProofQuery::Records(key.clone())])
+        };
         assert!(matches!(proven(all), Err(ProveError::TooLarge)));
         let bundle = proven(all - 4096).unwrap().encode();
         assert!(ProofBundle::decode(&bundle).is_ok());

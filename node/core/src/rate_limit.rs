@@ -22,8 +22,9 @@ const DEFAULT_BYTES: u64 = 32 * 1024 * 1024;
 /// can fill it.
 const DEFAULT_PENDING: u64 = crate::pending::MAX_PENDING as u64 / 2;
 
-/// Burst size, as time at the member's rate limit. It is two seconds because forwarded transactions
-/// reach the leader in bursts, up to one second after the forwarding node counted them.
+/// A burst may use up the member's allowance for this much time. It is two seconds because
+/// forwarded transactions reach the leader in bursts, up to one second after the forwarding node
+/// counted them.
 const BURST: Duration = Duration::from_secs(2);
 
 /// The limits for each member, from the channel's parameters.
@@ -68,11 +69,11 @@ impl Balance {
 
     fn fill(&mut self, limits: &RateLimits, time: Duration) {
         let tokens_for = |limit: u64, time: Duration| i128::from(limit) * time.as_micros() as i128;
-        let filled = |balance: i128, limit| {
+        let refill = |balance: i128, limit| {
             (balance + tokens_for(limit, time)).min(tokens_for(limit, BURST))
         };
-        self.transactions = filled(self.transactions, limits.transactions);
-        self.bytes = filled(self.bytes, limits.bytes);
+        self.transactions = refill(self.transactions, limits.transactions);
+        self.bytes = refill(self.bytes, limits.bytes);
     }
 
     /// Whether one more transaction is allowed. It may cost more bytes than are left, so that a
@@ -82,7 +83,7 @@ impl Balance {
     }
 }
 
-/// The token buckets of all members. The registry's members bound the map's size.
+/// The token buckets of all members. The map has at most one entry per registered member.
 #[derive(Default)]
 pub(crate) struct RateLimiter(Mutex<BTreeMap<MemberId, Balance>>);
 
@@ -117,7 +118,7 @@ impl RateLimiter {
         member: &str,
         limits: &RateLimits,
         now: Duration,
-        act: impl FnOnce(&mut Balance) -> T,
+        action: impl FnOnce(&mut Balance) -> T,
     ) -> T {
         let mut balances = self.0.lock();
         if !balances.contains_key(member) {
@@ -126,7 +127,7 @@ impl RateLimiter {
         let balance = balances.get_mut(member).expect("it was put there");
         balance.fill(limits, now.saturating_sub(balance.refilled_at));
         balance.refilled_at = now;
-        act(balance)
+        action(balance)
     }
 }
 

@@ -1,4 +1,5 @@
-//! Recovery from the loss of a majority of the voters, on the storage of a stopped node.
+//! Recovers a channel that has lost a majority of its voters. Recovery works on the storage of a
+//! stopped node.
 //!
 //! The *cut* is the checkpoint at which the old epoch ends. Transactions after it are *cut off*:
 //! the new epoch does not contain them. A *survivor* is a node that continues in the new epoch.
@@ -102,29 +103,30 @@ impl StatementFile {
     /// # Errors
     /// The key is no member's root key, or the file's parts do not belong together.
     pub fn sign(&mut self, key: &impl crate::root_seal::RootKey) -> Result<MemberId, Objection> {
-        let public = key.public_key();
+        let public_key = key.public_key();
         let member = self
             .configuration
             .members
             .iter()
-            .find(|member| self.signed.statement.action.key_of(member) == public);
-        let unknown = || Objection {
+            .find(|member| self.signed.statement.action.key_of(member) == public_key);
+        let unknown_key = || Objection {
             code: code::BAD_ROOT_SIGNATURE,
             message: "the key is no member's root key".into(),
         };
-        let member = member.ok_or_else(unknown)?.id.clone();
+        let member = member.ok_or_else(unknown_key)?.id.clone();
         let checkpoint = self.sealed_checkpoint()?;
-        let root = self
+        let root_signer = self
             .configuration
             .signers
             .signers
             .iter()
-            .find(|signer| signer.node >= FIRST_ROOT_SIGNER && signer.key == public);
-        if let (Some(seal), Some(checkpoint), Some(root)) =
-            (&mut self.signed.seal, checkpoint, root)
+            .find(|signer| signer.node >= FIRST_ROOT_SIGNER && signer.key == public_key);
+        if let (Some(seal), Some(checkpoint), Some(root_signer)) =
+            (&mut self.signed.seal, checkpoint, root_signer)
         {
-            let cosigned = key.cosign(checkpoint, root.node, seal.head.block.time_ms / 1000)?;
-            seal.head.cosignatures.retain(|cosignature| cosignature.node != root.node);
+            let cosigned =
+                key.cosign(checkpoint, root_signer.node, seal.head.block.time_ms / 1000)?;
+            seal.head.cosignatures.retain(|cosignature| cosignature.node != root_signer.node);
             seal.head.cosignatures.push((&cosigned).into());
             seal.head.cosignatures.sort_by_key(|cosignature| cosignature.node);
         }
@@ -135,28 +137,30 @@ impl StatementFile {
         Ok(member)
     }
 
-    /// Returns the checkpoint that the seal's signers cosign, after checking that its log is the
-    /// log at the cut followed by this statement's recovery block. The check keeps an altered file
-    /// from obtaining a root key's signature for any other history.
+    /// Returns the checkpoint that the seal's signers cosign. First checks that the checkpoint
+    /// covers exactly the log up to the cut, plus this statement's recovery block. Otherwise an
+    /// altered file could obtain a root key's signature for a different history.
     fn sealed_checkpoint(&self) -> Result<Option<Checkpoint>, Objection> {
         let statement = &self.signed.statement;
         let Some(seal) = &self.signed.seal else { return Ok(None) };
         let leaf = &seal.head.block;
         let cut = statement.checkpoint;
         let block = statement.recovery_block(leaf.previous, leaf.time_ms.saturating_sub(1));
-        let after = statement.effect(&self.configuration, leaf.time_ms, &verify_signature)?;
-        let next = SignerSet::of(seal.next.version, seal.next.attest_members, &after.nodes);
+        let new_configuration =
+            statement.effect(&self.configuration, leaf.time_ms, &verify_signature)?;
+        let next =
+            SignerSet::of(seal.next.version, seal.next.attest_members, &new_configuration.nodes);
         let proven = seal.proof.verify_key(&leaf.state_root, &RegistryKey::next_signer_set());
         // The last leaf's inclusion path consists of the roots of the subtrees before it.
-        let before: Vec<Hash> = seal.head.path.iter().rev().copied().collect();
-        let fits = block.is_some_and(|block| {
+        let subtree_roots: Vec<Hash> = seal.head.path.iter().rev().copied().collect();
+        let is_consistent = block.is_some_and(|block| {
             (block.header.content, block.header.origin.epoch) == (leaf.content, leaf.epoch)
         }) && leaf.channel == cut.genesis
             && cut.size.checked_add(1) == Some(seal.head.size)
-            && root_of(&before) == cut.root
-            && next.with_roots(after.protocol, &after.members) == seal.next
+            && root_of(&subtree_roots) == cut.root
+            && next.with_roots(new_configuration.protocol, &new_configuration.members) == seal.next
             && proven == Ok(Some(Entry::plain(&cbor::encode(&seal.next))));
-        let checkpoint = seal.head.checkpoint().ok().filter(|_| fits);
+        let checkpoint = seal.head.checkpoint().ok().filter(|_| is_consistent);
         checkpoint.map(Some).ok_or_else(|| {
             bad_statement("the file was altered: its seal does not belong to its statement")
         })
@@ -232,8 +236,7 @@ impl Survivor<'_> {
         self.signed_block(&replay, &file.signed, last.time_ms).map(drop)
     }
 
-    /// Returns the recovery block, after checking that its execution gives the result that the seal
-    /// names.
+    /// Executes the recovery block, checks that the result matches the seal, and returns the block.
     fn signed_block(
         &self,
         replay: &Replay,
@@ -251,16 +254,16 @@ impl Survivor<'_> {
         Ok(block)
     }
 
-    /// Starts the new epoch on this storage. After all checks and before the first write, `record`
-    /// is called with the transactions of the Raft log that are cut off. An interrupted call can be
-    /// repeated.
+    /// Starts the new epoch on this storage. After all checks and before the first write,
+    /// `record_cut_off` is called with the transactions of the Raft log that are cut off. An
+    /// interrupted call can be repeated.
     ///
     /// # Errors
-    /// See [`RecoveryError`]; also any error of `record`.
+    /// See [`RecoveryError`]; also any error of `record_cut_off`.
     pub fn apply<E: From<RecoveryError>>(
         &self,
         signed: &SignedStatement,
-        record: impl FnOnce(&[TransactionId]) -> Result<(), E>,
+        record_cut_off: impl FnOnce(&[TransactionId]) -> Result<(), E>,
     ) -> Result<(), E> {
         let statement = &signed.statement;
         let RootAction::Recover(recovery) = &statement.action else {
@@ -271,7 +274,7 @@ impl Survivor<'_> {
         let mark = SnapshotMark { index: recovery.index, term: recovery.term };
         if !self.was_interrupted(statement, mark)? {
             let (blocks, cut_off) = self.check(signed, recovery)?;
-            record(&cut_off)?;
+            record_cut_off(&cut_off)?;
             self.commit(blocks)?;
         }
         let restart = LogBatch { snapshot: Some(mark), sync: true, ..LogBatch::default() };
@@ -288,8 +291,8 @@ impl Survivor<'_> {
         Ok(pending == Some(statement.digest()) && self.raft_log.mark().index < mark.index)
     }
 
-    /// Executes in memory the blocks up to the cut, and the recovery block. Returns those blocks,
-    /// and the transactions that are cut off.
+    /// Executes the blocks up to the cut, then the recovery block, without storing anything.
+    /// Returns those blocks, and the transactions that are cut off.
     fn check(
         &self,
         signed: &SignedStatement,
@@ -403,7 +406,7 @@ impl Survivor<'_> {
             .collect())
     }
 
-    /// Returns the transactions that the blocks after height `cut`, up to `last`, executed.
+    /// Returns the transactions that were executed at the heights `cut + 1..=last`.
     fn executed_after(&self, cut: u64, last: u64) -> Result<Vec<TransactionId>, RecoveryError> {
         let view = self.ledger.view();
         let mut executed = Vec::new();
@@ -437,8 +440,8 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
     )))
 }
 
-/// Returns the unsigned seal of the signer set that an executed recovery block makes pending. `log`
-/// is the log before the block.
+/// Builds the unsigned seal for the signer set that is pending after the recovery block. `log` is
+/// the log before that block.
 fn seal(executed: &ReplayedBlock, log: &Frontier) -> Result<Seal, RecoveryError> {
     let effects = &executed.effects;
     let key = RegistryKey::next_signer_set();

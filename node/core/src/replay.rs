@@ -25,8 +25,8 @@ use crate::{
     open::{self, OpenError, Tools},
 };
 
-/// Maximum number of Raft groups that the search tries for one block. It covers every combination
-/// when a few nodes change at the same time.
+/// Maximum number of memberships to try when a block produces an unexpected state root. It covers
+/// every combination when a few nodes change at the same time.
 const MAX_GROUPS: usize = 64;
 
 /// The reason why a block cannot be re-executed.
@@ -118,8 +118,8 @@ impl Replay {
         Ok(ReplayedBlock { executor, effects, entry })
     }
 
-    /// Returns the effects that the next block would have with substitute modules, given by
-    /// contract name. Changes nothing.
+    /// Returns the effects that the next block would have if some contracts ran different modules.
+    /// `substitutes` maps contract names to code hashes. Changes nothing.
     ///
     /// # Errors
     /// See [`ReplayError`].
@@ -175,26 +175,26 @@ impl Replay {
             let effects = executor.execute(block, &view)?;
             Ok((executor, effects))
         };
-        let first = run(self.executor.clone())?;
-        if expected.is_none_or(|root| root == first.1.state_root) {
-            return Ok(first);
+        let first_result = run(self.executor.clone())?;
+        if expected.is_none_or(|root| root == first_result.1.state_root) {
+            return Ok(first_result);
         }
-        let wanted = Membership::wanted(&Registry::new(&view).nodes()?);
+        let target_membership = Membership::wanted(&Registry::new(&view).nodes()?);
         // Try the leader's usual order first: with seven or more changes, the search below cannot
         // try every combination.
-        let mut usual = self.executor.clone();
-        while let Some(change) = { usual.membership().steps_to(&wanted).next() }
-            && usual.change_members(change, &view)?
+        let mut in_usual_order = self.executor.clone();
+        while let Some(change) = { in_usual_order.membership().steps_to(&target_membership).next() }
+            && in_usual_order.change_members(change, &view)?
         {
-            let result = run(usual.clone())?;
+            let result = run(in_usual_order.clone())?;
             if expected == Some(result.1.state_root) {
                 return Ok(result);
             }
         }
         let mut tried = vec![self.executor.membership().clone()];
-        let mut open = VecDeque::from([self.executor.clone()]);
-        while let Some(before) = open.pop_front() {
-            for change in before.membership().steps_to(&wanted) {
+        let mut queue = VecDeque::from([self.executor.clone()]);
+        while let Some(before) = queue.pop_front() {
+            for change in before.membership().steps_to(&target_membership) {
                 let mut after = before.clone();
                 let skip = !after.change_members(change, &view)?
                     || tried.contains(after.membership())
@@ -207,9 +207,9 @@ impl Replay {
                 if expected == Some(result.1.state_root) {
                     return Ok(result);
                 }
-                open.push_back(after);
+                queue.push_back(after);
             }
         }
-        Ok(first)
+        Ok(first_result)
     }
 }

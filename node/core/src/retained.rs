@@ -22,10 +22,10 @@ use crate::{
 /// A [`Version`] that requests share. A version never changes, so its cached values never expire.
 pub struct RetainedVersion {
     version: Version,
-    /// Number of keys that were written up to this version, since the node opened the ledger.
+    /// Total number of key writes between the opening of the ledger and this version.
     pub(crate) writes: u64,
     signers: OnceLock<SignerSet>,
-    /// Ids of the active contracts that were requested, by name.
+    /// Cache of the ids of active contracts, by name.
     contracts: Mutex<BTreeMap<String, u32>>,
     /// All seals since the genesis.
     pub(crate) seals: OnceLock<Vec<Seal>>,
@@ -74,7 +74,8 @@ impl Deref for RetainedVersion {
     }
 }
 
-/// Returns the value of `cell`, which `read` fills if it is empty. Errors are not cached.
+/// Returns the value in `cell`. If the cell is empty, first fills it by calling `read`. Errors are
+/// not cached.
 pub(crate) fn cached<T, E>(
     cell: &OnceLock<T>,
     read: impl FnOnce() -> Result<T, E>,

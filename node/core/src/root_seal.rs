@@ -24,7 +24,7 @@ pub struct SealFile {
     /// The seal, with the cosignatures so far.
     #[n(0)]
     pub seal: Seal,
-    /// The signer set in force, which the seal's head names by its digest.
+    /// The signer set in force. The seal's head contains its digest.
     #[n(1)]
     pub signers: SignerSet,
 }
@@ -79,23 +79,23 @@ impl SealFile {
     /// The key is not in the signer set, or the file's parts do not belong together.
     pub fn sign(&mut self, key: &impl RootKey) -> Result<MemberId, Objection> {
         let checkpoint = self.checkpoint()?;
-        let public = key.public_key();
-        let root = self
+        let public_key = key.public_key();
+        let root_signer = self
             .signers
             .signers
             .iter()
-            .find(|signer| signer.node >= FIRST_ROOT_SIGNER && signer.key == public);
-        let root = root.ok_or_else(|| Objection {
+            .find(|signer| signer.node >= FIRST_ROOT_SIGNER && signer.key == public_key);
+        let root_signer = root_signer.ok_or_else(|| Objection {
             code: code::BAD_ROOT_SIGNATURE,
             message: "the key is no root key of the signer set in force; after a rotation that is not sealed, use the old key".into(),
         })?;
-        if !self.signed().contains(&root.member) {
+        if !self.signed().contains(&root_signer.member) {
             let head = &mut self.seal.head;
-            let cosigned = key.cosign(checkpoint, root.node, head.block.time_ms / 1000)?;
+            let cosigned = key.cosign(checkpoint, root_signer.node, head.block.time_ms / 1000)?;
             head.cosignatures.push((&cosigned).into());
             head.cosignatures.sort_by_key(|cosignature| cosignature.node);
         }
-        Ok(root.member.clone())
+        Ok(root_signer.member.clone())
     }
 }
 

@@ -29,7 +29,7 @@ impl Entry {
     }
 }
 
-/// The child's messages to the parent. The process ends if the parent no longer reads them.
+/// Sends the child's messages to the parent. The child exits if the parent no longer reads them.
 pub struct Output(BufWriter<UnixStream>);
 
 impl Output {
@@ -87,8 +87,8 @@ fn restrict(limits: Limits) -> io::Result<()> {
     }
     #[cfg(target_os = "linux")]
     {
-        // Make this process the first that the kernel kills when memory runs out. Some containers
-        // forbid the write.
+        // Make this process the first that the kernel kills when memory runs out. Ignore errors,
+        // because some containers forbid the write.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
         // A limit of zero is not enough to prevent core dumps: the kernel still starts a handler
         // such as systemd-coredump.

@@ -68,21 +68,21 @@ pub enum Failure {
 }
 
 /// Writes the parts as one frame.
-fn write_frame(to: &mut impl Write, parts: &[impl AsRef<[u8]>]) -> io::Result<()> {
+fn write_frame(writer: &mut impl Write, parts: &[impl AsRef<[u8]>]) -> io::Result<()> {
     let length: usize = parts.iter().map(|part| part.as_ref().len()).sum();
-    to.write_all(&(length as u64).to_le_bytes())?;
-    parts.iter().try_for_each(|part| to.write_all(part.as_ref()))
+    writer.write_all(&(length as u64).to_le_bytes())?;
+    parts.iter().try_for_each(|part| writer.write_all(part.as_ref()))
 }
 
 /// Reads one frame. The error is `FileTooLarge` if the frame exceeds `limit` bytes.
-fn read_frame(from: &mut impl Read, limit: u64) -> io::Result<Vec<u8>> {
+fn read_frame(reader: &mut impl Read, limit: u64) -> io::Result<Vec<u8>> {
     let mut length = [0; 8];
-    from.read_exact(&mut length)?;
+    reader.read_exact(&mut length)?;
     let length = u64::from_le_bytes(length);
     if length > limit {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
     let mut bytes = vec![0; length as usize];
-    from.read_exact(&mut bytes)?;
+    reader.read_exact(&mut bytes)?;
     Ok(bytes)
 }

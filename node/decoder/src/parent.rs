@@ -69,11 +69,11 @@ impl Decoder {
         let slot = self.slots.acquire().await.expect("the semaphore is never closed");
         let sockets = UnixStream::pair().map_err(Failure::from)?;
         let _shutdown = ShutdownGuard(sockets.0.try_clone().map_err(Failure::from)?);
-        let done = spawn_blocking(move || {
+        let task = spawn_blocking(move || {
             let _slot = slot;
             read(&mut Child::spawn_with_sockets(sockets, self.arguments, &job, file)?)
         });
-        done.await.map_err(|error| Failure::from(io::Error::other(error)))?
+        task.await.map_err(|error| Failure::from(io::Error::other(error)))?
     }
 }
 
@@ -105,13 +105,13 @@ impl Child {
     }
 
     fn spawn_with_sockets<J: Job>(
-        (ours, theirs): (UnixStream, UnixStream),
+        (parent_socket, child_socket): (UnixStream, UnixStream),
         arguments: &[&str],
         job: &J,
         file: Vec<impl AsRef<[u8]>>,
     ) -> Result<Child, Failure> {
-        ours.set_read_timeout(Some(SOCKET_TIMEOUT))?;
-        ours.set_write_timeout(Some(SOCKET_TIMEOUT))?;
+        parent_socket.set_read_timeout(Some(SOCKET_TIMEOUT))?;
+        parent_socket.set_write_timeout(Some(SOCKET_TIMEOUT))?;
         // `/proc/self/exe` leads to the running binary even after an upgrade has replaced its file.
         let binary =
             if cfg!(target_os = "linux") { "/proc/self/exe".into() } else { env::current_exe()? };
@@ -120,22 +120,27 @@ impl Child {
             .args(arguments)
             .env_clear()
             .envs(env::vars_os().filter(|(name, _)| name == "LD_LIBRARY_PATH"))
-            // Address space that jemalloc retains would count against the limit.
+            // Make jemalloc release unused address space, which would otherwise count against the
+            // memory limit.
             .env("MALLOC_CONF", "retain:false,background_thread:false")
-            .stdin(OwnedFd::from(theirs))
+            .stdin(OwnedFd::from(child_socket))
             .stdout(Stdio::null())
             // Discard the child's error output, because a panic message could quote the file.
             .stderr(Stdio::null())
             .spawn()?;
-        let mut child =
-            Child { process, socket: BufReader::new(ours), limits: J::LIMITS, received: 0 };
+        let mut child = Child {
+            process,
+            socket: BufReader::new(parent_socket),
+            limits: J::LIMITS,
+            received: 0,
+        };
         let job = serde_json::to_vec(job).map_err(io::Error::from)?;
         let send = |socket: &UnixStream| {
-            let mut to = BufWriter::new(socket);
-            write_frame(&mut to, &[type_name::<J>()])?;
-            write_frame(&mut to, &[job])?;
-            write_frame(&mut to, &file)?;
-            to.flush()
+            let mut writer = BufWriter::new(socket);
+            write_frame(&mut writer, &[type_name::<J>()])?;
+            write_frame(&mut writer, &[job])?;
+            write_frame(&mut writer, &file)?;
+            writer.flush()
         };
         send(child.socket.get_ref()).map_err(|error| child.failure(error))?;
         Ok(child)

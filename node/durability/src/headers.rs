@@ -21,8 +21,8 @@ const BLOCK_BYTES: u64 = 32 * 1024;
 /// byte).
 const HEADER_BYTES: usize = 7;
 
-/// A type that no RocksDB knows. With it, RocksDB compares the checksum and reports the record as
-/// damaged.
+/// A record type that no RocksDB version defines. RocksDB verifies the checksum of such a record,
+/// and reports it as damaged.
 const UNKNOWN_TYPE: u8 = 0x7f;
 
 /// Refuses a database with a header that RocksDB would misread. Changes no file.
@@ -49,12 +49,12 @@ pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
     })
 }
 
-/// Returns the file and the offset of each misleading type. A file that cannot be read is left for
-/// RocksDB to report.
+/// Returns the file and the offset of each type byte that RocksDB would misread. A file that cannot
+/// be read is left for RocksDB to report.
 fn misleading_types(directory: &Path) -> impl Iterator<Item = (PathBuf, u64)> {
     let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     files.filter(|path| has_records(path)).flat_map(|path| {
-        let offsets = File::open(&path).map(offsets_in).unwrap_or_default();
+        let offsets = File::open(&path).map(misleading_offsets).unwrap_or_default();
         offsets.into_iter().map(move |offset| (path.clone(), offset))
     })
 }
@@ -64,14 +64,14 @@ fn has_records(path: &Path) -> bool {
     name.starts_with("MANIFEST-") || path.extension().is_some_and(|extension| extension == "log")
 }
 
-fn offsets_in(file: File) -> Vec<u64> {
+fn misleading_offsets(file: File) -> Vec<u64> {
     let mut offsets = Vec::new();
     let mut block = Vec::new();
     let mut start = 0;
     while (&file).take(BLOCK_BYTES).read_to_end(&mut block).is_ok_and(|read| read > 0) {
         match first_recycled_header(&block) {
-            // RocksDB reads a file that begins with such a record as a recycled one, and does not
-            // loop.
+            // Skip a file whose first record has a recycled type. RocksDB reads it as a recycled
+            // log, and does not loop.
             Some(0) if start == 0 => break,
             Some(header) => offsets.push(start + (header + HEADER_BYTES - 1) as u64),
             None => {}

@@ -57,40 +57,39 @@ pub enum VerifyError {
     Database(#[from] rocksdb::Error),
 }
 
-/// Checks that a database still has every synced write, and returns it read-only with its default
-/// table.
+/// Checks that a database still has every synced write. Returns a read-only handle in which at
+/// least the default table is open.
 ///
-/// A database without a valid watermark is refused for any bad WAL record, except an incomplete
-/// last one.
+/// Without a valid watermark, any bad WAL record fails the check, except an incomplete last record.
 ///
 /// # Errors
 /// See [`VerifyError`].
 pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     check_headers(directory)?;
-    let synced = read(directory);
+    let synced_sequence = read(directory);
     let mut options = Options::default();
     options.set_max_open_files(64);
-    options.set_wal_recovery_mode(match synced {
+    options.set_wal_recovery_mode(match synced_sequence {
         Some(_) => DBRecoveryMode::PointInTime,
         None => DBRecoveryMode::TolerateCorruptedTailRecords,
     });
     let mut db = DB::open_for_read_only(&options, directory, false)?;
-    if db.latest_sequence_number() < synced.unwrap_or(0) {
-        // RocksDB skips a WAL that the opened tables no longer need, although other tables may have
-        // writes in it.
+    if db.latest_sequence_number() < synced_sequence.unwrap_or(0) {
+        // Try again with all tables. RocksDB skips a WAL that the opened tables no longer need,
+        // although other tables may have writes in it.
         let tables = DB::list_cf(&options, directory)?;
         // If opening all tables fails, keep the first result, so that the error reports the missing
         // writes.
         db = DB::open_cf_for_read_only(&options, directory, tables, false).unwrap_or(db);
     }
-    match synced.unwrap_or(0).saturating_sub(db.latest_sequence_number()) {
+    match synced_sequence.unwrap_or(0).saturating_sub(db.latest_sequence_number()) {
         0 => Ok(db),
         missing => Err(VerifyError::Lost(missing)),
     }
 }
 
-/// Returns the options for table files that every supported RocksDB version can read. By default,
-/// RocksDB 9 writes format 6, which RocksDB 7, the version in the release packages, refuses.
+/// Returns table options that produce files which every supported RocksDB version can read. RocksDB
+/// 9 writes format 6 by default, but the release packages use RocksDB 7, which refuses that format.
 pub fn portable_blocks() -> BlockBasedOptions {
     let mut blocks = BlockBasedOptions::default();
     blocks.set_format_version(5);
@@ -127,8 +126,8 @@ impl Watermark {
     /// # Errors
     /// If RocksDB refuses the write.
     pub fn write_synced(&self, db: &DB, batch: WriteBatch) -> Result<(), rocksdb::Error> {
-        // Read before the write: afterwards the number may include unsynced writes of other
-        // threads.
+        // Read the sequence number before the write: afterwards it may include unsynced writes of
+        // other threads.
         let sequence = db.latest_sequence_number() + batch.len() as u64;
         let mut options = WriteOptions::default();
         options.set_sync(true);
@@ -142,7 +141,7 @@ impl Watermark {
         *highest = sequence.max(*highest);
         let bytes = [highest.to_be_bytes(), (!*highest).to_be_bytes()];
         if let Some(file) = &self.file {
-            // The batch is on disk whatever happens here, and a watermark that lags is safe.
+            // Ignore errors: the batch is already on disk, and a watermark that lags is safe.
             let _ = file.write_all_at(bytes.as_flattened(), 0);
         }
     }
@@ -154,8 +153,8 @@ mod tests {
 
     use super::*;
 
-    /// Returns a closed database with three synced writes and an unsynced one, its WAL, and the
-    /// synced length.
+    /// Creates and closes a database with three synced writes and an unsynced one. Returns its
+    /// directory, the WAL's path, and the length of the WAL's synced part.
     fn database() -> (TempDir, PathBuf, usize) {
         let directory = tempfile::tempdir().unwrap();
         let db = DB::open_default(directory.path()).unwrap();
@@ -167,30 +166,30 @@ mod tests {
         }
         let mut files = fs::read_dir(directory.path()).unwrap().map(|it| it.unwrap().path());
         let wal = files.find(|it| it.extension().is_some_and(|it| it == "log")).unwrap();
-        let synced = fs::read(&wal).unwrap().len();
+        let synced_length = fs::read(&wal).unwrap().len();
         db.put("d", "not synced").unwrap();
-        (directory, wal, synced)
+        (directory, wal, synced_length)
     }
 
     #[test]
     fn every_flipped_bit_of_a_synced_write_is_refused_and_a_torn_tail_is_not() {
-        let (directory, wal, synced) = database();
+        let (directory, wal, synced_length) = database();
         let intact = fs::read(&wal).unwrap();
-        assert!(intact.len() > synced);
+        assert!(intact.len() > synced_length);
         for bit in 0..intact.len() * 8 {
             let mut bytes = intact.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             fs::write(&wal, bytes).unwrap();
             mark_headers(directory.path()).unwrap();
-            assert_eq!(verify(directory.path()).is_ok(), bit / 8 >= synced, "bit {bit}");
+            assert_eq!(verify(directory.path()).is_ok(), bit / 8 >= synced_length, "bit {bit}");
         }
         for length in 0..=intact.len() {
             fs::write(&wal, &intact[..length]).unwrap();
-            assert_eq!(verify(directory.path()).is_ok(), length >= synced, "{length} bytes");
+            assert_eq!(verify(directory.path()).is_ok(), length >= synced_length, "{length} bytes");
         }
     }
 
-    /// Returns the offset of the type of the record that follows the first one of a block.
+    /// Returns the offset of the type byte of a block's second record.
     fn second_type(bytes: &[u8], block: usize) -> usize {
         let start = block * 32 * 1024;
         start + 7 + usize::from(u16::from_le_bytes([bytes[start + 4], bytes[start + 5]])) + 6
@@ -203,7 +202,8 @@ mod tests {
         let watermark = Watermark::open(&db);
         for key in 0..40_u8 {
             let mut batch = WriteBatch::default();
-            // Values are full of the misleading type.
+            // Fill the values with 5, a recycled record type, which must not be mistaken for a
+            // header.
             batch.put([key], [5; 1000]);
             watermark.write_synced(&db, batch).unwrap();
         }
@@ -215,15 +215,15 @@ mod tests {
             let path = files.find(|it| it.file_name().to_str().unwrap().contains(name));
             let path = path.unwrap().path();
             let intact = fs::read(&path).unwrap();
-            let at = second_type(&intact, block);
+            let type_offset = second_type(&intact, block);
             let mut bytes = intact.clone();
-            bytes[at] = 5;
+            bytes[type_offset] = 5;
             fs::write(&path, &bytes).unwrap();
 
             let Err(VerifyError::Header { file, offset }) = verify(directory.path()) else {
                 panic!("{name}: the header in block {block} was not refused");
             };
-            assert_eq!((&file, offset), (&path, at as u64));
+            assert_eq!((&file, offset), (&path, type_offset as u64));
             assert!(fs::read(&path).unwrap() == bytes, "verify changed {name}");
             mark_headers(directory.path()).unwrap();
             let refusal = verify(directory.path());
@@ -234,11 +234,11 @@ mod tests {
 
     #[test]
     fn without_a_valid_watermark_a_bad_checksum_is_still_refused() {
-        let (directory, wal, synced) = database();
+        let (directory, wal, synced_length) = database();
         fs::write(directory.path().join(WATERMARK_FILE), [0xff; 16]).unwrap();
         assert!(verify(directory.path()).is_ok());
         let mut bytes = fs::read(&wal).unwrap();
-        bytes[synced - 1] ^= 1;
+        bytes[synced_length - 1] ^= 1;
         fs::write(&wal, bytes).unwrap();
         assert!(matches!(verify(directory.path()), Err(VerifyError::Database(_))));
     }

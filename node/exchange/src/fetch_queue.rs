@@ -7,8 +7,9 @@ use crate::{DeliveryAck, FetchRequest, MAX_REQUESTED, VersionRef};
 /// Maximum number of queued records per owner. A full queue takes a few megabytes.
 pub const MAX_QUEUED: usize = 100_000;
 
-/// The queue of records to fetch from one owner, sorted by record type. Benefits at the border
-/// depend on operator details, so these never wait behind a long list of control results.
+/// The queue of records to fetch from one owner, sorted by record type. Operator details come
+/// first: benefits at the border depend on them, so they must not wait behind a long list of
+/// control results.
 #[derive(Default, Debug)]
 pub struct FetchQueue {
     wanted: BTreeSet<VersionRef>,
@@ -38,9 +39,9 @@ impl FetchQueue {
     /// Returns the next request: at most [`MAX_REQUESTED`] records, and the height of a state that
     /// contains them all. Without the height, an owner that is behind would reply that the records
     /// do not exist, and they would not be requested again.
-    pub fn next_request(&self, receipts: Vec<DeliveryAck>) -> FetchRequest {
+    pub fn next_request(&self, acks: Vec<DeliveryAck>) -> FetchRequest {
         let records = self.wanted.iter().take(MAX_REQUESTED).copied().collect();
-        FetchRequest { records, receipts, height: self.height }
+        FetchRequest { records, receipts: acks, height: self.height }
     }
 
     /// Remembers records for [`FetchQueue::resume`].
@@ -67,7 +68,8 @@ impl FetchQueue {
         self.wanted.is_empty() && self.first_dropped.is_some()
     }
 
-    /// Returns the record from which the ledger must refill the queue, once the queue is empty.
+    /// Once the queue is empty, returns the first record that was dropped. The caller refills the
+    /// queue from the ledger, starting at that record.
     pub fn take_refill_start(&mut self) -> Option<VersionRef> {
         self.first_dropped.take_if(|_| self.wanted.is_empty())
     }

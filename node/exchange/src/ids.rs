@@ -12,8 +12,8 @@ use zeroize::{Zeroize, Zeroizing};
 
 use crate::vault::{Cipher, hmac_with_key};
 
-/// Maximum number of keys per member. The records of any additional key are found through the
-/// vault's index.
+/// Maximum number of keys per member. Further keys are dropped, and records whose ids were derived
+/// from them are found through the vault's index.
 const MAX_KEYS: usize = 64;
 
 /// A note is padded with spaces to a multiple of this size, which hides its length.
@@ -76,27 +76,28 @@ impl IdKeys {
         IdKeys(keys)
     }
 
-    /// Returns the id of a reference under each key. A new record gets the first.
+    /// Derives one record id from `reference` with each key. A new record gets the first id.
     pub fn ids(&self, record_type: RecordType, reference: &str) -> Vec<RecordId> {
         self.0.iter().map(|it| RecordId(it.digest(record_type.name(), reference))).collect()
     }
 
-    /// Returns a declaration's number from 0 to 1 in the draw of random controls; `None` without a
-    /// key. The draw is keyed, so that a trader cannot choose a reference that escapes it.
+    /// Maps a declaration's reference to a pseudorandom value between 0 and 1, which is used to
+    /// select random controls. Returns `None` if there is no key. The value depends on a secret
+    /// key, so that a trader cannot choose a reference that avoids selection.
     pub fn draw(&self, reference: &str) -> Option<f64> {
         let number = u32::from_be_bytes(self.0.first()?.digest("random-control", reference));
         Some(f64::from(number) / 2_f64.powi(32))
     }
 
-    /// Encrypts a note on a record for the ledger; `None` without a key. Trailing spaces are not
-    /// preserved.
+    /// Encrypts a note about a record, so that the note can be stored on the ledger. Returns `None`
+    /// if there is no key. Trailing spaces are not preserved.
     pub fn encrypt_note(&self, record: RecordId, text: &str) -> Option<Vec<u8>> {
         let mut padded = text.as_bytes().to_vec();
         padded.resize(text.len().next_multiple_of(NOTE_BLOCK_BYTES), b' ');
         Some(self.0.first()?.note_cipher().encrypt(&record.0, &padded))
     }
 
-    /// Decrypts a note on this record with whichever key encrypted it.
+    /// Decrypts a note about this record, trying each key in turn.
     pub fn decrypt_note(&self, record: RecordId, note: &[u8]) -> Option<String> {
         let padded = self.0.iter().find_map(|it| it.note_cipher().decrypt(&record.0, note))?;
         Some(str::from_utf8(&padded).ok()?.trim_end_matches(' ').to_owned())
@@ -131,14 +132,14 @@ mod tests {
 
     #[test]
     fn a_note_is_read_only_with_the_members_keys_and_for_its_record() {
-        let [older, own] = [1, 6].map(|node| IdKeys::new(node, 0, [node as u8; 32]));
+        let [older, newer] = [1, 6].map(|node| IdKeys::new(node, 0, [node as u8; 32]));
         let record = RecordId([1; 16]);
         let text = "Más hallazgos";
-        let note = own.encrypt_note(record, text).unwrap();
-        assert_eq!(own.merged(&older).decrypt_note(record, &note).unwrap(), text);
+        let note = newer.encrypt_note(record, text).unwrap();
+        assert_eq!(newer.merged(&older).decrypt_note(record, &note).unwrap(), text);
         assert_eq!(older.decrypt_note(record, &note), None);
-        assert_eq!(own.decrypt_note(RecordId([2; 16]), &note), None);
-        assert_eq!(own.encrypt_note(record, &"a".repeat(500)).unwrap().len(), note.len());
+        assert_eq!(newer.decrypt_note(RecordId([2; 16]), &note), None);
+        assert_eq!(newer.encrypt_note(record, &"a".repeat(500)).unwrap().len(), note.len());
     }
 
     #[test]

@@ -50,10 +50,10 @@ impl MemoryStore {
     /// See [`crate::Vault::holders`].
     pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<DeliveryEntry> {
         let disk = self.0.lock();
-        let releases = disk.contents.releases.values();
+        let deliveries = disk.contents.releases.values();
         let is_same_record =
             |it: &&DeliveryEntry| (it.record.record_type, it.record.id) == (record_type, *id);
-        releases.filter(is_same_record).cloned().collect()
+        deliveries.filter(is_same_record).cloned().collect()
     }
 
     /// Simulates a power failure by undoing all unsynced writes.
@@ -61,8 +61,8 @@ impl MemoryStore {
         let mut disk = self.0.lock();
         for undo in mem::take(&mut disk.unsynced).into_iter().rev() {
             match undo {
-                Undo::Delivery(key, release) => drop(disk.contents.releases.insert(key, release)),
-                Undo::Ack(key, receipt) => drop(disk.contents.receipts.insert(key, receipt)),
+                Undo::Delivery(key, delivery) => drop(disk.contents.releases.insert(key, delivery)),
+                Undo::Ack(key, ack) => drop(disk.contents.receipts.insert(key, ack)),
             }
         }
     }
@@ -84,15 +84,15 @@ impl Store for MemoryStore {
         Ok(self.0.lock().contents.entries.get(commitment).map(|entry| entry.withheld.clone()))
     }
 
-    fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError> {
+    fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {
         let stored = &mut self.synced().contents.releases;
-        for release in releases {
-            let DeliveryEntry { record, member, node, .. } = release;
+        for delivery in deliveries {
+            let DeliveryEntry { record, member, node, .. } = delivery;
             let key = (record.record_type, record.id, member.clone(), *node);
-            let before = stored.get(&key).filter(|it| it.record == *record);
-            let answer = before.and_then(|it| it.answer.clone());
-            let answer = answer.or_else(|| release.answer.clone());
-            stored.insert(key, DeliveryEntry { answer, ..release.clone() });
+            let previous = stored.get(&key).filter(|it| it.record == *record);
+            let answer = previous.and_then(|it| it.answer.clone());
+            let answer = answer.or_else(|| delivery.answer.clone());
+            stored.insert(key, DeliveryEntry { answer, ..delivery.clone() });
         }
         Ok(())
     }
@@ -100,55 +100,55 @@ impl Store for MemoryStore {
     fn record_acks(
         &self,
         (member, node): (&MemberId, NodeId),
-        receipts: Vec<DeliveryAck>,
+        acks: Vec<DeliveryAck>,
         received_ms: u64,
     ) -> Result<Vec<DeliveryAck>, VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
-        let mut others = Vec::new();
-        for DeliveryAck { record, fault } in receipts {
+        let mut unmatched_acks = Vec::new();
+        for DeliveryAck { record, fault } in acks {
             let key = (record.record_type, record.id, member.clone(), node);
             let stored = contents.releases.get_mut(&key).filter(|it| it.record == record);
-            let Some(release) = stored else {
-                others.push(DeliveryAck { record, fault });
+            let Some(delivery) = stored else {
+                unmatched_acks.push(DeliveryAck { record, fault });
                 continue;
             };
-            unsynced.push(Undo::Delivery(key, release.clone()));
-            release.answer = Some(ReceivedAck { fault, received_ms });
+            unsynced.push(Undo::Delivery(key, delivery.clone()));
+            delivery.answer = Some(ReceivedAck { fault, received_ms });
         }
-        Ok(others)
+        Ok(unmatched_acks)
     }
 
     fn store_received(
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[DeliveryAck],
+        acks: &[DeliveryAck],
         _now_ms: u64,
     ) -> Result<(), VaultError> {
         let contents = &mut self.synced().contents;
         contents.entries.extend(entries.iter().map(|it| (it.commitment, it.clone())));
-        let receipt = |it: &DeliveryAck| (receipt_key(owner, it), it.clone());
-        contents.receipts.extend(receipts.iter().map(receipt));
+        let keyed_ack = |it: &DeliveryAck| (ack_key(owner, it), it.clone());
+        contents.receipts.extend(acks.iter().map(keyed_ack));
         Ok(())
     }
 
     fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<DeliveryAck>, VaultError> {
         let disk = self.0.lock();
-        let receipts = disk.contents.receipts.iter().filter(|((to, ..), _)| to == owner);
-        Ok(receipts.map(|(_, receipt)| receipt.clone()).take(limit).collect())
+        let acks = disk.contents.receipts.iter().filter(|((to, ..), _)| to == owner);
+        Ok(acks.map(|(_, ack)| ack.clone()).take(limit).collect())
     }
 
     fn remove_acks(&self, owner: &MemberId, confirmed: &[DeliveryAck]) -> Result<(), VaultError> {
         let Disk { contents, unsynced } = &mut *self.0.lock();
-        for key in confirmed.iter().map(|it| receipt_key(owner, it)) {
-            if let Some(receipt) = contents.receipts.remove(&key) {
-                unsynced.push(Undo::Ack(key, receipt));
+        for key in confirmed.iter().map(|it| ack_key(owner, it)) {
+            if let Some(ack) = contents.receipts.remove(&key) {
+                unsynced.push(Undo::Ack(key, ack));
             }
         }
         Ok(())
     }
 }
 
-fn receipt_key(owner: &MemberId, receipt: &DeliveryAck) -> AckKey {
-    (owner.clone(), receipt.record.record_type, receipt.record.id)
+fn ack_key(owner: &MemberId, ack: &DeliveryAck) -> AckKey {
+    (owner.clone(), ack.record.record_type, ack.record.id)
 }

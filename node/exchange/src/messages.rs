@@ -93,7 +93,7 @@ pub enum RecordReply {
         /// The disclosed fields.
         #[n(0)]
         shown: Disclosure,
-        /// The withheld fields, as the agreement names them. Another agreement may disclose more.
+        /// The withheld fields, as listed in the agreement. Another agreement may disclose more.
         #[n(1)]
         withheld: Vec<String>,
     },
@@ -138,7 +138,7 @@ pub struct ChunkRequest {
     /// SHA-256 of the file; `None` requests the record itself, as an encoded [`RecordReply`].
     #[n(1)]
     pub file: Option<Hash>,
-    /// Number of the chunk, from 0.
+    /// Index of the chunk, from 0.
     #[n(2)]
     pub index: u32,
 }

@@ -38,9 +38,9 @@ pub trait Ledger {
         version: &Version<Self::Facts>,
     ) -> Result<Result<Grant<'_>, Obstacle>, Self::Error>;
 
-    /// Returns the state of a member's `copy` of a record; without a copy, the state that the
-    /// `newest` document would have. The default implementation is for a ledger that has neither
-    /// erasure orders nor consents.
+    /// Returns the state of the `copy` of a record that `holder` stores. If `copy` is `None`,
+    /// returns the state that a copy of the `newest` version would have. The default implementation
+    /// is for a ledger that has neither erasure orders nor consents.
     ///
     /// # Errors
     /// If the ledger cannot be read.
@@ -50,8 +50,8 @@ pub trait Ledger {
         (record_type, newest): (RecordType, &Version<Self::Facts>),
         copy: Option<&Entry>,
     ) -> Result<CopyState, Self::Error> {
-        let is_own = newest.member == holder;
-        let obstacle = if is_own { None } else { self.grant(holder, record_type, newest)?.err() };
+        let is_owner = newest.member == holder;
+        let obstacle = if is_owner { None } else { self.grant(holder, record_type, newest)?.err() };
         let mut facts = CopyFacts::default();
         facts.withdrawn = newest.withdrawn;
         facts.is_replaced = copy.is_some_and(|it| it.commitment != newest.commitment);
@@ -67,8 +67,8 @@ pub trait Store {
     /// Returns the record with this commitment.
     fn get(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError>;
 
-    /// Returns the fields that the stored copy of a record is missing, as agreements name them;
-    /// `None` if no usable copy is stored.
+    /// Returns the fields that were withheld from the stored copy of a record, in the notation of
+    /// agreements. Returns `None` if no usable copy is stored.
     fn missing_fields(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
 
     /// See [`Vault::record_deliveries`].

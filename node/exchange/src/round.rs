@@ -32,20 +32,20 @@ impl FetchRound {
 
     /// Returns the request for the next node, with only the records that are still missing.
     pub fn next_request(&self) -> FetchRequest {
-        let records = self.missing().map(|at| self.request.records[at]).collect();
+        let records = self.missing().map(|index| self.request.records[index]).collect();
         FetchRequest { records, ..self.request.clone() }
     }
 
     /// Records a node's reply to the last [`next_request`](FetchRound::next_request): one item per
     /// requested record, or `None` if the node did not reply.
-    pub fn add_reply(&mut self, answer: Option<Vec<RecordReply>>) {
+    pub fn add_reply(&mut self, node_replies: Option<Vec<RecordReply>>) {
         self.queried += 1;
-        let Some(answer) = answer else { return };
+        let Some(node_replies) = node_replies else { return };
         self.replied += 1;
         let missing: Vec<usize> = self.missing().collect();
-        for (at, reply) in missing.into_iter().zip(answer) {
+        for (index, reply) in missing.into_iter().zip(node_replies) {
             if !reply.is(NOT_HELD) {
-                self.replies[at] = reply;
+                self.replies[index] = reply;
             }
         }
     }
@@ -60,6 +60,6 @@ impl FetchRound {
     fn missing(&self) -> impl Iterator<Item = usize> {
         let replies = self.replies.iter().enumerate();
         let missing = replies.filter(|(_, it)| it.is(NOT_HELD) || it.is(LOST));
-        missing.map(|(at, _)| at)
+        missing.map(|(index, _)| index)
     }
 }

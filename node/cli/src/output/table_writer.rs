@@ -19,7 +19,7 @@ const MAX_COLUMNS: usize = 16_384;
 /// Maximum length of a cell, in UTF-16 code units.
 const MAX_CELL: usize = 32_767;
 
-/// Whether a file has the name of a workbook.
+/// Whether the file name ends in `.xlsx`.
 pub(crate) fn is_xlsx(file: &Path) -> bool {
     file.extension().is_some_and(|it| it.eq_ignore_ascii_case("xlsx"))
 }
@@ -76,10 +76,11 @@ impl Destination {
     }
 }
 
-/// A table that is complete after [`TableWriter::finish`].
+/// Writes a table row by row. The output is complete only after [`TableWriter::finish`].
 pub(crate) struct TableWriter<W: Write> {
     encoder: Encoder<W>,
-    /// The last cell of every row, if the rows come from a node that is cut off.
+    /// The time since which the node has been cut off, if it is. This time is appended to every
+    /// row.
     cut_off: Option<String>,
 }
 
@@ -89,8 +90,8 @@ enum Encoder<W: Write> {
 }
 
 impl<W: Write + Send> TableWriter<W> {
-    /// Starts a table. Each column has a heading, and says whether a workbook stores its cells as
-    /// numbers.
+    /// Starts a table. Each item of `columns` is a heading and a flag. If the flag is `true`, a
+    /// workbook stores the column's cells as numbers.
     pub(crate) fn new<'a>(
         out: W,
         xlsx: bool,
@@ -132,9 +133,9 @@ impl<W: Write + Send> TableWriter<W> {
         let Encoder::Xlsx(sheet, _) = &mut self.encoder else {
             anyhow::bail!("only a workbook has sheets")
         };
-        let added = sheet.book.add_worksheet().set_name(name)?.set_column_width(0, 22)?;
-        for (at, (name, value)) in (0..).zip(rows) {
-            added.write_string(at, 0, name)?.write_string(at, 1, value)?;
+        let worksheet = sheet.book.add_worksheet().set_name(name)?.set_column_width(0, 22)?;
+        for (row, (name, value)) in (0..).zip(rows) {
+            worksheet.write_string(row, 0, name)?.write_string(row, 1, value)?;
         }
         Ok(())
     }
@@ -147,7 +148,7 @@ impl<W: Write + Send> TableWriter<W> {
 impl<W: Write + Send> Encoder<W> {
     fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> anyhow::Result<()> {
         match self {
-            // The I/O error itself lets the caller recognize a closed pipe.
+            // Return the inner I/O error, so that the caller can recognize a closed pipe.
             Encoder::Csv(csv) => csv.write_record(cells).map_err(|it| match it.into_kind() {
                 csv::ErrorKind::Io(error) => {
                     anyhow::Error::new(error).context("cannot write the table")
@@ -194,14 +195,14 @@ impl Sheet {
         let sheet = book.add_worksheet_with_constant_memory()?;
         let bold = text.clone().set_bold();
         sheet.set_freeze_panes(1, 0)?;
-        for (at, (heading, is_number)) in (0..).zip(&columns) {
-            sheet.set_column_width(at, (heading.len() + 2).clamp(18, 60) as f64)?;
+        for (column, (heading, is_number)) in (0..).zip(&columns) {
+            sheet.set_column_width(column, (heading.len() + 2).clamp(18, 60) as f64)?;
             if !is_number {
                 // Format the whole column as text, so that codes which a user adds later keep their
                 // leading zeros.
-                sheet.set_column_format(at, &text)?;
+                sheet.set_column_format(column, &text)?;
             }
-            sheet.write_string_with_format(0, at, heading, &bold)?;
+            sheet.write_string_with_format(0, column, heading, &bold)?;
         }
         Ok(Sheet { book, columns, text, rows: 0 })
     }
@@ -213,7 +214,7 @@ impl Sheet {
         );
         self.rows += 1;
         let sheet = self.book.worksheet_from_index(0)?;
-        for ((at, (heading, is_number)), cell) in (0..).zip(&self.columns).zip(cells) {
+        for ((column, (heading, is_number)), cell) in (0..).zip(&self.columns).zip(cells) {
             let cell = cell.as_ref();
             let line = self.rows + 1;
             ensure!(
@@ -224,8 +225,8 @@ impl Sheet {
             );
             match is_number {
                 _ if cell.is_empty() => continue,
-                true => sheet.write_number(self.rows, at, cell.parse::<f64>()?)?,
-                false => sheet.write_string_with_format(self.rows, at, cell, &self.text)?,
+                true => sheet.write_number(self.rows, column, cell.parse::<f64>()?)?,
+                false => sheet.write_string_with_format(self.rows, column, cell, &self.text)?,
             };
         }
         Ok(())

@@ -32,8 +32,8 @@ use crate::{
     evidence,
 };
 
-/// Number of calls of [`Attestation::review`] within which a contradicting node is expected to send
-/// its block header.
+/// A contradicting node is expected to send its block header within this many calls of
+/// [`Attestation::review`].
 const GRACE_REVIEWS: u8 = 3;
 
 /// A message that nodes send only after their histories have diverged.
@@ -84,7 +84,7 @@ struct PeerDispute {
     /// Whether that header arrived after the grace period, so that it cannot be older than the
     /// contradiction.
     is_current: bool,
-    /// Reviews since the peer first contradicted this node.
+    /// Number of calls of [`Attestation::review`] since the peer first contradicted this node.
     reviews: u8,
     /// Whether the peer reported that it lacks this node's block.
     lacks_block: bool,
@@ -93,8 +93,7 @@ struct PeerDispute {
 /// The relation of a peer's block to this ledger.
 #[derive(PartialEq, Eq)]
 enum PeerBlock {
-    /// The peer sent no header, or the header of a block that this ledger lacks and that no voter
-    /// signed.
+    /// The peer sent no header, or its header is neither in this ledger nor signed by a voter.
     Unknown,
     /// This ledger has the block. The value is the log's size after the block.
     Same(u64),
@@ -113,8 +112,10 @@ impl Attestation {
     pub fn signed_block(&self) -> Result<Option<SignedHeader>, StorageError> {
         let view = self.attester.ledger.view();
         match self.newest.map(|signed| signed.checkpoint) {
-            Some(own) if root_at(&view, own.size)? == Some(own.root) => {
-                evidence::header_at_size(&view, own.size)
+            Some(local_checkpoint)
+                if root_at(&view, local_checkpoint.size)? == Some(local_checkpoint.root) =>
+            {
+                evidence::header_at_size(&view, local_checkpoint.size)
             }
             _ => Ok(None),
         }
@@ -126,20 +127,21 @@ impl Attestation {
     /// Any storage error, after which the node must stop.
     pub fn receive_header(
         &mut self,
-        theirs: &SignedHeader,
+        peer_header: &SignedHeader,
         from: NodeId,
     ) -> Result<(), StorageError> {
         unless_writes_disabled(evidence::compare_blocks(
             &self.attester.ledger.get(),
-            theirs,
+            peer_header,
             &self.nodes,
         ))?;
-        if self.keys.contains_key(&from) && theirs.header.origin == self.attester.origin {
+        if self.keys.contains_key(&from) && peer_header.header.origin == self.attester.origin {
             let peer_dispute = self.disputes.peers.entry(from).or_default();
-            // A restored node continues at a lower index, in a later term.
+            // Compare terms first: a node restored from a disk copy continues at a lower index, but
+            // in a later term.
             let position = |signed: &SignedHeader| (signed.header.term, signed.header.raft_index);
-            if peer_dispute.header.is_none_or(|known| position(&known) <= position(theirs)) {
-                peer_dispute.header = Some(*theirs);
+            if peer_dispute.header.is_none_or(|known| position(&known) <= position(peer_header)) {
+                peer_dispute.header = Some(*peer_header);
                 peer_dispute.is_current = peer_dispute.reviews >= GRACE_REVIEWS;
             }
         }
@@ -205,9 +207,9 @@ impl Attestation {
         let view = self.attester.ledger.view();
         let evidence = match message {
             Dispute::Differs { signed, size, path, lacks_block } => {
-                let differs = |own: Checkpoint| {
-                    own.conflicts_with(&signed.checkpoint)
-                        || own.conflicts_along(&signed.checkpoint, &path)
+                let differs = |local_checkpoint: Checkpoint| {
+                    local_checkpoint.conflicts_with(&signed.checkpoint)
+                        || local_checkpoint.conflicts_along(&signed.checkpoint, &path)
                 };
                 if signed.node == from
                     && self.is_valid(&signed)
@@ -247,7 +249,8 @@ impl Attestation {
             PeerBlock::Same(size) if size >= signed.checkpoint.size || peer_dispute.is_current => {
                 true
             }
-            // A silent node may have crashed, or may run an earlier release.
+            // Silence alone proves nothing: the node may have crashed, or may run an earlier
+            // release.
             PeerBlock::Same(_) | PeerBlock::Unknown => {
                 peer_dispute.reviews >= GRACE_REVIEWS && agreed_in_this_term(view, signed.node)?
             }
@@ -271,14 +274,14 @@ impl Attestation {
                 && signed.verify_with(&voter.identity_key, &verify_signature)
         };
         Ok(match first_block(view, |block| block.raft_index >= index)? {
-            Some(own)
-                if (own.raft_index, own.raft_term, own.content)
+            Some(local_block)
+                if (local_block.raft_index, local_block.raft_term, local_block.content)
                     == (index, signed.header.term, content) =>
             {
-                PeerBlock::Same(own.log_size)
+                PeerBlock::Same(local_block.log_size)
             }
             _ if !self.nodes.iter().any(is_signer) => PeerBlock::Unknown,
-            Some(own) if view.summary(own.height.saturating_sub(1))?.is_some() => {
+            Some(local_block) if view.summary(local_block.height.saturating_sub(1))?.is_some() => {
                 PeerBlock::Conflicting
             }
             _ => PeerBlock::OutOfRange,
@@ -292,10 +295,14 @@ impl Attestation {
         size: u64,
     ) -> Result<Option<Dispute>, StorageError> {
         let Some(signed) = self.newest else { return Ok(None) };
-        let own = signed.checkpoint;
+        let local_checkpoint = signed.checkpoint;
         let size = size.min(signed.checkpoint.size);
         let Some(root) = root_at(view, size)? else { return Ok(None) };
-        let path = evidence::path(view, &Checkpoint { size, root, ..own }, own.size)?;
+        let path = evidence::path(
+            view,
+            &Checkpoint { size, root, ..local_checkpoint },
+            local_checkpoint.size,
+        )?;
         let lacks_block = self.locate_peer_block(view, opponent)? == PeerBlock::Conflicting;
         Ok(path.map(|path| Dispute::Differs { signed, size, path, lacks_block }))
     }
@@ -314,7 +321,8 @@ impl Attestation {
                 == EvidenceStrength::Equivocated
     }
 
-    /// Reports once that the majority which halted this node has other blocks.
+    /// Reports [`Notice::LostBlocks`], at most once, if the majority that halted this node has
+    /// executed different blocks.
     fn explain_halt(&mut self) -> Result<(), StorageError> {
         if self.disputes.lost_blocks_reported
             || !matches!(self.comparison.verdict(), Verdict::Refuted { .. })
@@ -338,8 +346,8 @@ impl Attestation {
     }
 }
 
-/// Whether `node` signed a block of this ledger from the newest block's term. Acknowledged blocks
-/// can be lost only in an election.
+/// Whether `node` signed one of this ledger's blocks that has the same Raft term as the newest
+/// block. The term matters because acknowledged blocks can be lost only in an election.
 fn agreed_in_this_term(view: &LedgerView, node: NodeId) -> Result<bool, StorageError> {
     let (Some(agreed), Some(head)) = (view.last_checkpoint(node)?, view.head()?) else {
         return Ok(false);

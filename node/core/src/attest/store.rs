@@ -13,8 +13,8 @@ use crate::{
 /// Minimum number of checkpoints per node that remain after pruning.
 const RETAINED_CHECKPOINTS: usize = 64;
 
-/// Pruning has to read every stored checkpoint of a node, so only about one new checkpoint in this
-/// many triggers it.
+/// On average, pruning runs once per this many new checkpoints. It is costly because it reads every
+/// stored checkpoint of a node.
 const PRUNE_EVERY: u8 = 16;
 
 /// Loads the stored checkpoints and evidence. Returns the checkpoint that this node signed last.
@@ -46,7 +46,7 @@ pub(super) fn load_stored(
         }
         attester.distrust(evidence.node)?;
     }
-    let mut own = None;
+    let mut last_signed = None;
     for node in nodes {
         let Some(stored) = view.last_checkpoint(node.id)? else { continue };
         let signed: Option<SignedCheckpoint> = cbor::decode(&stored.bytes).ok();
@@ -54,16 +54,17 @@ pub(super) fn load_stored(
             attester.provable.cosigned(signed)?;
         }
         match node.id == attester.node {
-            true => own = signed,
+            true => last_signed = signed,
             false => drop(comparison.record_agreement(node.id, stored.size)),
         }
     }
-    Ok(own)
+    Ok(last_signed)
 }
 
-/// Returns the result of a write, or `None` if the ledger no longer accepts writes. In that case
-/// either a snapshot is replacing the ledger, and the snapshot's height is reported next; or an
-/// earlier write failed, and the caller of that write stops the node.
+/// Returns the result of a write, or `None` if the ledger no longer accepts writes. Both possible
+/// causes are handled elsewhere:
+/// * A snapshot is replacing the ledger. The snapshot's height is reported next.
+/// * An earlier write failed. The caller of that write stops the node.
 pub(super) fn unless_writes_disabled<T>(
     result: Result<T, StorageError>,
 ) -> Result<Option<T>, StorageError> {
@@ -85,8 +86,8 @@ pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
 }
 
 /// Deletes the signer's oldest [`RETAINED_CHECKPOINTS`] checkpoints once at least twice as many are
-/// stored. Counting reads them all, so it runs only occasionally: the last byte of the newest root
-/// serves as the random choice.
+/// stored. Counting them is costly, so most calls do nothing. The last byte of the newest root is
+/// the source of randomness.
 pub(super) fn prune(ledger: &Ledger, newest: &StoredCheckpoint) -> Result<(), StorageError> {
     if !newest.root.0[31].is_multiple_of(PRUNE_EVERY) {
         return Ok(());

@@ -20,8 +20,8 @@ use precinto_protocol::{
 
 use crate::{Ledger, Store, VersionRef, messages::SUPERSEDED};
 
-/// A record's newest version with the agreement under which it is delivered, or the code of the
-/// obstacle.
+/// A record's newest version and the agreement under which it is delivered. The error is the code
+/// of the reason why it cannot be delivered.
 type Deliverable<'a, F> = Result<(Version<F>, Option<Grant<'a>>), &'static str>;
 
 /// The exchange rules, applied to one state of the ledger at one point in time.
@@ -37,8 +37,8 @@ pub struct ExchangeRules<'a, L, S> {
 }
 
 impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
-    /// Returns the agreement under which `receiver` gets a version, or the obstacle. The agreement
-    /// is `None` for the receiver's own records, which need none.
+    /// Returns the agreement under which `receiver` gets a version, or the reason why it does not.
+    /// The agreement is `None` if the receiver owns the record.
     fn grant_to(
         &self,
         receiver: &MemberId,
@@ -51,7 +51,8 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
         Ok(self.ledger.grant(receiver, record_type, version)?.map(Some))
     }
 
-    /// Decides on the delivery of a version, for the sender and the receiver alike.
+    /// Decides whether a version may be delivered. The sender and the receiver both apply this
+    /// check.
     fn deliverable(
         &self,
         owner: &MemberId,

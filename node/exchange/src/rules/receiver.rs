@@ -22,8 +22,9 @@ pub enum RequiredAction {
     /// Fetch the record from its owner: it is missing, or the stored copy lacks fields that are now
     /// shared.
     Fetch(VersionRef),
-    /// Erase all versions: the retention period has ended, or the member must not hold the record
-    /// (a withdrawal on grounds of rights, an erasure order or a missing consent).
+    /// Erase all versions. Either the retention period has ended, or the member must not hold the
+    /// record: it was withdrawn on grounds of rights, its erasure was ordered, or consent is
+    /// missing.
     Destroy,
 }
 
@@ -75,10 +76,10 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         let Ok(grant) = self.grant_to(self.member, record_type, version)? else {
             return Ok(RequiredAction::Nothing);
         };
-        let hidden =
+        let is_withheld =
             |field: &String| grant.is_some_and(|grant| grant.share.withheld.contains(field));
         match self.store.missing_fields(&version.commitment)? {
-            Some(missing) if missing.iter().all(hidden) => Ok(RequiredAction::Nothing),
+            Some(missing) if missing.iter().all(is_withheld) => Ok(RequiredAction::Nothing),
             _ => {
                 let id = version.id;
                 let commitment = version.commitment;
@@ -88,8 +89,8 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     }
 
     /// Stores the records that an owner delivered. A record is accepted only if an agreement covers
-    /// it in this state of the ledger, it matches the notarized commitment, and `read` can build an
-    /// entry from it. `read` returns a stable error code if it cannot.
+    /// it in this state of the ledger, it matches the notarized commitment, and `build_entry` can
+    /// build an entry from it. `build_entry` returns a stable error code if it cannot.
     ///
     /// # Errors
     /// Any error of the ledger or the store. No record is stored in that case.
@@ -97,36 +98,40 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
         &self,
         owner: &MemberId,
         round: RoundResult,
-        read: impl Fn(&VersionRef, &Version<L::Facts>, VerifiedContent) -> Result<Entry, &'static str>,
+        build_entry: impl Fn(
+            &VersionRef,
+            &Version<L::Facts>,
+            VerifiedContent,
+        ) -> Result<Entry, &'static str>,
     ) -> Result<ReceiveOutcome, L::Error> {
         let RoundResult { request, replies, all_replied } = round;
         let mut entries = Vec::new();
         let mut checked = Vec::new();
         let mut done = Vec::new();
-        for (wanted, reply) in request.records.iter().zip(replies) {
+        for (requested, reply) in request.records.iter().zip(replies) {
             if reply.is_retryable() {
                 continue;
             }
-            done.push(*wanted);
-            let Some(opened) = self.open(owner, wanted, reply, &read)? else { continue };
+            done.push(*requested);
+            let Some(opened) = self.open(owner, requested, reply, &build_entry)? else { continue };
             let fault = opened.as_ref().err().map(|code| (*code).to_owned());
             entries.extend(opened);
-            checked.push(DeliveryAck { record: *wanted, fault });
+            checked.push(DeliveryAck { record: *requested, fault });
         }
         // Nodes of the same member send each other no acknowledgements.
-        let receipts = if owner == self.member { Vec::new() } else { checked.clone() };
+        let acks = if owner == self.member { Vec::new() } else { checked.clone() };
         // Delete the sent acknowledgements first: a new one for a later version of the same record
         // is stored under the same key.
         if all_replied {
             self.store.remove_acks(owner, &request.receipts)?;
         }
-        self.store.store_received(owner, &entries, &receipts, self.now_ms)?;
+        self.store.store_received(owner, &entries, &acks, self.now_ms)?;
         let made_progress = all_replied && (request.records.is_empty() || !done.is_empty());
         Ok(ReceiveOutcome {
             checked,
             done,
             made_progress,
-            pending_acks: all_replied.then_some(receipts),
+            pending_acks: all_replied.then_some(acks),
         })
     }
 
@@ -135,31 +140,37 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     fn open(
         &self,
         owner: &MemberId,
-        wanted: &VersionRef,
+        requested: &VersionRef,
         reply: RecordReply,
-        read: impl Fn(&VersionRef, &Version<L::Facts>, VerifiedContent) -> Result<Entry, &'static str>,
+        build_entry: impl Fn(
+            &VersionRef,
+            &Version<L::Facts>,
+            VerifiedContent,
+        ) -> Result<Entry, &'static str>,
     ) -> Result<Option<Result<Entry, &'static str>>, L::Error> {
-        // The record may have been corrected, or the agreement suspended, during the transfer.
-        let Ok((version, grant)) = self.deliverable(owner, self.member, wanted)? else {
+        // Check again: the record may have been corrected, or the agreement suspended, during the
+        // transfer.
+        let Ok((version, grant)) = self.deliverable(owner, self.member, requested)? else {
             return Ok(None);
         };
-        // Use the sender's list: the sender may have applied a different agreement from the one
-        // that is now in force here.
+        // Use the sender's list of withheld fields: the sender may have applied a different
+        // agreement from the one that is now in force here.
         let mut withheld = match &reply {
             RecordReply::Part { withheld, .. } => withheld.clone(),
             _ => Vec::new(),
         };
-        // An owner that runs a release before 0.6 lists the photo option as a withheld field.
+        // Remove the photo option, which is not a field. Releases before 0.6 list it among the
+        // withheld fields.
         withheld.retain(|it| it != Share::WITH_PHOTOS);
-        let kept_ms = grant.and_then(|grant| grant.agreement.terms.kept_ms());
-        let verified = match verify_content(wanted, &version.schema, reply) {
+        let retention_ms = grant.and_then(|grant| grant.agreement.terms.kept_ms());
+        let verified = match verify_content(requested, &version.schema, reply) {
             None => return Ok(None),
             Some(Err(code)) => return Ok(Some(Err(code))),
             Some(Ok(verified)) => verified,
         };
-        Ok(Some(read(wanted, &version, verified).map(|entry| Entry {
+        Ok(Some(build_entry(requested, &version, verified).map(|entry| Entry {
             withheld,
-            keep_until_ms: kept_ms.map(|kept_ms| version.recorded_ms + kept_ms),
+            keep_until_ms: retention_ms.map(|retention_ms| version.recorded_ms + retention_ms),
             ..entry
         })))
     }
@@ -167,22 +178,23 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
 
 /// Verifies delivered content against the commitment; `None` if the reply has no content.
 pub(super) fn verify_content(
-    wanted: &VersionRef,
+    requested: &VersionRef,
     schema: &Hash,
     reply: RecordReply,
 ) -> Option<Result<VerifiedContent, &'static str>> {
     let (is_match, verified) = match reply {
         RecordReply::Nothing(_) | RecordReply::InChunks => return None,
         RecordReply::Whole { text, secret } => {
-            let record = Record::read(wanted.record_type, *schema, &text);
+            let record = Record::read(requested.record_type, *schema, &text);
             let is_match =
-                record.is_ok_and(|it| it.commit(&Secret::new(secret)) == wanted.commitment);
+                record.is_ok_and(|it| it.commit(&Secret::new(secret)) == requested.commitment);
             (is_match, VerifiedContent::Whole { text, secret })
         }
         RecordReply::Part { shown, .. } => {
-            let is_same_record = (shown.record_type, shown.schema) == (wanted.record_type, *schema);
+            let is_same_record =
+                (shown.record_type, shown.schema) == (requested.record_type, *schema);
             (
-                is_same_record && shown.verify(&wanted.commitment).is_ok(),
+                is_same_record && shown.verify(&requested.commitment).is_ok(),
                 VerifiedContent::Part(shown),
             )
         }

@@ -1,4 +1,4 @@
-//! Returning copies to their owner, who needs no agreement for that.
+//! Returns copies of records to their owner. No agreement is needed for this.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{agreements::RecordRef, hash::Hash, identity::MemberId};
@@ -34,10 +34,10 @@ pub enum ReclaimReply {
 
 impl ReclaimReply {
     /// Returns the content if it is the whole document with this commitment and schema.
-    pub fn verified(self, wanted: &VersionRef, schema: &Hash) -> Option<VerifiedContent> {
+    pub fn verified(self, version: &VersionRef, schema: &Hash) -> Option<VerifiedContent> {
         match self {
             ReclaimReply::Content(whole @ RecordReply::Whole { .. }) => {
-                verify_content(wanted, schema, whole)?.ok()
+                verify_content(version, schema, whole)?.ok()
             }
             _ => None,
         }
@@ -82,9 +82,9 @@ impl<L: Ledger, S: Store> ExchangeRules<'_, L, S> {
     pub fn copy_of(
         &self,
         owner: &MemberId,
-        wanted: &VersionRef,
+        version: &VersionRef,
     ) -> Result<Option<(Entry, bool)>, L::Error> {
-        let VersionRef { record_type, id, commitment } = *wanted;
+        let VersionRef { record_type, id, commitment } = *version;
         let entry = match self.store.get(&commitment) {
             Err(VaultError::Damaged(_)) => None,
             read => read?,

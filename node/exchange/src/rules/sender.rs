@@ -16,8 +16,8 @@ use crate::{
     RecordReply, Store, VaultError, VersionRef, messages::OVER_QUOTA,
 };
 
-/// Maximum age of the agreements on which a delivery is based. A suspension may take this long to
-/// apply on every node.
+/// A node delivers records only if its view of the agreements is newer than this. A suspension may
+/// therefore take this long to apply on every node.
 const MAX_AGE: Duration = Duration::from_secs(1);
 
 /// Size in bytes at which a reply accepts no more records. The reply then still fits into a frame,
@@ -27,16 +27,16 @@ pub(super) const FULL_REPLY_BYTES: usize = 512 * 1024;
 /// Maximum size of a record inside a reply, in bytes. A larger record is delivered in chunks.
 const MAX_INLINE_BYTES: usize = 1400 * 1024;
 
-/// The link from a control result to the partner's result that prompted the control. Only that
-/// partner, which `LINKED_MEMBER` names, receives the link.
+/// Prefix of the fields that link a control result to the partner's result that prompted the
+/// control. Only that partner receives these fields. Its id is in the field `LINKED_MEMBER`.
 const LINK: &str = "/prompted_by/";
 const LINKED_MEMBER: &str = "/prompted_by/member";
 
 /// The field of a scan that no partner receives.
 const FILE_NAME: &str = "/file_name";
 
-/// The author of a scan's first annotation. An agreement that withholds it also withholds the
-/// authors of the answers.
+/// The field with the author of a scan's first annotation. An agreement that withholds this field
+/// also withholds the authors under `/answers`.
 const ANNOTATOR: &str = "/annotations/0/author";
 
 /// The last time at which this node was known to have executed all committed blocks, on a monotonic
@@ -45,17 +45,17 @@ const ANNOTATOR: &str = "/annotations/0/author";
 pub struct LastConfirmation(Option<Duration>);
 
 impl LastConfirmation {
-    /// Records that the node has executed everything that was committed at `asked`. Pass the time
-    /// of the query, not the time of its reply.
-    pub fn at(asked: Duration) -> LastConfirmation {
-        LastConfirmation(Some(asked))
+    /// Records that the node has executed everything that was committed at `queried_at`. Pass the
+    /// time of the query, not the time of its reply.
+    pub fn at(queried_at: Duration) -> LastConfirmation {
+        LastConfirmation(Some(queried_at))
     }
 
     /// Whether the node knows every agreement that was on the ledger one second ago. Only then may
     /// it deliver records.
     pub fn is_recent(&self, now: Duration) -> bool {
-        let recent = |at| now.saturating_sub(at) < MAX_AGE;
-        self.0.is_some_and(recent)
+        let is_fresh = |confirmed_at| now.saturating_sub(confirmed_at) < MAX_AGE;
+        self.0.is_some_and(is_fresh)
     }
 }
 
@@ -68,7 +68,8 @@ pub struct Delivery {
     pub records: usize,
     /// Total size of the delivered records, in bytes.
     pub bytes: usize,
-    /// Records that the receiver may have but that cannot be read, each with its error.
+    /// Records that the receiver is entitled to, but that this node failed to read, each with its
+    /// error.
     pub unreadable: Vec<(VersionRef, VaultError)>,
 }
 
@@ -87,12 +88,12 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     ) -> Result<Delivery, L::Error> {
         // Accept only error codes: text of unlimited length could fill this node's disk.
         let has_valid_code =
-            |it: &DeliveryAck| it.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
-        let receipts = request.receipts.into_iter().filter(has_valid_code).collect();
-        let others = self.store.record_acks((member, node), receipts, self.now_ms)?;
+            |ack: &DeliveryAck| ack.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
+        let acks = request.receipts.into_iter().filter(has_valid_code).collect();
+        let unmatched_acks = self.store.record_acks((member, node), acks, self.now_ms)?;
         let mut delivery =
             Delivery { replies: Vec::new(), records: 0, bytes: 0, unreadable: Vec::new() };
-        let mut releases = self.entries_for_acks((member, node), others)?;
+        let mut log_entries = self.entries_for_acks((member, node), unmatched_acks)?;
         let mut built_bytes = 0;
         for record in request.records {
             if !within_quota || built_bytes >= FULL_REPLY_BYTES {
@@ -116,7 +117,7 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
                 delivery.replies.push(reply);
                 continue;
             }
-            releases.push(self.release(record, (member, node), grant));
+            log_entries.push(self.release(record, (member, node), grant));
             let size = cbor::encode(&reply).len();
             // A record that will be sent in chunks counts too, because building it took time.
             built_bytes += size;
@@ -128,26 +129,27 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
             delivery.records += 1;
             delivery.replies.push(reply);
         }
-        self.store.record_deliveries(&releases)?;
+        self.store.record_deliveries(&log_entries)?;
         Ok(delivery)
     }
 
     /// Builds log entries for acknowledged records that this node did not deliver. Either another
     /// node of the owner delivered them, or the receiver inherited them with its predecessor's
-    /// vault. Skips records that the receiver may not have now, so that it cannot fill this node's
-    /// disk.
+    /// vault. Skips records that the receiver is not currently entitled to, so that it cannot fill
+    /// this node's disk.
     fn entries_for_acks(
         &self,
         (member, node): (&MemberId, NodeId),
-        receipts: Vec<DeliveryAck>,
+        acks: Vec<DeliveryAck>,
     ) -> Result<Vec<DeliveryEntry>, L::Error> {
-        let mut releases = Vec::new();
-        for DeliveryAck { record, fault } in receipts {
+        let mut log_entries = Vec::new();
+        for DeliveryAck { record, fault } in acks {
             let Ok(grant) = self.grant_for(member, &record)? else { continue };
             let answer = Some(ReceivedAck { fault, received_ms: self.now_ms });
-            releases.push(DeliveryEntry { answer, ..self.release(record, (member, node), grant) });
+            log_entries
+                .push(DeliveryEntry { answer, ..self.release(record, (member, node), grant) });
         }
-        Ok(releases)
+        Ok(log_entries)
     }
 
     /// Builds the log entry for the delivery of a record.
@@ -175,9 +177,9 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     pub fn grant_for(
         &self,
         member: &MemberId,
-        wanted: &VersionRef,
+        requested: &VersionRef,
     ) -> Result<Result<Option<Grant<'a>>, &'static str>, L::Error> {
-        Ok(self.deliverable(self.member, member, wanted)?.map(|(_, grant)| grant))
+        Ok(self.deliverable(self.member, member, requested)?.map(|(_, grant)| grant))
     }
 
     /// Returns the part of a record that `receiver` gets under `share`, regardless of its size.
@@ -188,34 +190,37 @@ impl<'a, L: Ledger, S: Store> ExchangeRules<'a, L, S> {
     pub fn content(
         &self,
         receiver: &str,
-        wanted: &VersionRef,
+        requested: &VersionRef,
         share: Option<&Share>,
     ) -> Result<RecordReply, VaultError> {
         let not_held = || Ok(RecordReply::Nothing(NOT_HELD.into()));
-        let Some(entry) = self.store.get(&wanted.commitment)? else { return not_held() };
+        let Some(entry) = self.store.get(&requested.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
-        // Parse the document only if it may have a reserved field. A text search is enough to
-        // decide that, because JSON writes a field name either literally or with `\u` escapes.
-        let may_hide =
+        // Parse the document only if fields are withheld, or if it might contain a reserved field
+        // (`LINK` or `FILE_NAME`). A text search is enough to decide that, because JSON writes a
+        // field name either literally or with `\u` escapes.
+        let may_have_reserved_field =
             [LINK, FILE_NAME, "\\u"].iter().any(|it| entry.text.contains(it.trim_matches('/')));
-        let Some(share) = share.filter(|share| may_hide || !share.withheld.is_empty()) else {
+        let Some(share) =
+            share.filter(|share| may_have_reserved_field || !share.withheld.is_empty())
+        else {
             return Ok(RecordReply::Whole { text: entry.text, secret });
         };
-        let record = Record::read(wanted.record_type, entry.schema, &entry.text)
-            .map_err(|_| VaultError::Damaged(wanted.commitment))?;
-        let names_another =
+        let record = Record::read(requested.record_type, entry.schema, &entry.text)
+            .map_err(|_| VaultError::Damaged(requested.commitment))?;
+        let links_to_other_member =
             |it: &Field| it.pointer == LINKED_MEMBER && it.value != Value::Text(receiver.into());
-        let hides_link = record.fields().iter().any(names_another);
-        // These fields are not listed as withheld: no agreement would make the receiver's request
-        // for them succeed.
+        let hides_link = record.fields().iter().any(links_to_other_member);
+        // Reserved fields are not listed as withheld. No agreement discloses them, so the receiver
+        // must not request them again.
         let is_reserved = |it: &str| it == FILE_NAME || (hides_link && it.starts_with(LINK));
         if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
             return Ok(RecordReply::Whole { text: entry.text, secret });
         }
         let hides_annotators = share.withholds(ANNOTATOR);
-        let names_annotator = |it: &str| it.starts_with("/answers/") && it.ends_with("/author");
+        let is_answer_author = |it: &str| it.starts_with("/answers/") && it.ends_with("/author");
         let is_hidden = |it: &str| {
-            share.withholds(it) || is_reserved(it) || (hides_annotators && names_annotator(it))
+            share.withholds(it) || is_reserved(it) || (hides_annotators && is_answer_author(it))
         };
         let shown = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
         if shown.fields.is_empty() {

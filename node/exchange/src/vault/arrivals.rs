@@ -30,7 +30,7 @@ pub struct Arrival {
     pub arrived_ms: u64,
 }
 
-/// Reads the number of the newest arrival from the database; 0 if there is none.
+/// Reads the newest arrival's sequence number from the database; 0 if there is none.
 pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
     let table = db.cf_handle(ARRIVALS).expect("the vault is opened with all of its tables");
     let last = db.iterator_cf(table, IteratorMode::End).next().transpose()?;
@@ -39,12 +39,12 @@ pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
 }
 
 impl Vault {
-    /// Returns the number of the newest arrival; 0 if there is none.
+    /// Returns the newest arrival's sequence number; 0 if there is none.
     pub fn newest_arrival(&self) -> u64 {
         *self.last_arrival.lock()
     }
 
-    /// Returns at most `limit` arrivals, starting at the number `from`.
+    /// Returns at most `limit` arrivals, starting at the sequence number `from`.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -60,9 +60,10 @@ impl Vault {
         Ok(arrivals)
     }
 
-    /// Numbers arriving records and adds their rows to `batch`. The caller holds the returned guard
-    /// until the batch is written, so that arrivals become visible in order.
-    pub(super) fn number<'r>(
+    /// Assigns sequence numbers to arriving records, and adds their rows to `batch`. The caller
+    /// holds the returned guard until the batch is written, so that arrivals become visible in
+    /// order.
+    pub(super) fn log_arrivals<'r>(
         &self,
         owner: &MemberId,
         records: impl Iterator<Item = &'r VersionRef>,
@@ -76,8 +77,8 @@ impl Vault {
             let arrival = Arrival { number, owner: owner.clone(), record: *record, arrived_ms };
             let table = self.table(ARRIVALS);
             batch.put_cf(table, number.to_be_bytes(), cbor::encode(&arrival));
-            if let Some(old) = number.checked_sub(MAX_ARRIVALS) {
-                batch.delete_cf(table, old.to_be_bytes());
+            if let Some(evicted_number) = number.checked_sub(MAX_ARRIVALS) {
+                batch.delete_cf(table, evicted_number.to_be_bytes());
             }
         }
         ArrivalGuard { last, number }
@@ -85,15 +86,15 @@ impl Vault {
 }
 
 /// The lock on the arrival counter, with the value that the counter takes once the batch is
-/// written. Returned by [`Vault::number`].
+/// written. Returned by [`Vault::log_arrivals`].
 pub(super) struct ArrivalGuard<'v> {
     last: MutexGuard<'v, u64>,
     number: u64,
 }
 
 impl ArrivalGuard<'_> {
-    /// Advances the newest number and releases the lock. Call this once the batch is on disk.
-    pub(super) fn written(mut self) {
+    /// Advances the arrival counter and releases the lock. Call this once the batch is on disk.
+    pub(super) fn commit(mut self) {
         *self.last = self.number;
     }
 }

@@ -1,4 +1,4 @@
-//! Reads of many records that share one iterator over the wrapped keys.
+//! Bulk reads, which use a single iterator over the wrapped keys for many records.
 
 use precinto_protocol::hash::Hash;
 use rocksdb::{
@@ -8,11 +8,11 @@ use rocksdb::{
 
 use super::{Entry, IndexPosition, KEYS, RECORDS, Vault, VaultError, cipher::Cipher};
 
-/// Number of steps of an iterator that cost about as much as one seek.
+/// One seek costs about as much as this many iterator steps.
 const STEPS_PER_SEEK: usize = 8;
 
-/// Returns the options for reading encrypted records. Their keys are random, so a cached block is
-/// hardly ever read again.
+/// Returns read options that do not fill the block cache. Records are stored under random keys, so
+/// a cached block would hardly ever be read again.
 pub(super) fn uncached() -> ReadOptions {
     // Disable RocksDB's performance counters, which count every key comparison on this thread.
     set_perf_stats(PerfStatsLevel::Disable);
@@ -34,8 +34,10 @@ impl Vault {
                 continue;
             }
             match self.at(*position) {
-                Ok(here) => entries.extend(here.iter().filter_map(|it| self.get(it).transpose())),
-                // The damage hides which record was at this position.
+                Ok(commitments) => {
+                    entries.extend(commitments.iter().filter_map(|it| self.get(it).transpose()))
+                }
+                // Skip the position: the damage makes it impossible to know which record was there.
                 Err(error) if error.is_damage() => {}
                 Err(error) => entries.push(Err(error)),
             }
@@ -43,7 +45,8 @@ impl Vault {
         entries
     }
 
-    /// Reads the usual case, one intact record at a position. Returns `None` in every other case.
+    /// Fast path for the usual case: returns the record at a position if it is intact and the only
+    /// one there. Returns `None` otherwise.
     fn only_entry_at(
         &self,
         IndexPosition { head, .. }: &IndexPosition,
@@ -72,7 +75,7 @@ impl Vault {
         commitments.sort_unstable();
         let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
         keys.seek_to_first();
-        let mut held = 0;
+        let mut count = 0;
         for commitment in &commitments {
             let name = commitment.as_bytes().as_slice();
             let mut steps = 0;
@@ -84,9 +87,9 @@ impl Vault {
                     keys.next();
                 }
             }
-            held += usize::from(keys.key() == Some(name));
+            count += usize::from(keys.key() == Some(name));
         }
         keys.status()?;
-        Ok(held)
+        Ok(count)
     }
 }

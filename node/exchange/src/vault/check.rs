@@ -26,7 +26,7 @@ pub enum DefectKind {
     Damaged,
     /// A record, a key or the content of a file is missing.
     Missing,
-    /// An index lacks an entry of a record.
+    /// An index entry for a record is missing.
     Unindexed,
 }
 
@@ -57,8 +57,8 @@ impl From<VaultError> for RowDefect {
     }
 }
 
-fn ensure(holds: bool, kind: DefectKind, detail: &str) -> Result<(), RowDefect> {
-    if holds { Ok(()) } else { Err(RowDefect(kind, detail.into())) }
+fn ensure(condition: bool, kind: DefectKind, detail: &str) -> Result<(), RowDefect> {
+    if condition { Ok(()) } else { Err(RowDefect(kind, detail.into())) }
 }
 
 impl Vault {
@@ -84,7 +84,8 @@ impl Vault {
 
     fn check_row(&self, table: &'static str, key: &[u8], value: &[u8]) -> Result<(), RowDefect> {
         let hash = || key.try_into().map(Hash).map_err(|_| VaultError::Undecodable(table));
-        let has_key = |valid: bool| valid.then_some(()).ok_or(VaultError::Undecodable(table));
+        let require_valid_key =
+            |valid: bool| valid.then_some(()).ok_or(VaultError::Undecodable(table));
         Ok(match table {
             KEYS => {
                 let is_used = self.contains(RECORDS, key)? || self.contains(FILES, key)?;
@@ -93,8 +94,8 @@ impl Vault {
             RECORDS => return self.check_record(&hash()?),
             FILES => return self.check_file(&hash()?),
             TERMS => index::position(key).map(drop),
-            EXPIRIES => has_key(parse_expiry_key(key).is_some()),
-            REFERENCES => has_key(key.len() == 64),
+            EXPIRIES => require_valid_key(parse_expiry_key(key).is_some()),
+            REFERENCES => require_valid_key(key.len() == 64),
             DELIVERIES => decode::<DeliveryEntry>(table, value).map(drop),
             PENDING_ACKS => decode::<DeliveryAck>(table, value).map(drop),
             DESTROYED => decode::<(RecordRef, Option<u64>)>(table, value).map(drop),
@@ -124,9 +125,9 @@ impl Vault {
         )?;
         let tokens = self.index_keys(&entry).map(|key| (TERMS, key));
         let files = entry.files.iter().map(|file| (REFERENCES, reference(file, commitment)));
-        let ends =
+        let expiries =
             entry.keep_until_ms.map(|end_ms| (EXPIRIES, super::expiry_key(end_ms, commitment)));
-        for (table, key) in tokens.chain(files).chain(ends) {
+        for (table, key) in tokens.chain(files).chain(expiries) {
             if !self.contains(table, &key)? {
                 let detail = format!("the table {table} is missing an entry for {name}");
                 return Err(RowDefect(DefectKind::Unindexed, detail));
@@ -136,14 +137,14 @@ impl Vault {
     }
 
     fn check_file(&self, digest: &Hash) -> Result<(), RowDefect> {
-        let mut found = Sha256::new();
+        let mut hasher = Sha256::new();
         let mut index = 0;
         while let Some(chunk) = self.chunk(digest, index)? {
-            found.update(chunk);
+            hasher.update(chunk);
             index += 1;
         }
         let is_partial = self.file(digest)?.is_none_or(|it| !it.complete);
-        let matches = is_partial || found.finalize()[..] == digest.as_bytes()[..];
+        let matches = is_partial || hasher.finalize()[..] == digest.as_bytes()[..];
         ensure(matches, DefectKind::Damaged, "the file does not match its digest")
     }
 

@@ -68,11 +68,11 @@ mod tests {
         assert_eq!(cipher.decrypt(b"name", &encrypted).unwrap().as_slice(), b"content");
         assert!(cipher.decrypt(b"other", &encrypted).is_none());
         assert!(Cipher::new(&[2; 32]).decrypt(b"name", &encrypted).is_none());
-        for at in 0..encrypted.len() {
+        for offset in 0..encrypted.len() {
             let mut changed = encrypted.clone();
-            changed[at] ^= 1;
-            assert!(cipher.decrypt(b"name", &changed).is_none(), "byte {at}");
-            assert!(cipher.decrypt(b"name", &encrypted[..at]).is_none(), "{at} bytes");
+            changed[offset] ^= 1;
+            assert!(cipher.decrypt(b"name", &changed).is_none(), "byte {offset}");
+            assert!(cipher.decrypt(b"name", &encrypted[..offset]).is_none(), "{offset} bytes");
         }
     }
 }

@@ -23,27 +23,30 @@ impl Vault {
         self.db.path()
     }
 
-    /// Creates a copy in the new directory `to`, on the vault's file system. Table files and
-    /// contents are hard links. A file that is partly uploaded has no chunks in the copy.
+    /// Copies the vault to the new directory `destination`, which must be on the same file system.
+    /// RocksDB's table files and the records' files are hard-linked. A partly uploaded file has no
+    /// chunks in the copy.
     ///
     /// # Errors
     /// [`VaultError::Full`], [`VaultError::Storage`], [`VaultError::File`].
-    pub fn copy_to(&self, to: &Path) -> Result<(), VaultError> {
+    pub fn copy_to(&self, destination: &Path) -> Result<(), VaultError> {
         self.db.check_space()?;
-        // The lock prevents the removal of a file's content between the checkpoint and its link.
+        // Hold the lock so that no file is removed after the RocksDB checkpoint is taken and before
+        // the file is linked.
         let _guard = self.references.lock();
-        Checkpoint::new(&*self.db)?.create_checkpoint(to)?;
-        fs::create_dir(to.join(CONTENTS))?;
-        check_headers(to)?;
-        let copy = Database::open_read_only(to)?;
+        Checkpoint::new(&*self.db)?.create_checkpoint(destination)?;
+        fs::create_dir(destination.join(CONTENTS))?;
+        check_headers(destination)?;
+        let copy = Database::open_read_only(destination)?;
         let table = copy.cf_handle(FILES).expect("the copy is opened with all of its tables");
         for row in copy.iterator_cf(table, IteratorMode::Start) {
             let (key, value) = row?;
             let digest = key[..].try_into().map_err(|_| VaultError::Undecodable(FILES))?;
             let name = Hash(digest).to_hex();
-            // Only complete contents are immutable.
+            // Link only complete files, because incomplete ones still change.
             if decode::<Row>(FILES, &value)?.complete {
-                match fs::hard_link(self.files.join(&name), to.join(CONTENTS).join(&name)) {
+                match fs::hard_link(self.files.join(&name), destination.join(CONTENTS).join(&name))
+                {
                     // Content missing from the vault is missing from the copy too, and `check`
                     // reports it in both.
                     Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -66,7 +69,8 @@ impl Vault {
         let file = File::options().write(true).create(true).truncate(false).open(path)?;
         let owner = fs::metadata(directory)?.uid();
         if is_new && file.metadata()?.uid() != owner {
-            // The caller is root, and the node must be able to open the file later.
+            // The caller is root. Hand the file to the directory's owner, so that the node can open
+            // it later.
             fchown(&file, Some(owner), None)?;
         }
         match fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {

@@ -16,8 +16,8 @@ use rustix::fs::statvfs;
 
 use super::{DELIVERIES, KEYS, PARTS, RECORDS, TABLES, TERMS, VaultError};
 
-/// Free disk space that a write requires, in bytes. It is far more than any write needs. It is less
-/// than a node's reserve, so a node that has stopped accepting records can still write its
+/// Free disk space that must remain before a write starts, in bytes. It is far more than any write
+/// needs. A node stops accepting records at a higher threshold, so it can then still write its
 /// bookkeeping.
 const MIN_FREE_BYTES: u64 = 32 * 1024 * 1024;
 
@@ -81,9 +81,9 @@ fn options() -> Options {
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
     options.set_max_open_files(OPEN_FILES);
     options.set_keep_log_file_num(2);
-    // The manifest names the first and the last key of every table file that it has ever listed,
-    // and the info log names keys too. Such a key may be a search token of an erased record, so
-    // each change starts a new manifest.
+    // Start a new manifest at each change, and log only warnings and errors. A manifest contains
+    // the first and last key of every table file that it has ever listed, and the info log contains
+    // keys too. Such a key may be a search token of an erased record.
     options.set_max_manifest_file_size(1);
     options.set_log_level(LogLevel::Warn);
     options
@@ -92,25 +92,27 @@ fn options() -> Options {
 fn table_options(blocks: &BlockBasedOptions) -> Options {
     let mut table = Options::default();
     table.set_block_based_table_factory(blocks);
-    // RocksDB 8.4 changed this default. A vault keeps its levels whichever version opens it.
+    // Set this explicitly, because RocksDB 8.4 changed the default. A vault then keeps its levels
+    // whichever version opens it.
     table.set_level_compaction_dynamic_level_bytes(false);
     table
 }
 
 fn tables() -> [(&'static str, Options); TABLES.len()] {
     TABLES.map(|name| {
-        let encrypted = [KEYS, RECORDS].contains(&name);
+        let is_encrypted = [KEYS, RECORDS].contains(&name);
         let mut blocks = portable_blocks();
-        if encrypted || [PARTS, DELIVERIES].contains(&name) {
+        if is_encrypted || [PARTS, DELIVERIES].contains(&name) {
             // Commitments and ids are random, so a file's key range never excludes a key. Only a
             // Bloom filter lets a lookup skip the file.
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
         }
         let mut table = table_options(&blocks);
         // Encrypted data does not compress.
-        let compression = if encrypted { DBCompressionType::None } else { DBCompressionType::Lz4 };
+        let compression =
+            if is_encrypted { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
-        if encrypted || [PARTS, TERMS].contains(&name) {
+        if is_encrypted || [PARTS, TERMS].contains(&name) {
             table.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_FILES);
         }
         (name, table)
@@ -138,9 +140,9 @@ impl Database {
     /// Checks that there is enough free disk space for a write. Succeeds if the file system does
     /// not report its free space.
     pub(super) fn check_space(&self) -> Result<(), WriteError> {
-        let free =
+        let free_bytes =
             statvfs(self.db.path()).map_or(u64::MAX, |it| it.f_bavail.saturating_mul(it.f_frsize));
-        if free < MIN_FREE_BYTES { Err(WriteError::Full) } else { Ok(()) }
+        if free_bytes < MIN_FREE_BYTES { Err(WriteError::Full) } else { Ok(()) }
     }
 
     pub(super) fn write(&self, batch: WriteBatch) -> Result<(), WriteError> {

@@ -17,8 +17,8 @@ use super::{
 };
 use crate::messages::{DeliveryAck, DeliveryEntry, ReceivedAck, VersionRef};
 
-/// Key in the default table for the id of the node that last queued acknowledgements for the whole
-/// vault.
+/// A key in the default table. Its value is the id of the node that last ran
+/// [`Vault::queue_all_acks`].
 const NODE: &[u8] = b"node";
 
 /// Number of acknowledgements that are queued per batch: a few hundred kilobytes.
@@ -30,15 +30,15 @@ impl Vault {
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn record_deliveries(&self, releases: &[DeliveryEntry]) -> Result<(), VaultError> {
+    pub fn record_deliveries(&self, deliveries: &[DeliveryEntry]) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
-        for release in releases {
-            let DeliveryEntry { record, member, node, .. } = release;
+        for delivery in deliveries {
+            let DeliveryEntry { record, member, node, .. } = delivery;
             let key = delivery_key(record.record_type, &record.id, (member, *node));
-            let answer = self.release(&key, record)?.and_then(|before| before.answer);
-            let answer = answer.or_else(|| release.answer.clone());
-            let release = DeliveryEntry { answer, ..release.clone() };
-            batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&release));
+            let answer = self.find_delivery(&key, record)?.and_then(|previous| previous.answer);
+            let answer = answer.or_else(|| delivery.answer.clone());
+            let delivery = DeliveryEntry { answer, ..delivery.clone() };
+            batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
         }
         Ok(self.db.write_opt(batch, Synced)?)
     }
@@ -51,27 +51,27 @@ impl Vault {
     pub fn record_acks(
         &self,
         node: (&MemberId, NodeId),
-        receipts: Vec<DeliveryAck>,
+        acks: Vec<DeliveryAck>,
         received_ms: u64,
     ) -> Result<Vec<DeliveryAck>, VaultError> {
         let mut batch = WriteBatch::default();
-        let mut others = Vec::new();
-        for DeliveryAck { record, fault } in receipts {
+        let mut unmatched_acks = Vec::new();
+        for DeliveryAck { record, fault } in acks {
             let key = delivery_key(record.record_type, &record.id, node);
-            let Some(release) = self.release(&key, &record)? else {
-                others.push(DeliveryAck { record, fault });
+            let Some(delivery) = self.find_delivery(&key, &record)? else {
+                unmatched_acks.push(DeliveryAck { record, fault });
                 continue;
             };
-            let release =
-                DeliveryEntry { answer: Some(ReceivedAck { fault, received_ms }), ..release };
-            batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&release));
+            let delivery =
+                DeliveryEntry { answer: Some(ReceivedAck { fault, received_ms }), ..delivery };
+            batch.put_cf(self.table(DELIVERIES), key, cbor::encode(&delivery));
         }
         self.db.write(batch)?;
-        Ok(others)
+        Ok(unmatched_acks)
     }
 
     /// Returns the delivery stored under `key`, if it is a delivery of this version.
-    fn release(
+    fn find_delivery(
         &self,
         key: &[u8],
         record: &VersionRef,
@@ -101,21 +101,17 @@ impl Vault {
         &self,
         owner: &MemberId,
         entries: &[Entry],
-        receipts: &[DeliveryAck],
+        acks: &[DeliveryAck],
         now_ms: u64,
     ) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
-        for receipt in receipts {
-            batch.put_cf(
-                self.table(PENDING_ACKS),
-                receipt_key(owner, receipt),
-                cbor::encode(receipt),
-            );
+        for ack in acks {
+            batch.put_cf(self.table(PENDING_ACKS), ack_key(owner, ack), cbor::encode(ack));
         }
-        let good = receipts.iter().filter(|it| it.fault.is_none()).map(|it| &it.record);
-        let numbered = self.number(owner, good, now_ms, &mut batch);
+        let accepted_records = acks.iter().filter(|it| it.fault.is_none()).map(|it| &it.record);
+        let arrival_guard = self.log_arrivals(owner, accepted_records, now_ms, &mut batch);
         self.write(entries, batch)?;
-        numbered.written();
+        arrival_guard.commit();
         Ok(())
     }
 
@@ -134,9 +130,9 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn queue_all_acks(&self, node: NodeId) -> Result<(), VaultError> {
-        let own = node.to_be_bytes();
+        let node_bytes = node.to_be_bytes();
         let mut from = 1;
-        if self.db.get(NODE)?.is_some_and(|last| last == own) {
+        if self.db.get(NODE)?.is_some_and(|last| last == node_bytes) {
             return Ok(());
         }
         loop {
@@ -146,14 +142,14 @@ impl Vault {
             let mut batch = WriteBatch::default();
             for Arrival { owner, record, .. } in arrivals {
                 if self.has(&record.commitment)? {
-                    let receipt = DeliveryAck { record, fault: None };
-                    let key = receipt_key(&owner, &receipt);
-                    batch.put_cf(self.table(PENDING_ACKS), key, cbor::encode(&receipt));
+                    let ack = DeliveryAck { record, fault: None };
+                    let key = ack_key(&owner, &ack);
+                    batch.put_cf(self.table(PENDING_ACKS), key, cbor::encode(&ack));
                 }
             }
             self.db.write(batch)?;
         }
-        Ok(self.db.put_opt(NODE, own, Synced)?)
+        Ok(self.db.put_opt(NODE, node_bytes, Synced)?)
     }
 
     /// Deletes acknowledgements that the owner has received.
@@ -166,22 +162,23 @@ impl Vault {
         confirmed: &[DeliveryAck],
     ) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
-        for receipt in confirmed {
-            batch.delete_cf(self.table(PENDING_ACKS), receipt_key(owner, receipt));
+        for ack in confirmed {
+            batch.delete_cf(self.table(PENDING_ACKS), ack_key(owner, ack));
         }
         // No sync is needed: sending an acknowledgement twice is harmless.
         Ok(self.db.write(batch)?)
     }
 
-    /// Records erasures that must be declared to the owners. Each item has the time of the record's
-    /// previous declaration, if any, because the record may have been delivered again since.
+    /// Records erasures that must be declared to the owners. A record can be delivered and erased
+    /// more than once, so each item includes the time at which the previous erasure was declared,
+    /// if any.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn record_erasures(&self, records: &[(RecordRef, Option<u64>)]) -> Result<(), VaultError> {
         let mut batch = WriteBatch::default();
-        for stored in records {
-            batch.put_cf(self.table(DESTROYED), cbor::encode(&stored.0), cbor::encode(stored));
+        for erasure in records {
+            batch.put_cf(self.table(DESTROYED), cbor::encode(&erasure.0), cbor::encode(erasure));
         }
         Ok(self.db.write_opt(batch, Synced)?)
     }
@@ -244,11 +241,12 @@ pub(super) fn delivery_key(
     [record_key(record_type, id), owner_key(member), node.to_be_bytes().into()].concat()
 }
 
-fn receipt_key(owner: &MemberId, receipt: &DeliveryAck) -> Vec<u8> {
-    [&owner_key(owner)[..], &[receipt.record.record_type as u8], &receipt.record.id.0].concat()
+fn ack_key(owner: &MemberId, ack: &DeliveryAck) -> Vec<u8> {
+    [&owner_key(owner)[..], &[ack.record.record_type as u8], &ack.record.id.0].concat()
 }
 
-/// Returns a member's key prefix. Member ids contain no zero byte, so one can terminate the id.
+/// Returns a member's key prefix: its id, terminated by a zero byte. Member ids never contain that
+/// byte.
 pub(super) fn owner_key(owner: &MemberId) -> Vec<u8> {
     [owner.as_bytes(), &[0]].concat()
 }

@@ -49,7 +49,7 @@ pub struct Entry {
     /// SHA-256 digests of the record's files, without duplicates.
     #[n(9)]
     pub files: Vec<Hash>,
-    /// The fields that a partial delivery withheld, as its agreement names them.
+    /// The fields that were withheld from a partial delivery, as listed in the agreement.
     #[n(10)]
     pub withheld: Vec<String>,
     /// End of the retention period, as Unix time in milliseconds; `None` if there is no limit. The
@@ -101,8 +101,8 @@ impl Entry {
         loop {
             let mut content = Zeroizing::new(vec![0; capacity]);
             match unpacker.deflate_decompress(packed, &mut content) {
-                // Authenticated decryption proves that this vault encoded the entry, so a check for
-                // canonical form would only cost time.
+                // Skip the check for canonical form: authenticated decryption already proves that
+                // this vault encoded the entry.
                 Ok(size) => return minicbor::decode(&content[..size]).ok(),
                 Err(DecompressionError::InsufficientSpace) => capacity *= 2,
                 Err(DecompressionError::BadData) => return None,
@@ -111,8 +111,8 @@ impl Entry {
     }
 }
 
-/// Encodes and compresses entries before encryption. Much of an entry appears twice: in the
-/// document and in the search terms.
+/// Encodes and compresses entries before encryption. Compression helps because much of an entry
+/// appears twice: in the document and in the search terms.
 pub(super) struct Packer(Compressor);
 
 impl Packer {

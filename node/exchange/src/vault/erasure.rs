@@ -23,17 +23,19 @@ use super::{
     expiry_key, index, reference,
 };
 
-/// In the default table: present while no file of the database contains an erased key or token.
+/// A key in the default table. It is present while no database file contains an erased key or
+/// token.
 const WIPED: &[u8] = b"wiped";
 
-/// In the default table: written to make RocksDB start a new write-ahead log and a new manifest.
+/// A key in the default table. It is written only to make the next flush start a new write-ahead
+/// log and a new manifest.
 const WIPING: &[u8] = b"wiping";
 
 /// Tables with secrets: the key ring, the wrapped keys and the search tokens.
 const SECRET_TABLES: [&str; 3] = [DEFAULT_COLUMN_FAMILY_NAME, KEYS, TERMS];
 
-/// Time in which RocksDB must delete a replaced file. It keeps the file while a search still reads
-/// it.
+/// Maximum wait for RocksDB to delete a replaced file. RocksDB keeps the file while a search still
+/// reads it.
 const DELETE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Vault {
@@ -64,20 +66,20 @@ impl Vault {
         if count == 0 {
             return Ok(0);
         }
-        let mut unused = Vec::new();
+        let mut unused_files = Vec::new();
         for file in files {
             if !self.is_referred_to(&file, commitments)? {
                 batch.delete_cf(self.table(FILES), file.as_bytes());
                 batch.delete_cf(self.table(KEYS), file.as_bytes());
-                unused.push(file);
+                unused_files.push(file);
             }
         }
         {
             let _ring = self.ring.read();
             self.write_erasure(batch)?;
         }
-        self.damaged.lock().retain(|it| !commitments.contains(it) && !unused.contains(it));
-        unused.iter().try_for_each(|file| self.remove_content(file))?;
+        self.damaged.lock().retain(|it| !commitments.contains(it) && !unused_files.contains(it));
+        unused_files.iter().try_for_each(|file| self.remove_content(file))?;
         Ok(count)
     }
 
@@ -109,11 +111,13 @@ impl Vault {
         Ok(files)
     }
 
-    /// Finds the files of a record that cannot be read, by a scan of all references.
+    /// Finds a record's files by scanning all references. Used when the record itself cannot be
+    /// read.
     fn files_of(&self, commitment: &Hash) -> Result<Vec<Hash>, VaultError> {
-        let all = self.references(&(Hash::ZERO, Hash::ZERO));
-        let own = all.filter(|it| !it.as_ref().is_ok_and(|(_, record)| record != commitment));
-        own.map(|it| Ok(it?.0)).collect()
+        let references = self.references(&(Hash::ZERO, Hash::ZERO));
+        let record_references =
+            references.filter(|row| !row.as_ref().is_ok_and(|(_, record)| record != commitment));
+        record_references.map(|row| Ok(row?.0)).collect()
     }
 
     /// Writes a batch that deletes or replaces secrets. The caller holds the ring's lock.
@@ -145,7 +149,7 @@ impl Vault {
         self.flush()?;
         self.rewrite_secret_tables()?;
         // A new manifest starts with a copy of the previous state, so the current one may still
-        // name erased keys. A second flush replaces it.
+        // contain erased keys. A second flush replaces it.
         replaced.extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
         self.wait_until_deleted(replaced)?;
@@ -179,7 +183,7 @@ impl Vault {
         Ok(())
     }
 
-    /// Moves all tables into table files, which ends the present write-ahead log and manifest.
+    /// Flushes all tables to disk, so that RocksDB starts a new write-ahead log and a new manifest.
     fn flush(&self) -> Result<(), VaultError> {
         self.db.put_opt(WIPING, [], Synced)?;
         self.db.flush()?;
@@ -190,16 +194,17 @@ impl Vault {
     }
 
     fn rewrite_secret_tables(&self) -> Result<(), VaultError> {
-        let before = self.live_files(&SECRET_TABLES)?;
+        let old_files = self.live_files(&SECRET_TABLES)?;
         let mut options = CompactOptions::default();
         options.set_exclusive_manual_compaction(true);
-        // By default RocksDB moves a file to the last level without rewriting it.
+        // Force a rewrite: by default, RocksDB moves a file to the last level without rewriting it.
         options.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
         for table in SECRET_TABLES {
             self.db.compact_range_cf_opt(self.table(table), None::<&[u8]>, None::<&[u8]>, &options);
         }
-        // A manual compaction reports no error, so only its result shows a full or damaged disk.
-        match self.live_files(&SECRET_TABLES)?.intersection(&before).next() {
+        // Check that the old files are no longer in use. A manual compaction reports no error, even
+        // on a full or damaged disk.
+        match self.live_files(&SECRET_TABLES)?.intersection(&old_files).next() {
             Some(file) => Err(VaultError::NotWiped(format!("RocksDB did not rewrite {file}"))),
             None => Ok(()),
         }
@@ -212,7 +217,8 @@ impl Vault {
         let deadline = Instant::now() + DELETE_TIMEOUT;
         loop {
             let live = self.live_files(&tables)?;
-            // RocksDB may keep the empty write-ahead log of an earlier run for hours.
+            // Ignore empty files: RocksDB may keep the empty write-ahead log of an earlier run for
+            // hours.
             let has_data =
                 |name: &String| self.db.path().join(name).metadata().is_ok_and(|it| it.len() > 0);
             files.retain(|it| !live.contains(it) && has_data(it));
@@ -232,10 +238,13 @@ impl Vault {
         Ok(files.map(|it| it.name.trim_start_matches('/').to_owned()).collect())
     }
 
-    fn files_named(&self, wanted: impl Fn(&str) -> bool) -> Result<BTreeSet<String>, VaultError> {
+    fn files_named(
+        &self,
+        name_matches: impl Fn(&str) -> bool,
+    ) -> Result<BTreeSet<String>, VaultError> {
         let mut names = BTreeSet::new();
         for file in fs::read_dir(self.db.path())? {
-            names.extend(file?.file_name().into_string().ok().filter(|it| wanted(it)));
+            names.extend(file?.file_name().into_string().ok().filter(|it| name_matches(it)));
         }
         Ok(names)
     }

@@ -31,8 +31,8 @@ pub const CHUNK_BYTES: usize = 256 * 1024;
 /// Maximum size of a file, in bytes: enough for a CT scan of a container.
 pub const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
-/// Key prefix in the default table, followed by a digest: this node received the file as a common
-/// table.
+/// Key prefix in the default table, followed by a file's digest. The key is present if this node
+/// received the file as a common table (see [`Vault::mark_common`]).
 const COMMON: &[u8] = b"common/";
 
 /// The digest of a file, and the commitment of a record that refers to it.
@@ -49,7 +49,7 @@ pub struct FileState {
     pub complete: bool,
 }
 
-/// The row of a file.
+/// A file's metadata, as stored in the `files` table.
 #[derive(Encode, Decode)]
 pub(super) struct Row {
     #[n(0)]
@@ -65,11 +65,11 @@ pub(super) struct Row {
 impl Row {
     /// Returns the number of chunks in the whole file.
     fn chunks(&self) -> u32 {
-        chunks_of(self.bytes)
+        chunk_count(self.bytes)
     }
 }
 
-fn chunks_of(bytes: u64) -> u32 {
+fn chunk_count(bytes: u64) -> u32 {
     bytes.div_ceil(CHUNK_BYTES as u64) as u32
 }
 
@@ -153,7 +153,7 @@ impl Vault {
         };
         // A concurrent writer of the same file waits here, and then finds the chunk already stored.
         let mut writer = writer.lock();
-        let mut row = self.row_of(digest, origin, bytes, &mut writer)?;
+        let mut row = self.prepare_row(digest, origin, bytes, &mut writer)?;
         if row.complete {
             return Ok(FileState { bytes, chunks: row.chunks(), complete: true });
         }
@@ -164,25 +164,33 @@ impl Vault {
         if writer.is_none() {
             *writer = Some(self.resume(digest, &key)?);
         }
-        let open = writer.as_mut().expect("it was set");
-        if index >= open.chunks && open.chunks < row.chunks() {
-            let rest = bytes - u64::from(open.chunks) * CHUNK_BYTES as u64;
-            if index != open.chunks || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
+        let open_writer = writer.as_mut().expect("it was set");
+        if index >= open_writer.chunks && open_writer.chunks < row.chunks() {
+            let remaining_bytes = bytes - u64::from(open_writer.chunks) * CHUNK_BYTES as u64;
+            if index != open_writer.chunks
+                || content.len() as u64 != remaining_bytes.min(CHUNK_BYTES as u64)
+            {
                 return Err(VaultError::Chunk(
                     "chunks must be sent in order, and every chunk except the last must have 262144 bytes",
                 ));
             }
-            if let Err(error) = open.add(&key.encrypt(&name(digest, index), content), content) {
+            if let Err(error) =
+                open_writer.add(&key.encrypt(&name(digest, index), content), content)
+            {
                 // The chunk may be partly written. The next attempt reopens the file at the end of
                 // its last whole chunk.
                 *writer = None;
                 return Err(error.into());
             }
         }
-        let state = FileState { bytes, chunks: open.chunks, complete: open.chunks == row.chunks() };
+        let state = FileState {
+            bytes,
+            chunks: open_writer.chunks,
+            complete: open_writer.chunks == row.chunks(),
+        };
         if state.complete {
-            let done = writer.take().expect("it was set");
-            self.finish(digest, row, done)?;
+            let finished_writer = writer.take().expect("it was set");
+            self.finish(digest, row, finished_writer)?;
         }
         Ok(state)
     }
@@ -190,35 +198,36 @@ impl Vault {
     /// Returns a decrypted chunk; `None` if it is not stored.
     ///
     /// # Errors
-    /// [`VaultError::MissingFile`]: the file then counts as not stored, and can be added again from
-    /// its first chunk. [`VaultError::File`], [`VaultError::Damaged`].
+    /// [`VaultError::File`], [`VaultError::Damaged`] or [`VaultError::MissingFile`]. After
+    /// `MissingFile`, the file counts as not stored, and can be added again from its first chunk.
     pub fn chunk(&self, digest: &Hash, index: u32) -> Result<Option<Vec<u8>>, VaultError> {
-        let lost = || {
+        let mark_damaged = || {
             self.damaged.lock().insert(*digest);
             VaultError::MissingFile(*digest)
         };
         if self.row(digest)?.is_some_and(|row| self.is_content_lost(digest, &row)) {
-            return Err(lost());
+            return Err(mark_damaged());
         }
         let Some(state) = self.file(digest)?.filter(|state| index < state.chunks) else {
             return Ok(None);
         };
         let key = self.file_key(digest)?;
         let mut file = File::open(self.path(digest))?;
-        let before = u64::from(index) * CHUNK_BYTES as u64;
-        let length = (state.bytes - before).min(CHUNK_BYTES as u64) as usize;
+        let offset = u64::from(index) * CHUNK_BYTES as u64;
+        let length = (state.bytes - offset).min(CHUNK_BYTES as u64) as usize;
         file.seek(SeekFrom::Start(u64::from(index) * (CHUNK_BYTES + OVERHEAD_BYTES) as u64))?;
         let mut encrypted = vec![0; length + OVERHEAD_BYTES];
         file.read_exact(&mut encrypted)?;
-        Ok(Some(key.decrypt(&name(digest, index), &encrypted).ok_or_else(lost)?.to_vec()))
+        Ok(Some(key.decrypt(&name(digest, index), &encrypted).ok_or_else(mark_damaged)?.to_vec()))
     }
 
     /// Whether the content of a file was found damaged, or was complete and now has the wrong
     /// length.
     fn is_content_lost(&self, digest: &Hash, row: &Row) -> bool {
         let length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
-        let has_length = || fs::metadata(self.path(digest)).is_ok_and(|it| it.len() == length);
-        self.is_damaged(digest) || (row.complete && !has_length())
+        let has_expected_length =
+            || fs::metadata(self.path(digest)).is_ok_and(|it| it.len() == length);
+        self.is_damaged(digest) || (row.complete && !has_expected_length())
     }
 
     /// Adds a chunk of a file that was fetched for a record of `owner`. Discards the chunk if no
@@ -241,8 +250,8 @@ impl Vault {
         Ok(())
     }
 
-    /// Whether `owner` delivered every chunk of a file. A record can list any digest, so a
-    /// reference does not prove that.
+    /// Whether `owner` delivered every chunk of a file. A reference from one of the owner's records
+    /// is no proof of delivery, because a record can list any digest.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -277,11 +286,13 @@ impl Vault {
         Ok(false)
     }
 
-    /// Commitments of the records that refer to a file, or [`VaultError::Storage`].
+    /// Returns the commitments of the records that refer to a file. An item may be a
+    /// [`VaultError::Storage`].
     pub fn referring(&self, file: &Hash) -> impl Iterator<Item = Result<Hash, VaultError>> {
         let file = *file;
-        let of_file = move |it: &Result<Reference, _>| it.as_ref().map_or(true, |it| it.0 == file);
-        self.references_from(file.as_bytes()).take_while(of_file).map(|it| it.map(|it| it.1))
+        let is_same_file =
+            move |row: &Result<Reference, _>| row.as_ref().map_or(true, |it| it.0 == file);
+        self.references_from(file.as_bytes()).take_while(is_same_file).map(|row| row.map(|it| it.1))
     }
 
     /// Returns the references that are greater than the specified one, in ascending order. An item
@@ -317,7 +328,7 @@ impl Vault {
         self.unlink(digest)
     }
 
-    /// Removes contents that a crash has left without their rows.
+    /// Removes content files that have no database row. A crash can leave such files behind.
     pub(super) fn remove_orphans(&self) -> Result<(), VaultError> {
         if !self.files.exists() {
             return Ok(());
@@ -341,9 +352,9 @@ impl Vault {
         }
     }
 
-    /// Returns the row of a file with this size. Starts the file again if the stored size differs
-    /// or the content is lost.
-    fn row_of(
+    /// Returns the file's row, creating it if necessary. Discards the stored chunks if the stored
+    /// size differs from `bytes` or the content is lost.
+    fn prepare_row(
         &self,
         digest: &Hash,
         origin: Option<&str>,
@@ -378,31 +389,32 @@ impl Vault {
 
     /// Opens a file at the end of its last whole chunk.
     fn resume(&self, digest: &Hash, key: &Cipher) -> Result<FileWriter, VaultError> {
-        // A restored vault may have the row of an unfinished file, and no contents at all.
+        // Create the directory: a restored vault may lack it, but still have the row of an
+        // unfinished file.
         fs::create_dir_all(&self.files)?;
         let path = self.path(digest);
         let file =
             OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)?;
-        let mut written = FileWriter { file, chunks: 0, digest: Sha256::new() };
+        let mut writer = FileWriter { file, chunks: 0, digest: Sha256::new() };
         let mut encrypted = vec![0; CHUNK_BYTES + OVERHEAD_BYTES];
-        while written.file.read_exact(&mut encrypted).is_ok() {
-            let Some(content) = key.decrypt(&name(digest, written.chunks), &encrypted) else {
+        while writer.file.read_exact(&mut encrypted).is_ok() {
+            let Some(content) = key.decrypt(&name(digest, writer.chunks), &encrypted) else {
                 break;
             };
-            written.digest.update(&content);
-            written.chunks += 1;
+            writer.digest.update(&content);
+            writer.chunks += 1;
         }
-        let end = u64::from(written.chunks) * encrypted.len() as u64;
-        written.file.set_len(end)?;
-        written.file.seek(SeekFrom::Start(end))?;
-        Ok(written)
+        let end = u64::from(writer.chunks) * encrypted.len() as u64;
+        writer.file.set_len(end)?;
+        writer.file.seek(SeekFrom::Start(end))?;
+        Ok(writer)
     }
 
-    fn finish(&self, digest: &Hash, row: Row, written: FileWriter) -> Result<(), VaultError> {
+    fn finish(&self, digest: &Hash, row: Row, writer: FileWriter) -> Result<(), VaultError> {
         let mut unfinished = self.unfinished.0.lock();
         unfinished.remove(digest);
-        let found: [u8; 32] = written.digest.finalize().into();
-        if found != *digest.as_bytes() {
+        let actual_digest: [u8; 32] = writer.digest.finalize().into();
+        if actual_digest != *digest.as_bytes() {
             let ring = self.ring.read();
             let mut batch = WriteBatch::default();
             batch.delete_cf(self.table(FILES), digest.as_bytes());
@@ -412,7 +424,7 @@ impl Vault {
             self.unlink(digest)?;
             return Err(VaultError::Digest(*digest));
         }
-        written.file.sync_all()?;
+        writer.file.sync_all()?;
         File::open(&self.files)?.sync_all()?;
         let row = Row { complete: true, ..row };
         Ok(self.db.put_cf_opt(self.table(FILES), digest.as_bytes(), cbor::encode(&row), Synced)?)

@@ -15,8 +15,8 @@ use super::{
     ring::RING,
 };
 
-/// Format that this release writes. Formats 2 to 4 have more search terms, which an earlier release
-/// would omit from the records that it adds.
+/// Format that this release writes. Formats 2 to 4 added search terms. An earlier release must not
+/// write to such a vault, because it would omit those terms from new records.
 pub const VERSION: u32 = 4;
 
 const MARKER: &[u8] = b"format";
@@ -26,21 +26,23 @@ const MARKER: &[u8] = b"format";
 pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
     let damaged = |reason: &dyn ToString| VaultError::DamagedDatabase(reason.to_string());
     if !directory.join("CURRENT").exists() {
-        // RocksDB would start an empty database here, and delete the table files of the old one.
+        // Refuse a directory that still has data: RocksDB would start an empty database there, and
+        // delete the old table files.
         let mut files = fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path());
-        let has_data = files.any(|it| it.extension().is_some_and(|it| it == "sst" || it == "log"));
+        let has_data =
+            files.any(|path| path.extension().is_some_and(|it| it == "sst" || it == "log"));
         return if has_data { Err(damaged(&"the file CURRENT is missing")) } else { Ok(false) };
     }
-    // A read-only open may leave out tables, so the unknown tables of a newer format do not hide
-    // the marker.
+    // Opening read-only does not require a list of all tables. The marker can therefore be read
+    // even if a newer format has unknown tables.
     let db = verify(directory)?;
     check_version(&db)?;
     // The key ring is the first row of every vault, so a vault without it was never used.
     if db.get(RING)?.is_none() {
         return Ok(false);
     }
-    let present = DB::list_cf(&Options::default(), directory)?;
-    match TABLES.iter().find(|table| !present.iter().any(|it| it == *table)) {
+    let existing_tables = DB::list_cf(&Options::default(), directory)?;
+    match TABLES.iter().find(|table| !existing_tables.iter().any(|it| it == *table)) {
         Some(table) => Err(damaged(&format!("the table {table} is missing"))),
         None => Ok(true),
     }
@@ -55,7 +57,8 @@ impl From<VerifyError> for VaultError {
     }
 }
 
-/// Whether the vault opens only without the end of its write-ahead log.
+/// Whether the vault has lost writes, but can be opened if the damaged end of its write-ahead log
+/// is discarded.
 pub(super) fn has_lost_writes(directory: &Path) -> Result<bool, VaultError> {
     if verify(directory).is_ok() {
         return Ok(false);

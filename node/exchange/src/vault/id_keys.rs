@@ -14,8 +14,8 @@ use crate::IdKeys;
 pub(super) const ID_KEYS: &[u8] = b"id-keys";
 
 impl Vault {
-    /// Returns the id key that derives from the vault's first key, as introduced by `node` at
-    /// `now_ms`.
+    /// Returns the id key that is derived from the vault's first encryption key. `node` and
+    /// `now_ms` record which node introduced the id key, and when.
     pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
         IdKeys::new(node, now_ms, *self.ring.read().ids)
     }
@@ -41,7 +41,8 @@ impl Vault {
         Ok(self.db.put_opt(ID_KEYS, encrypt(&self.id_cipher(), keys), Synced)?)
     }
 
-    /// Encrypts keys with the present vault key, for a copy outside the vault.
+    /// Encrypts the id keys with the current vault key, so that a copy can be stored outside the
+    /// vault.
     pub fn encrypt_id_keys(&self, keys: &IdKeys) -> Vec<u8> {
         encrypt(&self.ring.read().cipher, keys)
     }

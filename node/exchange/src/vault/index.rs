@@ -17,18 +17,18 @@ use super::{Entry, TERMS, VaultError, cipher::hmac_with_key};
 /// Length of a token. Two different terms get the same token with a probability of 1 in 2^64.
 pub(super) const TOKEN_BYTES: usize = 8;
 
-/// Length of a time: enough for Unix time in milliseconds until the year 10889.
+/// Length of the timestamp in a key: enough for Unix time in milliseconds until the year 10889.
 const TIME_BYTES: usize = 6;
 
-/// Length of a key: token, time, and the head of a commitment.
+/// Length of a key: the token, the timestamp, and the first 8 bytes of a commitment.
 const KEY_BYTES: usize = TOKEN_BYTES + TIME_BYTES + 8;
 
 /// The latest time that an index key can hold.
 const MAX_TIME_MS: u64 = (1 << (8 * TIME_BYTES)) - 1;
 
 /// A record's sort position: newest first, then by commitment. Two records share a position if they
-/// have the same time and their commitments start with the same 8 bytes, which takes about 2^32
-/// attempts to arrange. A search that finds one of them then also finds the other.
+/// have the same time and their commitments start with the same 8 bytes. Creating such a collision
+/// takes about 2^32 attempts. A search that finds one of the two records also finds the other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct IndexPosition {
     /// Time of the record, as Unix time in milliseconds.
@@ -66,11 +66,14 @@ impl Index {
             let kind = entry.kind.as_str();
             let position = IndexPosition::new(entry.time_ms, &entry.commitment);
             for term in entry.terms.iter().map(String::as_str).chain([""]) {
-                let known = tokens.entry((kind, term));
-                keys.push(key(known.or_insert_with(|| token(mac.clone(), kind, term)), &position));
+                let cached_token = tokens.entry((kind, term));
+                keys.push(key(
+                    cached_token.or_insert_with(|| token(mac.clone(), kind, term)),
+                    &position,
+                ));
             }
-            let own = token(mac.clone(), kind, &record_term(&entry.member, &entry.id));
-            keys.push(key(&own, &position));
+            let record_token = token(mac.clone(), kind, &record_term(&entry.member, &entry.id));
+            keys.push(key(&record_token, &position));
         }
         keys
     }

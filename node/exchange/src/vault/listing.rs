@@ -30,7 +30,7 @@ impl Vault {
     /// [`VaultError::Storage`], [`VaultError::Damaged`].
     pub fn get_verified(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
         match self.get(commitment)? {
-            Some(it) if it.commitment != *commitment || !it.opens_commitment() => {
+            Some(entry) if entry.commitment != *commitment || !entry.opens_commitment() => {
                 Err(VaultError::Damaged(*commitment))
             }
             found => Ok(found),

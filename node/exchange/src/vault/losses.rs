@@ -1,5 +1,6 @@
-//! Marks on the records whose newest version no node can deliver. A mark is stored, so that a lost
-//! record does not block exports again while its owner or a partner is offline.
+//! Tracks lost records. A record is marked as lost when no node can deliver its newest version.
+//! Marks are persisted, so that a lost record does not block exports again while its owner or a
+//! partner is offline.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +10,13 @@ use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
 use super::{Entry, Vault, VaultError, decode};
 use crate::{Store, VersionRef};
 
-/// Key prefix in the default table, followed by a record. The row holds the record and the
-/// commitment of its lost version.
+/// Key prefix in the default table, followed by an encoded [`RecordRef`]. The value is that
+/// reference and the commitment of the lost version.
 const LOST: &[u8] = b"lost/";
 
 impl Vault {
-    /// Loads the marks. Skips a mark whose version is in the vault, which a crash can leave behind.
+    /// Loads the marks, except those of versions that are in the vault. A crash can leave such
+    /// stale marks behind.
     pub(super) fn load_losses(&self) -> Result<(), VaultError> {
         for row in self.db.iterator(IteratorMode::From(LOST, Direction::Forward)) {
             let (key, value) = row?;

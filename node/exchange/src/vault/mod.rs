@@ -98,7 +98,7 @@ const PARTS: &str = "parts";
 /// The ends of retention periods. A key is [`Entry::keep_until_ms`] followed by the commitment, and
 /// has no value.
 const EXPIRIES: &str = "ends";
-/// [`Arrival`]s by number.
+/// [`Arrival`]s by sequence number.
 const ARRIVALS: &str = "arrivals";
 /// [`Proposal`]s by record.
 const PROPOSALS: &str = "proposals";
@@ -212,17 +212,17 @@ pub struct Vault {
     /// Held while records with files are added and while records are erased, so that a file is
     /// never removed while a record refers to it.
     references: Mutex<()>,
-    /// Counts the writes that left secrets to wipe.
+    /// Number of writes that deleted or replaced secrets, and so require a wipe.
     erasures: AtomicU64,
     /// Held during a wipe.
     wiping: Mutex<()>,
     /// Records and files that were found damaged since the start and are not replaced yet.
     damaged: Mutex<BTreeSet<Hash>>,
-    /// The commitment of the lost version of each record that is marked as lost; see [`losses`].
+    /// Maps each lost record to the commitment of its lost version; see [`losses`].
     losses: Mutex<BTreeMap<RecordRef, Hash>>,
     /// Held while reads are counted or compiled into access reports.
     reading: Mutex<()>,
-    /// Number of the newest arrival.
+    /// Sequence number of the newest arrival.
     last_arrival: Mutex<u64>,
 }
 
@@ -298,8 +298,8 @@ impl Vault {
 
     /// Stores records atomically with the other writes in `batch`.
     fn write(&self, entries: &[Entry], mut batch: WriteBatch) -> Result<(), VaultError> {
-        let with_files = entries.iter().any(|entry| !entry.files.is_empty());
-        let _guard = with_files.then(|| self.references.lock());
+        let has_files = entries.iter().any(|entry| !entry.files.is_empty());
+        let _guard = has_files.then(|| self.references.lock());
         let ring = self.ring.read();
         self.add(entries, &ring, &mut batch);
         self.db.write_opt(batch, Synced)?;
@@ -355,8 +355,8 @@ impl Vault {
         Ok(self.read(PARTS, commitment.as_bytes())?.unwrap_or_default())
     }
 
-    /// Passes at most `limit` records whose retention period has ended to `visit`. The caller must
-    /// erase them before it asks for more.
+    /// Calls `visit` for at most `limit` records whose retention period has ended. The caller must
+    /// erase them before it calls this method again.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
@@ -366,17 +366,17 @@ impl Vault {
         limit: usize,
         mut visit: impl FnMut(Entry),
     ) -> Result<(), VaultError> {
-        let mut seen = 0;
+        let mut visited_count = 0;
         for item in self.db.iterator_cf(self.table(EXPIRIES), IteratorMode::Start) {
             let (key, _) = item?;
             let (end_ms, commitment) =
                 parse_expiry_key(&key).ok_or(VaultError::Undecodable(EXPIRIES))?;
-            if end_ms > now_ms || seen == limit {
+            if end_ms > now_ms || visited_count == limit {
                 break;
             }
             match self.get(&commitment) {
                 Ok(Some(entry)) if entry.keep_until_ms == Some(end_ms) => {
-                    seen += 1;
+                    visited_count += 1;
                     visit(entry);
                     continue;
                 }
@@ -450,7 +450,7 @@ fn reference(file: &Hash, commitment: &Hash) -> Vec<u8> {
     [*file.as_bytes(), *commitment.as_bytes()].concat()
 }
 
-/// A type that rows hold as CBOR.
+/// A type that is stored in a row as CBOR.
 trait CborRow: for<'b> Decode<'b, ()> + Encode<()> {}
 
 impl<T: for<'b> Decode<'b, ()> + Encode<()>> CborRow for T {}
