@@ -150,7 +150,7 @@ pub enum BlockError {
 }
 
 impl Block {
-    /// Signs `content` at `place` as leader.
+    /// Builds the block at position `place` and signs it with the leader's `key`.
     #[cfg(feature = "signatures")]
     pub fn sign(content: &BlockContent, place: BlockPlace, key: &crate::keys::SigningKey) -> Block {
         let content = cbor::encode(content);
@@ -159,7 +159,8 @@ impl Block {
         Block { header, signature, content }
     }
 
-    /// Returns a block without a leader: the first block of an epoch, which no Raft group orders.
+    /// Builds a block without a leader or a signature. The first block after a recovery is built
+    /// this way, because it does not pass through Raft.
     pub(crate) fn unsigned(content: &BlockContent, place: BlockPlace) -> Block {
         let content = cbor::encode(content);
         Block {
@@ -169,8 +170,8 @@ impl Block {
         }
     }
 
-    /// Decodes a block: canonical, within its limits, content matching the header. The signature
-    /// is checked by [`Block::verify`].
+    /// Decodes a block, and checks that the encoding is canonical, that the limits are respected
+    /// and that the content matches the header. Use [`Block::verify`] to check the signature.
     ///
     /// # Errors
     /// See [`BlockError`].
@@ -230,7 +231,8 @@ impl Block {
     /// Checks that the leader's `key` signed the header.
     ///
     /// # Errors
-    /// [`BlockError::BadSignature`], also if `key` is not the key the header names.
+    /// [`BlockError::BadSignature`] if the signature is invalid, or `key` does not match
+    /// [`BlockHeader::leader`].
     #[cfg(feature = "signatures")]
     pub fn verify(&self, key: &crate::keys::PublicKey) -> Result<(), BlockError> {
         let valid = key.key_id() == self.header.leader
@@ -245,9 +247,9 @@ impl BlockHeader {
         BlockHeader { origin, term, raft_index, previous, content: content_hash(content), leader }
     }
 
-    /// Whether the header is that of a [recovery
+    /// Whether this is the header of a [recovery
     /// block](crate::governance::RootStatement::recovery_block), which has no leader and no
-    /// signature. Execution checks such a block.
+    /// signature. Such a block is validated when it is executed.
     pub fn is_recovery(&self) -> bool {
         self.origin.epoch > 0 && self.leader == KeyId(Hash::ZERO)
     }
@@ -261,12 +263,12 @@ impl BlockHeader {
 fn nth_item(block: &[u8], index: u32) -> Result<Option<&[u8]>, minicbor::decode::Error> {
     let mut block = Decoder::new(block);
     block.array()?;
-    // Header and signature.
+    // Skip the header and the signature.
     block.skip()?;
     block.skip()?;
     let mut content = Decoder::new(block.bytes()?);
     content.array()?;
-    // Version and time.
+    // Skip the version and the time.
     content.skip()?;
     content.skip()?;
     if content.array()?.is_none_or(|items| u64::from(index) >= items) {

@@ -21,7 +21,8 @@ pub struct ContractInput {
     pub args: Vec<u8>,
 }
 
-/// Output of the exports: CBOR array [0, [result]] or [1, [code, message]].
+/// Output of the exported functions `call`, `query` and `migrate`: CBOR array [0, [result]] or [1,
+/// [code, message]].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum ContractOutput {
     /// The call succeeded with an encoded result.
@@ -39,7 +40,7 @@ pub enum ContractOutput {
     },
 }
 
-/// A signer of the transaction, as execution resolved it from the registry.
+/// A signer of the transaction, with the member and roles looked up in the registry.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Signer {
     /// The signing key.
@@ -48,8 +49,8 @@ pub struct Signer {
     /// The member to which the key belongs.
     #[n(1)]
     pub member: MemberId,
-    /// The signer's roles: those of the identity, or the one role that a member's node stated
-    /// `on_behalf` of an officer.
+    /// The roles of the signer's identity. If a member's node signed on behalf of an officer, only
+    /// the role stated in `on_behalf`.
     #[n(2)]
     pub roles: Vec<Role>,
     /// Pseudonym of the officer for whom a member's node signed. It distinguishes officers who

@@ -39,8 +39,8 @@ pub fn decode<'b, T: Decode<'b, ()> + Encode<()>>(bytes: &'b [u8]) -> Result<T, 
     if encode(&value) == bytes { Ok(value) } else { Err(CborError::NotCanonical) }
 }
 
-// The shortcuts below are left out of contracts, which are built without `signatures`: a second
-// encoder for each type would enlarge every module.
+// The optimizations below depend on the feature `signatures` so that contracts, which are built
+// without it, omit them. A second encoder for each type would enlarge every WASM module.
 
 /// Initial capacity of the output buffer, which avoids the first four reallocations. Contracts need
 /// none, because their allocator grows a buffer in place.

@@ -49,8 +49,8 @@ impl Checkpoint {
         format!("precinto/{}/{}", self.genesis, self.epoch)
     }
 
-    /// Returns the verifier key for the log signature of a node that serves the log. The key's name
-    /// is the log's origin, and each node signs with its own attestation key.
+    /// Returns the key that verifies the result of [`Checkpoint::log_signature`]. The key's name is
+    /// the log's origin, but each node that serves the log signs with its own attestation key.
     pub fn log_key(&self, attestation_key: &[u8; 32]) -> VerifierKey {
         VerifierKey { name: self.origin(), kind: KeyKind::Log, key: *attestation_key }
     }
@@ -87,9 +87,9 @@ impl Checkpoint {
         NoteSignature { key_id: log.id(), name: log.name, signature }
     }
 
-    /// Verifies the first line of `cosigner` in `note`, and returns its Unix time in seconds;
-    /// `None` if the line is missing or is not a valid cosignature of this checkpoint. The cosigner
-    /// need not be a node.
+    /// Verifies the first signature line by `cosigner` in `note`, and returns the signing time as
+    /// Unix time in seconds. Returns `None` if the line is missing or is not a valid cosignature of
+    /// this checkpoint. The cosigner need not be a node.
     #[cfg(feature = "signatures")]
     pub fn cosigned(&self, cosigner: &VerifierKey, note: &Note) -> Option<u64> {
         let (time_s, signature) = parse_cosignature(cosigner.line(note)?)?;
@@ -173,8 +173,8 @@ impl SignedCheckpoint {
         SignedCheckpoint { checkpoint, node, time_s, signature }
     }
 
-    /// Whether `key` made the signature. The signed message does not name the node, so the caller
-    /// must check that the key belongs to the node.
+    /// Whether `key` made the signature. The signed message does not include the node's id, so the
+    /// caller must check that the key belongs to the node.
     #[cfg(feature = "signatures")]
     pub fn verify(&self, key: &PublicKey) -> bool {
         self.verify_with(&key.to_bytes(), &|_, message, signature| key.verify(message, signature))

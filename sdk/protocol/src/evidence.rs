@@ -1,5 +1,4 @@
-//! Evidence: a self-contained file that proves that a node signed something that no honest node
-//! signs.
+//! Evidence: a self-contained file with signed messages that an honest node would never sign.
 //!
 //! # Mental model
 //! A node is accountable for everything that its keys sign: the blocks that it orders as leader,
@@ -9,12 +8,12 @@
 //!
 //! # Invariants
 //! * Only signatures prove misconduct. A missing or invalid proof never does.
-//! * Evidence accuses one node, by the key that signed. A verifier that knows the channel's nodes
-//!   learns the key's owner.
-//! * Every part is needed, and a changed byte is refused.
+//! * Evidence accuses one node, identified by the key that signed. A verifier that knows the
+//!   channel's nodes can look up the key's owner.
+//! * A file is refused if it has an unnecessary part, or if any byte was changed.
 //!
-//! The caller supplies the function that verifies signatures, so that contracts can use their
-//! host's.
+//! The caller supplies the function that verifies signatures, so that contracts can use the host
+//! function for it.
 
 use alloc::vec::Vec;
 
@@ -143,9 +142,11 @@ impl Evidence {
         FORMAT.decode(bytes)
     }
 
-    /// Verifies the evidence with strict Ed25519, for the channel with this genesis hash and these
-    /// `nodes`. Returns the accused node, or `None` if `nodes` contains neither its id nor its key:
-    /// the misconduct is then proven of the key only.
+    /// Verifies the evidence with strict Ed25519. `channel` is the genesis hash, and `nodes` are
+    /// the channel's nodes.
+    ///
+    /// Returns the accused node. Returns `None` if `nodes` contains neither its id nor its key: the
+    /// misconduct is then proven, but the key's owner is unknown.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -192,14 +193,14 @@ impl Evidence {
         let checker = EvidenceChecker { accused: self, channel, check };
         match &self.misconduct {
             Misconduct::TwoHistories { first, second, path } => {
-                checker.two_histories(first, second, path)?;
+                checker.check_two_histories(first, second, path)?;
             }
-            Misconduct::TwoBlocks { first, second } => checker.two_blocks(first, second)?,
+            Misconduct::TwoBlocks { first, second } => checker.check_two_blocks(first, second)?,
             Misconduct::BadItem { block, item, author } => {
-                checker.bad_item(block, *item, author.as_ref())?;
+                checker.check_bad_item(block, *item, author.as_ref())?;
             }
             Misconduct::Outvoted { checkpoint, other, path, cosignatures } => {
-                checker.signed_checkpoint(checkpoint)?;
+                checker.check_checkpoint_signature(checkpoint)?;
                 let conflict = conflict(&checkpoint.checkpoint, other, path);
                 require_violation(
                     conflict,
@@ -233,27 +234,31 @@ struct EvidenceChecker<'a> {
 }
 
 impl EvidenceChecker<'_> {
-    fn two_histories(
+    fn check_two_histories(
         &self,
         first: &SignedCheckpoint,
         second: &SignedCheckpoint,
         path: &[Hash],
     ) -> Result<(), ProofError> {
-        self.signed_checkpoint(first)?;
-        self.signed_checkpoint(second)?;
+        self.check_checkpoint_signature(first)?;
+        self.check_checkpoint_signature(second)?;
         let conflict = conflict(&first.checkpoint, &second.checkpoint, path);
         require_violation(conflict, "its checkpoints do not contradict each other")
     }
 
-    fn two_blocks(&self, first: &SignedHeader, second: &SignedHeader) -> Result<(), ProofError> {
-        self.signed_block(first)?;
-        self.signed_block(second)?;
+    fn check_two_blocks(
+        &self,
+        first: &SignedHeader,
+        second: &SignedHeader,
+    ) -> Result<(), ProofError> {
+        self.check_block_signature(first)?;
+        self.check_block_signature(second)?;
         let position = |it: &SignedHeader| (it.header.origin, it.header.term, it.header.raft_index);
         let conflict = position(first) == position(second) && first.header != second.header;
         require_violation(conflict, "its blocks are identical, or are at different log positions")
     }
 
-    fn bad_item(
+    fn check_bad_item(
         &self,
         block: &[u8],
         item: u32,
@@ -261,14 +266,14 @@ impl EvidenceChecker<'_> {
     ) -> Result<(), ProofError> {
         let block =
             Block::decode(block).map_err(|_| ProofError::Mismatch("the block is malformed"))?;
-        self.signed_block(&block.signed_header())?;
+        self.check_block_signature(&block.signed_header())?;
         let content = block.content();
         if !(PROTOCOL_VERSION..=NEWEST_VERSION).contains(&content.version) {
             return Err(ProofError::Mismatch("the block has a different protocol version"));
         }
         let item = usize::try_from(item).ok().and_then(|item| content.items.get(item));
         let item = item.ok_or(ProofError::Mismatch("the block has no such item"))?;
-        let good = match (Transaction::decode(item), author) {
+        let is_innocent = match (Transaction::decode(item), author) {
             (Err(_), None) => false,
             (Ok(transaction), None) => transaction.statement.call().channel == *self.channel,
             (Ok(transaction), Some(author)) => {
@@ -277,7 +282,7 @@ impl EvidenceChecker<'_> {
             }
             (Err(_), Some(_)) => return Err(ProofError::Unneeded),
         };
-        require_violation(!good, "the block item shows no violation")
+        require_violation(!is_innocent, "the block item shows no violation")
     }
 
     /// Checks that more than half of the members of `signers` signed the checkpoint.
@@ -292,13 +297,13 @@ impl EvidenceChecker<'_> {
         if found < needed { Err(ProofError::TooFewMembers { found, needed }) } else { Ok(()) }
     }
 
-    fn signed_checkpoint(&self, signed: &SignedCheckpoint) -> Result<(), ProofError> {
+    fn check_checkpoint_signature(&self, signed: &SignedCheckpoint) -> Result<(), ProofError> {
         let by_accused =
             signed.node == self.accused.node && signed.verify_with(&self.accused.key, self.check);
         self.signed(by_accused, signed.checkpoint.genesis)
     }
 
-    fn signed_block(&self, signed: &SignedHeader) -> Result<(), ProofError> {
+    fn check_block_signature(&self, signed: &SignedHeader) -> Result<(), ProofError> {
         let by_accused = signed.verify_with(&self.accused.key, self.check);
         self.signed(by_accused, signed.header.origin.channel)
     }
@@ -316,6 +321,6 @@ fn conflict(first: &Checkpoint, second: &Checkpoint, path: &[Hash]) -> bool {
     if path.is_empty() { first.conflicts_with(second) } else { first.conflicts_along(second, path) }
 }
 
-fn require_violation(is_violation: bool, otherwise: &'static str) -> Result<(), ProofError> {
-    if is_violation { Ok(()) } else { Err(ProofError::Innocent(otherwise)) }
+fn require_violation(is_violation: bool, error_message: &'static str) -> Result<(), ProofError> {
+    if is_violation { Ok(()) } else { Err(ProofError::Innocent(error_message)) }
 }

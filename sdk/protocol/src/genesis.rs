@@ -93,8 +93,8 @@ impl Genesis {
         problems
     }
 
-    /// Returns the [problems](Genesis::problems), and the errors of the stricter checks for a new
-    /// channel. The genesis of an existing channel is not subject to those checks.
+    /// Like [`Genesis::problems`], but adds the stricter checks that apply only when a new channel
+    /// is founded.
     pub fn founding_problems(&self) -> Vec<String> {
         let mut problems = self.problems();
         if self.name.trim().is_empty() || self.name.chars().any(char::is_control) {
@@ -235,8 +235,8 @@ impl Genesis {
 
     /// The signer set that the channel begins with.
     pub fn signer_set(&self) -> SignerSet {
-        let attest = self.parameters.iter().find(|p| p.name == parameter::ATTEST_MEMBERS);
-        SignerSet::of(1, attest.map(|p| p.value), &self.nodes)
+        let attest_members = self.parameters.iter().find(|p| p.name == parameter::ATTEST_MEMBERS);
+        SignerSet::of(1, attest_members.map(|p| p.value), &self.nodes)
             .with_roots(self.version, &self.members)
     }
 
@@ -246,10 +246,13 @@ impl Genesis {
     /// If [`Genesis::problems`] is not empty.
     pub fn entries(&self) -> BTreeMap<StateKey, Vec<u8>> {
         assert!(self.problems().is_empty(), "only a sound genesis has a state");
-        let fits = "a sound genesis has names that fit a key";
+        let panic_message = "a sound genesis has names that fit a key";
         let mut entries = BTreeMap::new();
         for member in &self.members {
-            entries.insert(RegistryKey::member(&member.id).expect(fits), cbor::encode(member));
+            entries.insert(
+                RegistryKey::member(&member.id).expect(panic_message),
+                cbor::encode(member),
+            );
         }
         for node in &self.nodes {
             entries.insert(RegistryKey::node(node.id), cbor::encode(node));
@@ -260,15 +263,17 @@ impl Genesis {
         for identity in &self.identities {
             let id = KeyId::of(&identity.public_key);
             entries.insert(RegistryKey::identity(&id), cbor::encode(identity));
-            let index = RegistryKey::member_identity(&identity.member, &id).expect(fits);
+            let index = RegistryKey::member_identity(&identity.member, &id).expect(panic_message);
             entries.insert(index, cbor::encode(&identity.roles));
         }
         for contract in &self.contracts {
-            entries
-                .insert(RegistryKey::contract(&contract.name).expect(fits), cbor::encode(contract));
+            entries.insert(
+                RegistryKey::contract(&contract.name).expect(panic_message),
+                cbor::encode(contract),
+            );
         }
         for parameter in &self.parameters {
-            let key = RegistryKey::parameter(&parameter.name).expect(fits);
+            let key = RegistryKey::parameter(&parameter.name).expect(panic_message);
             entries.insert(key, cbor::encode(&parameter.value));
         }
         if self.version >= GOVERNED_VERSION {
@@ -284,7 +289,7 @@ pub fn is_member_id(id: &str) -> bool {
         && id.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
 }
 
-/// Strictly increasing by `key`.
+/// Whether `items` are strictly increasing by `key`.
 fn sorted_by<'a, T, K: Ord + 'a>(items: &'a [T], key: impl Fn(&'a T) -> K) -> bool {
     items.windows(2).all(|pair| key(&pair[0]) < key(&pair[1]))
 }

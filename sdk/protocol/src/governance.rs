@@ -1,8 +1,9 @@
 //! Calls of the governance contract, and the rules by which members change a channel.
 //!
-//! A [`Configuration`] is what members decide on. A [`Proposal`] changes it through [`Action`]s and
-//! ballots. A [`RootStatement`] changes it when the ledger cannot decide. Founding, the contract,
-//! execution and clients share these rules.
+//! A [`Configuration`] holds the settings on which members decide. Members normally change it by
+//! voting on a [`Proposal`], which is a list of [`Action`]s. When a vote on the ledger is
+//! impossible, they sign a [`RootStatement`] instead. Genesis validation, the contract, block
+//! execution and clients all use these rules.
 
 mod action;
 mod change;
@@ -66,8 +67,8 @@ pub struct Enrol {
     pub possession: [u8; 64],
 }
 
-/// Method `rotate`: a new key takes over the roles of an old one of the same member; both are
-/// valid until the overlap ends.
+/// Method `rotate`: a new key takes over the roles of an old key of the same member. Both keys are
+/// valid until `old_until_ms`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Rotate {
     /// The key to be replaced.
@@ -76,7 +77,8 @@ pub struct Rotate {
     /// The new Ed25519 public key.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub public_key: [u8; 32],
-    /// Ledger time from which the old key may no longer sign; not later than its present end.
+    /// Ledger time from which the old key may no longer sign. It must not be later than the key's
+    /// current expiry.
     #[n(2)]
     pub old_until_ms: u64,
     /// Ledger time from which the new key may no longer sign; ignored if the old key has no expiry
@@ -176,7 +178,8 @@ impl ReplaceNode {
     }
 }
 
-/// Method `promote-node`: a node of the caller's member that holds a voter slot becomes a voter.
+/// Method `promote-node`: makes a node of the caller's member a voter. The node must hold a voter
+/// slot.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PromoteNode {
     /// The node.
@@ -209,7 +212,7 @@ pub struct NodeEvent {
     pub change: String,
 }
 
-/// Event `governance.signers`: another signer set is in force.
+/// Event `governance.signers`: a new signer set has taken effect.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SignersEvent {
     /// Version of the new signer set.

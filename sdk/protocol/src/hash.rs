@@ -32,8 +32,8 @@ impl Hash {
 
 /// SHA-256 of `length(tag) as one byte || tag || parts...`.
 ///
-/// The parts are not delimited: a caller with more than one part of variable length writes
-/// lengths between them.
+/// The parts are not delimited. If more than one part has a variable length, the caller must add
+/// length prefixes.
 pub fn tagged(tag: &str, parts: &[&[u8]]) -> Hash {
     debug_assert!(tag.len() <= u8::MAX as usize);
     #[cfg(feature = "assembly")]

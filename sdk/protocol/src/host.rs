@@ -9,7 +9,8 @@ use crate::limits::MAX_NAME_BYTES;
 /// Maximum number of items in one page of a state scan. It bounds the memory of one host call.
 pub const MAX_SCAN_ITEMS: u32 = 256;
 
-/// Encoded size in bytes above which a page of a state scan ends early (after at least one item).
+/// A page of a state scan ends early if its encoding exceeds this many bytes. The page still
+/// includes at least one item.
 pub const MAX_SCAN_BYTES: usize = 256 * 1024;
 
 /// An entry of a page of a state scan. Encoding of a page: CBOR array of [key, value].

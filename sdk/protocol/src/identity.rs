@@ -49,7 +49,8 @@ pub type NodeId = u64;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Role {
-    /// A node's own key: orders blocks and vouches for officers logged in at it.
+    /// A node's own key. It signs blocks, and signs on behalf of the officers who are logged in to
+    /// the node.
     #[n(0)]
     Node,
     /// Enrols, rotates and revokes the member's identities; votes.

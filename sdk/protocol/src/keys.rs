@@ -1,6 +1,7 @@
 //! Ed25519 keys with strict verification. A signature is valid if and only if S, A and R are
 //! canonical, A and R are not of small order, and the cofactorless equation holds. This is the rule
-//! of `verify_strict`; every language uses it.
+//! of `verify_strict` in `ed25519-dalek`. Precinto's verifiers in other languages apply the same
+//! rule.
 
 use ed25519_dalek::{Signer, SigningKey as DalekSigningKey, Verifier, VerifyingKey};
 
@@ -12,8 +13,8 @@ pub type Signature = [u8; 64];
 /// The y coordinates of the eight points of small order. Points with the same y differ only in the
 /// sign of x, which is the highest bit of their encoding.
 const SMALL_ORDER: [[u8; 32]; 5] = [
-    least_significant(0),
-    least_significant(1),
+    y_from_low_byte(0),
+    y_from_low_byte(1),
     // p - 1
     [
         0xec, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
@@ -33,7 +34,7 @@ const SMALL_ORDER: [[u8; 32]; 5] = [
     ],
 ];
 
-const fn least_significant(byte: u8) -> [u8; 32] {
+const fn y_from_low_byte(byte: u8) -> [u8; 32] {
     let mut y = [0; 32];
     y[0] = byte;
     y

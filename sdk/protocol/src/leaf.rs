@@ -56,10 +56,10 @@ pub struct OutcomeLeaf {
     /// The author's key.
     #[n(6)]
     pub author: KeyId,
-    /// The author's member, as execution resolved it.
+    /// The author's member at the time of execution.
     #[n(7)]
     pub member: MemberId,
-    /// The roles in which the author signed, as execution resolved them.
+    /// The roles in which the author signed, as determined during execution.
     #[n(8)]
     pub roles: Vec<Role>,
     /// [`crate::transaction::Transaction::endorsements_digest`].
@@ -144,12 +144,12 @@ fn block_kind<C>(d: &mut Decoder<'_>, ctx: &mut C) -> Result<LeafKind, decode::E
 }
 
 fn kind<C>(
-    demanded: LeafKind,
+    expected: LeafKind,
     d: &mut Decoder<'_>,
     ctx: &mut C,
 ) -> Result<LeafKind, decode::Error> {
     let kind = LeafKind::decode(d, ctx)?;
-    if kind == demanded { Ok(kind) } else { Err(decode::Error::message("unexpected leaf kind")) }
+    if kind == expected { Ok(kind) } else { Err(decode::Error::message("unexpected leaf kind")) }
 }
 
 /// SHA-256(tag "precinto/events", encoded array of a transaction's events).

@@ -9,8 +9,8 @@ pub const PROTOCOL_VERSION: u32 = 1;
 /// the demotion of voters.
 pub const GOVERNED_VERSION: u32 = 2;
 
-/// The protocol version in which a new member signs only once its node runs, and root statements
-/// replace the governance module and lost root keys.
+/// The protocol version that lets root statements replace the governance module and lost root keys.
+/// From this version on, a new member joins the signer set only once its node is running.
 pub const REPAIRABLE_VERSION: u32 = 3;
 
 /// The newest protocol version that this release executes. It also executes all earlier ones.
@@ -23,14 +23,14 @@ pub const MAX_STATEMENT_BYTES: usize = 60 * 1024;
 /// Maximum size of a log leaf in bytes (16-bit length in tlog-tiles entry bundles).
 pub const MAX_LEAF_BYTES: usize = 65_535;
 
-/// Maximum number of endorsements of one transaction: more than any network has members.
+/// Maximum number of endorsements of one transaction: enough for one from every member.
 pub const MAX_ENDORSEMENTS: usize = 64;
 
 /// Maximum number of transactions in one block. It bounds the memory of one apply step.
 pub const MAX_BLOCK_ITEMS: usize = 2_048;
 
-/// Maximum size of an encoded block in bytes: a few network round trips, and well below the limit
-/// of a Raft message.
+/// Maximum size of an encoded block in bytes. Such a block takes only a few network round trips to
+/// send, and is well below the size limit of a Raft message.
 pub const MAX_BLOCK_BYTES: usize = 1024 * 1024;
 
 /// Maximum length of a contract or method name in bytes.

@@ -28,8 +28,7 @@ pub struct Membership {
 /// One step from one membership to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MembershipChange {
-    /// A node that was not in the group, or a voter that is registered as a learner, becomes a
-    /// learner.
+    /// Adds a new node as a learner, or demotes a voter whose role in the registry is now learner.
     AddLearner(NodeId),
     /// A learner becomes a voter.
     Promote(NodeId),
@@ -90,8 +89,9 @@ impl Membership {
     }
 
     /// Returns the remaining steps towards `wanted`, in order: additions, removals, promotions,
-    /// demotions. A new node can fetch the ledger as soon as it is a learner. A retired voter
-    /// leaves before its successor votes, because a dead voter would only enlarge the quorum.
+    /// demotions. Additions come first so that new nodes can start to fetch the ledger. Removals
+    /// precede promotions, because a retired voter no longer responds but still increases the size
+    /// of the quorum.
     pub fn steps_to<'a>(
         &'a self,
         wanted: &'a Membership,

@@ -1,7 +1,7 @@
 //! Enumerations that have a name in text and an index in CBOR.
 
-/// Defines an enumeration whose variants have an index (CBOR) and a name (text): `ALL`, `name`,
-/// `Display` and `FromStr` come with it.
+/// Defines an enumeration whose variants have an index (CBOR) and a name (text). Also generates
+/// `ALL`, `name()`, `Display` and `FromStr` for it.
 macro_rules! named {
     (
         $(#[$meta:meta])*

@@ -32,7 +32,7 @@ pub mod code {
     pub const UNKNOWN_METHOD: &str = "unknown-method";
     /// The author's identity is revoked.
     pub const IDENTITY_REVOKED: &str = "identity-revoked";
-    /// The author's identity is not valid yet, or no longer, at the block's time.
+    /// The block's time is outside the validity period of the author's identity.
     pub const IDENTITY_EXPIRED: &str = "identity-expired";
     /// `on_behalf` was stated by an identity that is not a node.
     pub const NOT_A_NODE: &str = "not-a-node";
@@ -44,7 +44,8 @@ pub mod code {
     pub const BAD_OUTPUT: &str = "bad-output";
 }
 
-/// The reason why a block item is void: it adds no leaf, and its transaction id is not consumed.
+/// The reason why a block item is void. A void item adds no leaf to the log, and does not use up
+/// its transaction id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum VoidReason {

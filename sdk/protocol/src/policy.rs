@@ -34,7 +34,7 @@ pub struct Policy {
     alternatives: Vec<Vec<Term>>,
 }
 
-/// Signatures of one kind that a policy asks for.
+/// One requirement of a policy, such as `2 of members.officer`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Term {
     count: usize,
@@ -84,39 +84,43 @@ impl Policy {
         completions.min_by_key(Vec::len)
     }
 
-    /// Returns the fewest members that can satisfy the policy; `None` if no alternative has a term
-    /// that the author can meet.
+    /// Returns the minimum number of members needed to satisfy the policy. Returns `None` if the
+    /// policy can never be satisfied, because none of its terms accepts the author.
     pub fn fewest_members(&self) -> Option<usize> {
-        let members = |term: &Term| match term.scope {
+        let members_needed = |term: &Term| match term.scope {
             MemberScope::Other => term.count + 1,
             _ if term.distinct => term.count,
             _ => 1,
         };
-        let possible = self
+        let satisfiable = self
             .alternatives
             .iter()
             .filter(|terms| terms.iter().any(|it| it.scope != MemberScope::Other));
-        possible.filter_map(|terms| terms.iter().map(members).max()).min()
+        satisfiable.filter_map(|terms| terms.iter().map(members_needed).max()).min()
     }
 
     /// Returns the largest number of signatures that any alternative of the policy needs, including
     /// the author's.
     pub fn most_signatures(&self) -> usize {
-        self.alternatives.iter().map(|terms| signatures(terms)).max().unwrap_or(0)
+        self.alternatives.iter().map(|terms| signature_count(terms)).max().unwrap_or(0)
     }
 }
 
 /// Computes [`Policy::completion`] for one alternative.
 fn complete(terms: &[Term], signers: &[Signer], candidates: &[Signer]) -> Option<Vec<usize>> {
-    // A key signs once.
-    let new = |candidate: &Signer| signers.iter().all(|signer| signer.key_id != candidate.key_id);
+    // Skip candidates that have already signed: each key counts only once.
+    let has_not_signed =
+        |candidate: &Signer| signers.iter().all(|signer| signer.key_id != candidate.key_id);
     let mut matching = Matching::new(terms, signers.iter().chain(candidates).collect());
     if !(0..signers.len()).all(|signer| matching.assign(signer)) {
         return None;
     }
     let mut chosen = Vec::new();
     for (index, candidate) in candidates.iter().enumerate() {
-        if !matching.is_full() && new(candidate) && matching.assign(signers.len() + index) {
+        if !matching.is_full()
+            && has_not_signed(candidate)
+            && matching.assign(signers.len() + index)
+        {
             chosen.push(index);
         }
     }
@@ -124,7 +128,7 @@ fn complete(terms: &[Term], signers: &[Signer], candidates: &[Signer]) -> Option
 }
 
 /// Returns the number of signatures that an alternative needs.
-fn signatures(terms: &[Term]) -> usize {
+fn signature_count(terms: &[Term]) -> usize {
     terms.iter().map(|term| term.count).sum()
 }
 
@@ -178,9 +182,9 @@ fn expand(expression: &Expression) -> Option<Vec<Vec<Term>>> {
             product
         }
     };
-    let small = alternatives.len() <= MAX_ALTERNATIVES
-        && alternatives.iter().all(|terms| signatures(terms) <= MAX_SIGNATURES);
-    small.then_some(alternatives)
+    let is_within_limits = alternatives.len() <= MAX_ALTERNATIVES
+        && alternatives.iter().all(|terms| signature_count(terms) <= MAX_SIGNATURES);
+    is_within_limits.then_some(alternatives)
 }
 
 /// Maximum nesting depth of parentheses. It bounds the parser's recursion.
@@ -196,12 +200,12 @@ fn tokens(text: &str) -> Vec<&str> {
     let mut tokens = Vec::new();
     for word in text.split_ascii_whitespace() {
         let mut rest = word;
-        while let Some(at) = rest.find(['(', ')']) {
-            if at > 0 {
-                tokens.push(&rest[..at]);
+        while let Some(offset) = rest.find(['(', ')']) {
+            if offset > 0 {
+                tokens.push(&rest[..offset]);
             }
-            tokens.push(&rest[at..=at]);
-            rest = &rest[at + 1..];
+            tokens.push(&rest[offset..=offset]);
+            rest = &rest[offset + 1..];
         }
         if !rest.is_empty() {
             tokens.push(rest);
@@ -293,8 +297,9 @@ mod tests {
     use crate::{hash::Hash, identity::KeyId};
     use alloc::string::ToString;
 
-    fn signers(of: &[(&str, &[Role])]) -> Vec<Signer> {
-        of.iter()
+    fn signers(members_and_roles: &[(&str, &[Role])]) -> Vec<Signer> {
+        members_and_roles
+            .iter()
             .enumerate()
             .map(|(index, (member, roles))| Signer {
                 key_id: KeyId(Hash([index as u8; 32])),
@@ -305,8 +310,8 @@ mod tests {
             .collect()
     }
 
-    fn met(policy: &str, of: &[(&str, &[Role])]) -> bool {
-        policy.parse::<Policy>().expect(policy).is_met_by(&signers(of))
+    fn met(policy: &str, members_and_roles: &[(&str, &[Role])]) -> bool {
+        policy.parse::<Policy>().expect(policy).is_met_by(&signers(members_and_roles))
     }
 
     const OFFICER: &[Role] = &[Role::Officer];
@@ -377,14 +382,21 @@ mod tests {
         let uy = ("uy", OFFICER);
         let br = ("br", BOTH);
         let py = ("py", SUPERVISOR);
-        let asked = |policy, candidates: &[_]| completed(policy, &[uy], candidates);
-        assert_eq!(asked("owner.officer", &[br]), Some(vec![]));
-        assert_eq!(asked("2 of members", &[uy, br, br, py]), Some(vec![1]));
-        assert_eq!(asked("3 of members", &[uy, br, br, py]), Some(vec![1, 3]));
-        assert_eq!(asked("3 of members", &[uy, br, br]), None);
-        assert_eq!(asked("(2 of anyone and owner) or 2 of members", &[uy, br]), Some(vec![1]));
-        assert_eq!(asked("owner and 1 of members.supervisor", &[uy, br]), Some(vec![1]));
-        assert_eq!(asked("owner.supervisor", &[br, py]), None, "the author's own is surplus");
+        let complete_with = |policy, candidates: &[_]| completed(policy, &[uy], candidates);
+        assert_eq!(complete_with("owner.officer", &[br]), Some(vec![]));
+        assert_eq!(complete_with("2 of members", &[uy, br, br, py]), Some(vec![1]));
+        assert_eq!(complete_with("3 of members", &[uy, br, br, py]), Some(vec![1, 3]));
+        assert_eq!(complete_with("3 of members", &[uy, br, br]), None);
+        assert_eq!(
+            complete_with("(2 of anyone and owner) or 2 of members", &[uy, br]),
+            Some(vec![1])
+        );
+        assert_eq!(complete_with("owner and 1 of members.supervisor", &[uy, br]), Some(vec![1]));
+        assert_eq!(
+            complete_with("owner.supervisor", &[br, py]),
+            None,
+            "the author's own is surplus"
+        );
         assert_eq!(completed("owner", &[uy, br], &[]), None, "surplus cannot be taken back");
     }
 
@@ -398,7 +410,9 @@ mod tests {
     /// Reference implementation that tries every assignment of signers to terms.
     fn met_by_trying(terms: &[Term], signers: &[Signer], taken: &mut Vec<(usize, usize)>) -> bool {
         let next = taken.len();
-        let Some(signer) = signers.get(next) else { return signatures(terms) == signers.len() };
+        let Some(signer) = signers.get(next) else {
+            return signature_count(terms) == signers.len();
+        };
         (0..terms.len()).any(|term| {
             let Term { count, scope, role, distinct } = terms[term];
             let inside: Vec<usize> =

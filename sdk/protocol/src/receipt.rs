@@ -29,7 +29,7 @@ use crate::{
 /// Maximum number of receipts on a statement: many times the number of a network's nodes.
 pub const MAX_RECEIPTS: usize = 256;
 
-/// RFC9162_SHA256 in the registry of verifiable data structures.
+/// The id of RFC9162_SHA256 in the COSE registry of verifiable data structures.
 const RFC9162_SHA256: u64 = 1;
 
 /// The reason why a receipt was refused.
@@ -93,8 +93,8 @@ pub struct Receipt {
 }
 
 impl Receipt {
-    /// Signs `checkpoint` with the evidence that leads to its root. The node must have cosigned and
-    /// persisted this checkpoint before.
+    /// Signs `checkpoint` and attaches `evidence`, which must lead to the checkpoint's root. The
+    /// node must already have cosigned and persisted this checkpoint.
     pub fn sign(checkpoint: &Checkpoint, evidence: Evidence, key: &SigningKey) -> Receipt {
         let Checkpoint { genesis, epoch, size, root } = *checkpoint;
         let key_id = key.key_id();
@@ -118,7 +118,7 @@ impl Receipt {
             return Err(ReceiptError::WrongKind);
         };
         let root = root_from_inclusion(&leaf_hash(leaf), *index, self.size, path)?;
-        self.signed(root, key)
+        self.verify_root_signature(root, key)
     }
 
     /// Checks that `key` signed a log that begins with the older one, whose root the caller knows.
@@ -139,10 +139,14 @@ impl Receipt {
         if found != *old_root {
             return Err(LogProofError::WrongRoot.into());
         }
-        self.signed(root, key)
+        self.verify_root_signature(root, key)
     }
 
-    fn signed(&self, root: Hash, key: &PublicKey) -> Result<Checkpoint, ReceiptError> {
+    fn verify_root_signature(
+        &self,
+        root: Hash,
+        key: &PublicKey,
+    ) -> Result<Checkpoint, ReceiptError> {
         let Receipt { genesis, epoch, size, .. } = *self;
         let checkpoint = Checkpoint { genesis, epoch, size, root };
         let protected = protected_header(&checkpoint, self.key_id);
@@ -157,13 +161,17 @@ impl Receipt {
     /// Encodes the receipt as a COSE_Sign1 with tag 18 and a detached payload.
     pub fn encode(&self) -> Vec<u8> {
         let Receipt { genesis, epoch, size, .. } = *self;
-        // The root is not part of the header.
+        // A placeholder root is enough, because the header does not include the root.
         let checkpoint = Checkpoint { genesis, epoch, size, root: Hash::ZERO };
         let protected = protected_header(&checkpoint, self.key_id);
-        let one = |proof: Vec<u8>| Some([ByteVec::from(proof)]);
+        let single_proof = |proof: Vec<u8>| Some([ByteVec::from(proof)]);
         let (inclusion, consistency) = match &self.evidence {
-            Evidence::Inclusion { index, path } => (one(cbor::encode(&(size, index, path))), None),
-            Evidence::Consistency { old, path } => (None, one(cbor::encode(&(old, size, path)))),
+            Evidence::Inclusion { index, path } => {
+                (single_proof(cbor::encode(&(size, index, path))), None)
+            }
+            Evidence::Consistency { old, path } => {
+                (None, single_proof(cbor::encode(&(old, size, path))))
+            }
         };
         cbor::encode(&Sign1 {
             protected: protected.as_slice().into(),
@@ -327,7 +335,8 @@ struct Proofs {
 struct Receipts {
     #[n(394)]
     receipts: Vec<ByteVec>,
-    /// Labels below -65536 are for private use.
+    /// The encoded seals. Their header label is in the range that COSE reserves for private use
+    /// (below -65536).
     #[n(-65537)]
     seals: Option<Vec<ByteVec>>,
 }

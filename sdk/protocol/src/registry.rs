@@ -21,10 +21,11 @@ pub const SYSTEM_CONTRACT: u32 = 0;
 /// Contract id of `governance`.
 pub const GOVERNANCE_CONTRACT: u32 = 1;
 
-/// The end of validity of a key without an expiry date, Unix time in milliseconds (9999-12-31, as
-/// in X.509 certificates). It applies to a node's key, which ends with the node, and to the admin
-/// key that remains when all others have expired: a member without a valid admin key could not
-/// enrol any more keys.
+/// The expiry time that stands for "never": 9999-12-31, as in X.509 certificates, in Unix
+/// milliseconds.
+///
+/// A node's key uses it, because the key is valid until the node is retired. A member's fallback
+/// admin key uses it too: if all admin keys expired, the member could not enrol new keys.
 pub const NO_END_MS: u64 = Date::LAST.0 as u64 * DAY_MS;
 
 /// An administration that takes part in a channel.
@@ -93,7 +94,8 @@ pub struct Node {
     /// Addresses at which peers reach the node: `host:port`.
     #[n(6)]
     pub addresses: Vec<String>,
-    /// Random id of its data directory: a wiped or copied disk is another node.
+    /// Random id of the node's data directory. A node whose disk was wiped or copied counts as a
+    /// different node.
     #[cbor(n(7), with = "minicbor::bytes")]
     pub storage_id: [u8; 16],
     /// Ledger time at which the node was retired, Unix time in milliseconds; absent while it is
@@ -211,8 +213,8 @@ pub mod parameter {
     pub const READING_PERIOD_MS: &str = "reading-period-ms";
 }
 
-/// The keys whose checkpoint signatures count. A new set replaces this one when it is
-/// [sealed](crate::proof::Seal).
+/// The keys that are authorized to sign checkpoints. A new set takes effect once the current set
+/// has [sealed](crate::proof::Seal) it.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct SignerSet {
     /// Version of the set: 1 at genesis, and one higher after each change.
@@ -229,13 +231,13 @@ pub struct SignerSet {
 /// Signer id of the first root key in a [`SignerSet`]; node ids are lower.
 pub const FIRST_ROOT_SIGNER: NodeId = 1 << 48;
 
-/// A node whose checkpoints count, or a member's root key.
+/// A key that is authorized to sign checkpoints: a node's attestation key or a member's root key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Signer {
-    /// The node.
+    /// The node's id. Root keys have ids from [`FIRST_ROOT_SIGNER`] upwards.
     #[n(0)]
     pub node: NodeId,
-    /// The member that runs it.
+    /// The member to which the key belongs.
     #[n(1)]
     pub member: MemberId,
     /// The Ed25519 public key that signs checkpoints: an attestation key or a root key.
@@ -266,14 +268,19 @@ impl SignerSet {
         if protocol < GOVERNED_VERSION {
             return self;
         }
-        let signs = |member: &&Member| self.signers.iter().any(|it| it.member == member.id);
-        let root = |(member, node): (&Member, NodeId)| Signer {
+        let has_signing_node =
+            |member: &&Member| self.signers.iter().any(|it| it.member == member.id);
+        let root_signer = |(member, node): (&Member, NodeId)| Signer {
             node,
             member: member.id.clone(),
             key: member.root_key,
         };
-        let roots: Vec<Signer> =
-            members.iter().filter(signs).zip(FIRST_ROOT_SIGNER..).map(root).collect();
+        let roots: Vec<Signer> = members
+            .iter()
+            .filter(has_signing_node)
+            .zip(FIRST_ROOT_SIGNER..)
+            .map(root_signer)
+            .collect();
         self.signers.extend(roots);
         self
     }
@@ -305,8 +312,8 @@ impl SignerSet {
         self.signers.iter().map(|signer| &signer.member).collect::<BTreeSet<_>>().len()
     }
 
-    /// Returns the smallest majority of the set's members. A seal needs this many, and so does a
-    /// verifier by default.
+    /// Returns the smallest number of members that is a majority of the set. A seal needs
+    /// signatures from this many members. By default, a verifier requires the same number.
     pub fn majority(&self) -> usize {
         self.members() / 2 + 1
     }
@@ -429,8 +436,8 @@ impl RegistryKey {
         Self::fixed(SIGNER_SET)
     }
 
-    /// Returns the key of the [`SignerSet`] that the registry requires. Execution stores it while
-    /// it differs from the set in force.
+    /// Returns the key of the next [`SignerSet`], which execution derives from the registry. The
+    /// key exists only while that set differs from the set in force.
     pub fn next_signer_set() -> StateKey {
         Self::fixed(NEXT_SIGNER_SET)
     }
@@ -442,8 +449,8 @@ impl RegistryKey {
         Self::fixed(b"awaited-members")
     }
 
-    /// Record log of all [`Seal`](crate::proof::Seal)s: the one at index *i* put version *i* + 2 of
-    /// the signer set in force.
+    /// Returns the key of the record log of all [`Seal`](crate::proof::Seal)s. The seal at index
+    /// `i` introduced version `i + 2` of the signer set.
     pub fn seals() -> StateKey {
         Self::fixed(SEALS)
     }
@@ -508,8 +515,9 @@ impl SystemKey {
         StateKey::new(SYSTEM_CONTRACT).component(b"replay").expect("a short name fits a key")
     }
 
-    /// Replay entry of an executed transaction: exists at least until ledger time passes
-    /// `expires_ms`. Value: CBOR unsigned integer, the height.
+    /// Returns the key of the entry that prevents an executed transaction from being replayed. The
+    /// entry exists at least until ledger time passes `expires_ms`. Its value is the block height,
+    /// as a CBOR unsigned integer.
     pub fn replay(expires_ms: u64, id: &crate::transaction::TransactionId) -> StateKey {
         Self::replays()
             .component(&expires_ms.to_be_bytes())
@@ -522,7 +530,8 @@ impl SystemKey {
         StateKey::new(SYSTEM_CONTRACT).component(b"epoch").expect("a short name fits a key")
     }
 
-    /// Digest of the root statement of a recovery, until the statement's signatures are recorded.
+    /// Returns the key that stores the digest of a pending recovery's root statement. The key
+    /// exists until the statement's signatures are recorded.
     pub fn recovery() -> StateKey {
         StateKey::new(SYSTEM_CONTRACT).component(b"recovery").expect("a short name fits a key")
     }

@@ -14,8 +14,8 @@ use crate::{
 };
 
 /// Id of a transaction: SHA-256(tag "precinto/transaction", COSE Sig_structure of its statement).
-/// It covers the author's key id, so nobody can consume another author's id. A retry has the same
-/// id.
+/// The hash covers the author's key id, so nobody can block another author's transaction by using
+/// its id first. A retry has the same id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
 #[cbor(transparent)]
 pub struct TransactionId(#[n(0)] pub Hash);
@@ -40,7 +40,8 @@ impl FromStr for TransactionId {
     }
 }
 
-/// Another identity's agreement to one statement under one contract version.
+/// An additional signature with which an identity other than the author approves a statement. It is
+/// valid for one contract version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Endorsement {
     /// The endorser's key.
@@ -124,9 +125,9 @@ impl Transaction {
     pub fn decode(bytes: &[u8]) -> Result<Transaction, TransactionError> {
         let wire: Wire = cbor::decode(bytes)?;
         let statement = Statement::decode(&wire.statement)?;
-        let ordered = wire.endorsements.windows(2).all(|pair| pair[0].key_id < pair[1].key_id);
-        let foreign = wire.endorsements.iter().all(|e| e.key_id != statement.key_id());
-        if !ordered || !foreign || wire.endorsements.len() > MAX_ENDORSEMENTS {
+        let is_ordered = wire.endorsements.windows(2).all(|pair| pair[0].key_id < pair[1].key_id);
+        let excludes_author = wire.endorsements.iter().all(|e| e.key_id != statement.key_id());
+        if !is_ordered || !excludes_author || wire.endorsements.len() > MAX_ENDORSEMENTS {
             return Err(TransactionError::Endorsements);
         }
         Ok(Transaction { statement, endorsements: wire.endorsements })

@@ -15,26 +15,28 @@ pub(crate) fn plain(character: char) -> Option<char> {
 }
 
 /// Returns an authorization number as the ledger stores it: in upper case, with one hyphen for each
-/// run of spaces, slashes and pasted dashes. A stored number is its own normal form.
+/// run of spaces, slashes and pasted dashes. Normalizing a stored number leaves it unchanged.
 ///
 /// Returns `None` unless the result has 1 to [`MAX_NUMBER_BYTES`] letters, digits and hyphens.
 pub fn normalize_number(text: &str) -> Option<String> {
-    // A CSV export puts an apostrophe before a leading hyphen, which a spreadsheet takes for a
-    // formula.
+    // Remove the apostrophe that a CSV export puts before a leading hyphen. The export adds it so
+    // that spreadsheets do not read the value as a formula.
     let text = text.strip_prefix('\'').filter(|rest| rest.starts_with('-')).unwrap_or(text);
     let mut number = String::new();
     // Whether the current run of separators collapses into one hyphen. A run of only ASCII hyphens
     // is kept as written.
     let mut merging = false;
-    for written in text.trim_matches(|it: char| plain(it).is_none_or(char::is_whitespace)).chars() {
-        match plain(written) {
+    for input_char in
+        text.trim_matches(|it: char| plain(it).is_none_or(char::is_whitespace)).chars()
+    {
+        match plain(input_char) {
             None => {}
             Some(character) if character.is_ascii_alphanumeric() => {
                 merging = false;
                 number.push(character.to_ascii_uppercase());
             }
             Some('-' | ' ' | '/') => {
-                merging |= written != '-';
+                merging |= input_char != '-';
                 if merging {
                     number.truncate(number.trim_end_matches('-').len());
                 }
@@ -54,12 +56,13 @@ pub fn parse_types(name: &str) -> Option<&'static [AeoType]> {
 }
 
 /// Detects a spelling that could become another operator's identifier when its separators are
-/// removed. Returns the text that follows "expected" in the error.
+/// removed. Returns the end of the error message, to be placed after the word "expected".
 pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
     let respelt: Option<String> =
         (!text.is_ascii()).then(|| text.chars().filter_map(plain).collect());
     let text = respelt.as_deref().unwrap_or(text).trim();
-    // Fast path: a list check tries each entry in every scheme, and most entries have only digits.
+    // Fast path for plain digits, the usual case. Speed matters because checking a list of
+    // operators tries each entry in every scheme.
     if text.bytes().all(|it| it.is_ascii_digit()) && !lacks_check_digit(scheme, text) {
         None
     } else if is_scientific(text) {
@@ -75,7 +78,8 @@ pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether the text is like `7.77E11`, `7,77E+11` or `7E+11`. `7E11` can be an identifier.
+/// Whether the text is in scientific notation, such as `7.77E11`, `7,77E+11` or `7E+11`. Returns
+/// `false` for `7E11`, which can be a real identifier.
 fn is_scientific(text: &str) -> bool {
     let Some((mantissa, exponent)) = text.split_once(['E', 'e']) else { return false };
     let signed = exponent.strip_prefix('+');
@@ -86,11 +90,12 @@ fn is_scientific(text: &str) -> bool {
         }
 }
 
-/// Whether the text is like `1027770011.0`. In `123.000` the point separates thousands.
+/// Whether the text has decimals that are all zero, such as `1027770011.0`. Returns `false` for
+/// `123.000`, where the point separates thousands.
 fn has_zero_decimals(text: &str) -> bool {
-    text.split_once(['.', ',']).is_some_and(|(whole, fraction)| {
-        let is_grouped = whole.len() <= 3 && fraction.len() == 3;
-        is_digits(whole)
+    text.split_once(['.', ',']).is_some_and(|(integer_part, fraction)| {
+        let is_grouped = integer_part.len() <= 3 && fraction.len() == 3;
+        is_digits(integer_part)
             && is_digits(fraction)
             && !is_grouped
             && fraction.bytes().all(|it| it == b'0')
@@ -106,23 +111,26 @@ fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
     if !groups.iter().all(|it| is_digits(it)) {
         return false;
     }
-    let digits: usize = groups.iter().map(|it| it.len()).sum();
-    let thousands = first.len() <= 3 && !others.is_empty() && others.iter().all(|it| it.len() == 3);
-    let open_end = text.ends_with('-');
+    let digit_count: usize = groups.iter().map(|it| it.len()).sum();
+    let is_grouped_by_thousands =
+        first.len() <= 3 && !others.is_empty() && others.iter().all(|it| it.len() == 3);
+    let ends_with_hyphen = text.ends_with('-');
     match scheme {
-        Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc => open_end || (thousands && digits <= 8),
+        Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc => {
+            ends_with_hyphen || (is_grouped_by_thousands && digit_count <= 8)
+        }
         Scheme::CoNit => {
             // A company's number has nine digits and begins with 8 or 9. A person's shorter number
             // is written with a hyphen before the check digit, or with a zero in front.
-            let company = first.starts_with(['8', '9']);
-            open_end
-                || (company && digits == 9 && !text.contains('-'))
-                || (thousands && digits <= if company { 9 } else { 10 })
+            let is_company = first.starts_with(['8', '9']);
+            ends_with_hyphen
+                || (is_company && digit_count == 9 && !text.contains('-'))
+                || (is_grouped_by_thousands && digit_count <= if is_company { 9 } else { 10 })
         }
         // The text has only the company's root number, or only the root and the branch number.
         Scheme::BrCnpj => {
-            (thousands && digits <= 8)
-                || (digits <= 12 && others.last().is_some_and(|it| it.len() == 4))
+            (is_grouped_by_thousands && digit_count <= 8)
+                || (digit_count <= 12 && others.last().is_some_and(|it| it.len() == 4))
         }
         _ => false,
     }

@@ -84,12 +84,13 @@ impl Moment {
     }
 
     fn decode(bytes: &[u8; MOMENT_BYTES]) -> Option<Moment> {
-        let number = |at: usize| Some(u64::from_be_bytes(bytes[at..at + 8].try_into().ok()?));
+        let read_u64 =
+            |offset: usize| Some(u64::from_be_bytes(bytes[offset..offset + 8].try_into().ok()?));
         let status = match bytes[16] {
             NO_STATUS => None,
             index => Some(*AeoStatus::ALL.get(usize::from(index))?),
         };
-        Some(Moment { recorded_ms: number(0)?, effective_ms: number(8)?, status })
+        Some(Moment { recorded_ms: read_u64(0)?, effective_ms: read_u64(8)?, status })
     }
 
     /// Returns the moment of a recorded transition.
@@ -119,8 +120,8 @@ impl Deciding {
         // The grant (index 0) applies even before its effective time, and then yields "not yet
         // valid".
         let mut deciding = Deciding { status: 0, terms: 0 };
-        let known = moments.partition_point(|it| it.recorded_ms <= as_of.recorded_ms);
-        let (_, later) = moments[..known].split_first()?;
+        let known_count = moments.partition_point(|it| it.recorded_ms <= as_of.recorded_ms);
+        let (_, later) = moments[..known_count].split_first()?;
         for (index, moment) in (1..).zip(later) {
             if moment.effective_ms > as_of.effective_ms {
                 continue;
@@ -137,7 +138,8 @@ impl Deciding {
     /// the transition at index `self.terms`.
     pub fn authorization(self, moments: &[Moment], terms: Authorization) -> Option<Authorization> {
         let status = moments.get(self.status)?;
-        // The status of the grant begins with the first day, which a correction may have moved.
+        // The grant's status starts no later than the first day of validity. A correction may have
+        // moved that day.
         let first_ms = if self.status == 0 { terms.valid_from.start_ms() } else { u64::MAX };
         Some(Authorization {
             status: status.status?,
@@ -155,8 +157,8 @@ pub fn standing(history: &[Recorded], as_of: AsOf) -> Option<StandingAuthorizati
     standing_in(&moments, |index| &history[index].transition.authorization, as_of)
 }
 
-/// Returns the result of [`standing`] for a history that is stored in parts. `version` returns the
-/// authorization that was recorded with a moment.
+/// Like [`standing`], but takes the moments and the authorizations separately. `version(i)` returns
+/// the authorization that was recorded with `moments[i]`.
 #[doc(hidden)]
 pub fn standing_in<'a>(
     moments: &[Moment],
@@ -166,16 +168,17 @@ pub fn standing_in<'a>(
     let deciding = Deciding::of(moments, as_of)?;
     let authorization = deciding.authorization(moments, version(deciding.terms).clone())?;
     let mut result = authorization.stand(as_of.effective_ms);
-    // Find the start of the expiry. Terms may take effect after their own last day. The expiry then
-    // starts at their effective time, or earlier if the preceding terms had also expired.
-    let mut terms = deciding.terms;
+    // Find when the authorization expired. Amended terms may already be past `valid_until` when
+    // they take effect. The expiry then starts at their effective time, or earlier if the preceding
+    // terms had also expired.
+    let mut terms_index = deciding.terms;
     while result.standing == Standing::Expired
-        && terms > 0
-        && result.since_ms <= moments[terms].effective_ms
+        && terms_index > 0
+        && result.since_ms <= moments[terms_index].effective_ms
     {
-        let from_ms = moments[terms].effective_ms;
-        terms = Deciding::of(moments, AsOf { effective_ms: from_ms - 1, ..as_of })?.terms;
-        let end_ms = version(terms).terms.valid_until.map_or(u64::MAX, Date::end_ms);
+        let from_ms = moments[terms_index].effective_ms;
+        terms_index = Deciding::of(moments, AsOf { effective_ms: from_ms - 1, ..as_of })?.terms;
+        let end_ms = version(terms_index).terms.valid_until.map_or(u64::MAX, Date::end_ms);
         result.since_ms = end_ms.min(from_ms);
         if end_ms >= from_ms {
             break;
@@ -185,9 +188,9 @@ pub fn standing_in<'a>(
 }
 
 impl Authorization {
-    /// Whether this last recorded state applies at `as_of`: it was recorded by then, and its status
-    /// and terms had taken effect. If so, the earlier history is needed only for the start of an
-    /// expiry: see [`Authorization::stand`].
+    /// Whether this state, which must be the last one recorded, applies at `as_of`: it was recorded
+    /// by then, and its status and terms had taken effect. If so, the earlier history is needed
+    /// only to find when the authorization expired: see [`Authorization::stand`].
     pub fn is_settled(&self, as_of: AsOf) -> bool {
         self.recorded_ms <= as_of.recorded_ms
             && self.effective_ms.max(self.terms_ms) <= as_of.effective_ms

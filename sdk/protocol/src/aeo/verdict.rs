@@ -1,5 +1,5 @@
-//! One result for an operator with several authorizations, under all arrangements
-//! (docs/assurance/FORMATS.md).
+//! Decides whether an operator is owed benefits, considering all of its authorizations and all
+//! arrangements (docs/assurance/FORMATS.md).
 
 use alloc::vec::Vec;
 
@@ -25,7 +25,8 @@ pub struct Inquiry {
     pub role: Option<SupplyChainRole>,
 }
 
-/// The authorization that comes closest to eligibility.
+/// The result of an [`Inquiry`]: the operator's authorization that comes closest to being eligible
+/// for benefits.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Verdict {
@@ -65,50 +66,65 @@ impl Inquiry {
         Inquiry { party, as_of, aeo_type: None, role: None }
     }
 
-    /// Decides among the authorizations of one operator; `None` if there are none. `mras` is sorted
-    /// by id.
+    /// Selects the best of one operator's authorizations; `None` if there are none. `mras` must be
+    /// sorted by id.
     ///
-    /// Authorizations that an arrangement in force covers rank first, ordered by reason. Ties are
-    /// broken by valid status, then reason, then the latest first day, then the greatest issuer and
-    /// number. A withholding of any of the authorizations' operators applies to all.
+    /// Authorizations rank first if they are covered by an arrangement in force, and these are
+    /// ordered by [`BenefitReason`]. Ties are broken by valid status, then reason, then the latest
+    /// first day, then the greatest issuer and number. If benefits are withheld under the lookup
+    /// tag of one authorization, the withholding applies to all of them.
     pub fn verdict(
         &self,
         authorizations: &[StandingAuthorization],
         mras: &[Mra],
         removals: &Removals,
     ) -> Option<Verdict> {
-        let asked = Vec::from_iter(authorizations.iter().map(|it| it.authorization.operator));
-        self.verdict_for(&asked, authorizations, mras, removals)
+        let queried_tags =
+            Vec::from_iter(authorizations.iter().map(|it| it.authorization.operator));
+        self.verdict_for(&queried_tags, authorizations, mras, removals)
     }
 
-    /// Like [`Inquiry::verdict`], for the authorizations to which the `asked` tags lead.
+    /// Like [`Inquiry::verdict`], but also takes the lookup tags with which the authorizations were
+    /// found.
     #[doc(hidden)]
     pub fn verdict_for(
         &self,
-        asked: &[Hash],
+        queried_tags: &[Hash],
         authorizations: &[StandingAuthorization],
         mras: &[Mra],
         removals: &Removals,
     ) -> Option<Verdict> {
         let tags = authorizations.iter().map(|it| it.authorization.operator);
-        let verdicts = authorizations.iter().map(|it| {
-            let own = it.authorization.operator;
+        let verdicts = authorizations.iter().map(|standing| {
+            let operator_tag = standing.authorization.operator;
             let governing = removals.withholdings().governing(
-                own,
-                asked,
+                operator_tag,
+                queried_tags,
                 tags.clone(),
                 &self.party,
                 self.as_of,
             );
-            self.evaluate_one(it, governing.map_or(own, |it| it.decision.operator), mras, removals)
+            self.evaluate_one(
+                standing,
+                governing.map_or(operator_tag, |it| it.decision.operator),
+                mras,
+                removals,
+            )
         });
         verdicts.max_by_key(|verdict| {
             let reason = verdict.closest().map(BenefitAnswer::rank);
-            let it = &verdict.authorization;
-            let is_valid = removals.authorization(it, self.as_of).0 == Standing::Valid.name();
-            let it = &it.authorization;
-            let covered = reason.filter(|it| it.0 > BenefitReason::UnknownOperator);
-            (covered, is_valid, reason, it.valid_from, it.member.clone(), it.number.clone())
+            let standing = &verdict.authorization;
+            let is_valid = removals.authorization(standing, self.as_of).0 == Standing::Valid.name();
+            let authorization = &standing.authorization;
+            let rank_if_covered = reason.filter(|it| it.0 > BenefitReason::UnknownOperator);
+            (
+                rank_if_covered,
+                is_valid,
+                reason,
+                authorization.valid_from,
+                authorization.member.clone(),
+                authorization.number.clone(),
+            )
         })
     }
 

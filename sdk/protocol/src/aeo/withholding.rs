@@ -1,19 +1,20 @@
-//! Withholding: a party stops one partner operator's benefits at its own border. The
-//! authorization's status stays the issuer's.
+//! Withholding: a party to an arrangement stops granting benefits to one of a partner's operators
+//! at its own border. This does not change the authorization's status, which the issuer controls.
 //!
-//! A party's decisions on an operator are a record log among the operator's histories. Every proof
-//! of a benefit lists those histories completely, so its holder cannot omit a withholding. A
-//! verifier before release 0.5 cannot decode the log, and therefore never derives eligibility from
-//! such a listing.
+//! A party's decisions on an operator form a record log, stored under the same key prefix as the
+//! operator's authorization histories. Every proof of a benefit lists all records under that
+//! prefix, so the proof's holder cannot omit a withholding. Verifiers older than release 0.5 cannot
+//! decode the log, so they never report such an operator as eligible.
 //!
-//! A withholding also governs other operators that an alias joins with the withheld one. Their
-//! histories get a [`JOINED`] mark, which earlier verifiers cannot decode either, and which makes
-//! later ones require every listing of the question.
+//! A withholding also applies to operators that are linked to the withheld operator by an alias. A
+//! [`JOINED`] mark is stored under their prefixes. Older verifiers cannot decode the mark either.
+//! When a newer verifier finds the mark, it requires the proof to list every prefix that the query
+//! depends on.
 //!
-//! The party's node records an *extension* for each operator that it knows to be linked with a
-//! withheld one. An extension is an ordinary entry whose reference names its *source*, the operator
-//! on which the supervisor decided. Lifting the source lifts its extensions. Lifting an extension
-//! by itself is a *release*.
+//! The party's node records an *extension* for each operator that it knows to be linked to a
+//! withheld operator. An extension is an ordinary log entry whose `reference` identifies its
+//! *source*: the operator whose benefits a supervisor withheld. Lifting the source's withholding
+//! also lifts its extensions. Lifting only an extension is called a *release*.
 
 mod decisions;
 
@@ -33,36 +34,37 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// Last component of the key ([`HISTORY`], tag, party, `withheld`). No authorization number has
-/// lower-case letters.
+/// Last component of the key ([`HISTORY`], tag, party, `withheld`). It cannot collide with an
+/// authorization number, because those have no lower-case letters.
 pub const WITHHELD: &[u8] = b"withheld";
 
-/// Last component of the key ([`HISTORY`], tag, `-`, `joined`): a record log with one entry, a
-/// withheld operator's tag.
+/// Last component of the key ([`HISTORY`], tag, `-`, `joined`), which marks an operator as linked
+/// to a withheld operator. The value is a record log whose only entry is the withheld operator's
+/// tag.
 pub const JOINED: &[u8] = b"joined";
 
-/// Key of the record log of all parties' decisions, which nodes follow.
+/// Key of the record log of all parties' decisions. Nodes read this log to learn of new decisions.
 pub const WITHHOLDINGS: &[u8] = b"w";
 
-/// Lowest result of the query `revision` at which the contract has the methods `withhold` and
-/// `lift`.
+/// First contract revision with the methods `withhold` and `lift`. The query `revision` returns a
+/// contract's revision.
 pub const WITHHOLDING_REVISION: u32 = 4;
 
-/// Lowest result of the query `revision` at which the contract has the method `extend`, and no
-/// limit on the decisions.
+/// First contract revision that has the method `extend` and does not limit the number of decisions.
 pub const EXTENDING_REVISION: u32 = 5;
 
-/// Maximum number of extensions that the contract lifts in the transaction that lifts their source,
-/// which must emit an event for each. The party's node lifts any further extensions afterwards.
+/// Maximum number of extensions that are lifted in the same transaction as their source. The limit
+/// exists because each lifted extension emits an event. The party's node lifts the remaining
+/// extensions afterwards.
 pub const MAX_LIFTED_TOGETHER: usize = 60;
 
-/// The class of an entry that publishes no grounds. Released verifiers require a class that they
-/// know.
+/// The reason class of an entry whose real reason is not published. An existing class is reused,
+/// because released verifiers reject unknown classes.
 pub const PLACEHOLDER_CLASS: ReasonClass = ReasonClass::Examination;
 
-/// The start of an automatic entry's reference. The source's tag follows, in an alphabet that every
-/// reference may have.
-const AUTOMATIC: &str = "not-published/from/";
+/// Prefix of the `reference` of an [automatic entry](Withholding::is_automatic). The rest is the
+/// source's tag in bcrypt's Base64 alphabet, whose characters are all allowed in a reference.
+const AUTOMATIC_PREFIX: &str = "not-published/from/";
 
 /// Arguments of the method `extend`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -70,18 +72,20 @@ pub struct ExtendWithholding {
     /// The lookup tag of the linked operator.
     #[n(0)]
     pub operator: Hash,
-    /// The lookup tag of an operator that a supervisor of the caller's member withholds.
+    /// The lookup tag of the source: the operator whose benefits were withheld by a supervisor of
+    /// the caller's member.
     #[n(1)]
     pub source: Hash,
-    /// An arrangement that the caller's member has accepted, and to which an issuer of the linked
-    /// operator is a party.
+    /// Id of an arrangement that the caller's member has accepted. Its parties must include a
+    /// member that certified the linked operator.
     #[n(2)]
     pub mra: String,
-    /// The number of the member's decisions on the linked operator that the node saw.
+    /// The number of decisions in the member's log for the linked operator, as last seen by the
+    /// node.
     #[n(3)]
     pub follows: u32,
-    /// The period of an extension that has already ended. `None` extends the source's open
-    /// withholding.
+    /// The period to record, if the extension has already ended. `None` extends the source's
+    /// current withholding.
     #[n(4)]
     pub ended: Option<EndedPeriod>,
 }
@@ -92,7 +96,8 @@ pub struct EndedPeriod {
     /// The start of the source's withholding.
     #[n(0)]
     pub since_ms: u64,
-    /// The end of the source's withholding, or the earlier time of a release that cut the link.
+    /// The end of the source's withholding. If a release broke the link to the source before then,
+    /// the time of that release.
     #[n(1)]
     pub until_ms: u64,
 }
@@ -103,8 +108,9 @@ pub struct ChangeWithholding {
     /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// For `withhold`: an arrangement that the caller's member has accepted, and to which an issuer
-    /// of the operator is a party. The withholding applies under all arrangements.
+    /// For `withhold`: the id of an arrangement that the caller's member has accepted. Its parties
+    /// must include a member that certified the operator. The withholding still applies under all
+    /// arrangements.
     #[n(1)]
     pub mra: Option<String>,
     /// Effective time, Unix time in milliseconds: at most 366 days ago, and not in the future.
@@ -118,11 +124,11 @@ pub struct ChangeWithholding {
     /// personal data.
     #[n(4)]
     pub reference: String,
-    /// The member's control result on which the decision rests.
+    /// The member's control result on which the decision is based.
     #[n(5)]
     pub result: Option<RecordId>,
-    /// The number of the member's decisions on the operator that the author saw. The call is
-    /// refused if there are others.
+    /// The number of decisions in the member's log for the operator, as last seen by the author.
+    /// The call is refused if the log has changed since.
     #[n(6)]
     pub follows: Option<u32>,
 }
@@ -149,7 +155,7 @@ pub struct Withholding {
     /// The party's reference for its decision; may be empty.
     #[n(5)]
     pub reference: String,
-    /// The party's control result on which the decision rests.
+    /// The party's control result on which the decision is based.
     #[n(6)]
     pub result: Option<RecordId>,
     /// The person who decided.
@@ -158,21 +164,23 @@ pub struct Withholding {
 }
 
 impl Withholding {
-    /// Whether this is an extension, or the lifting of one together with its source.
+    /// Whether this entry was generated automatically: it is an extension, or it lifts an extension
+    /// because the source was lifted.
     pub fn is_automatic(&self) -> bool {
-        self.reference.starts_with(AUTOMATIC)
+        self.reference.starts_with(AUTOMATIC_PREFIX)
     }
 
     /// Returns the source of an automatic entry.
     pub fn source(&self) -> Option<Hash> {
-        let tag = Base64Bcrypt::decode_vec(self.reference.strip_prefix(AUTOMATIC)?).ok()?;
+        let tag = Base64Bcrypt::decode_vec(self.reference.strip_prefix(AUTOMATIC_PREFIX)?).ok()?;
         tag.try_into().ok().map(Hash)
     }
 
     /// Returns the automatic entry that repeats this decision for a linked operator.
     #[must_use]
     pub fn extended_to(&self, operator: Hash) -> Withholding {
-        let reference = format!("{AUTOMATIC}{}", Base64Bcrypt::encode_string(&self.operator.0));
+        let reference =
+            format!("{AUTOMATIC_PREFIX}{}", Base64Bcrypt::encode_string(&self.operator.0));
         Withholding { operator, class: PLACEHOLDER_CLASS, reference, result: None, ..self.clone() }
     }
 }
@@ -184,8 +192,9 @@ pub struct RecordedWithholding {
     pub recorded_ms: u64,
     /// The decision.
     pub decision: Withholding,
-    /// Whether the entry is only [implied](Withholdings::imply). Its recorded time is then that of
-    /// the decision or of the link.
+    /// Whether the node [inferred this entry](Withholdings::imply) instead of reading it from the
+    /// ledger. If so, `recorded_ms` is when the source's decision or the link to the source was
+    /// recorded.
     pub is_implied: bool,
 }
 
@@ -196,13 +205,15 @@ impl RecordedWithholding {
         Some(RecordedWithholding { recorded_ms: entry.time_ms, decision, is_implied: false })
     }
 
-    /// Whether the decision was recorded and effective by the two times.
+    /// Whether the decision was recorded by `as_of.recorded_ms` and had taken effect by
+    /// `as_of.effective_ms`.
     pub fn applies(&self, as_of: AsOf) -> bool {
         self.recorded_ms <= as_of.recorded_ms && self.decision.effective_ms <= as_of.effective_ms
     }
 }
 
-/// Returns the decisions in a listed record; `None` unless it is a party's log of an operator.
+/// Decodes a state record as a party's log of decisions on one operator. Returns `None` for any
+/// other record.
 pub fn read_log(record: &Record) -> Option<Vec<RecordedWithholding>> {
     let RecordValue::Log(entries) = &record.value else { return None };
     let components: Vec<_> = record.key.components().collect();
@@ -214,13 +225,14 @@ pub fn read_log(record: &Record) -> Option<Vec<RecordedWithholding>> {
     (kind == HISTORY && last == WITHHELD).then(|| entries.iter().map(read).collect())?
 }
 
-/// Whether a listed record is the mark that an alias joins its operator with a withheld one.
+/// Whether a state record is a [`JOINED`] mark.
 pub fn is_joined_mark(record: &Record) -> bool {
     let components: Vec<_> = record.key.components().collect();
     matches!(&components[..], [kind, _, _, last] if kind == HISTORY && last == JOINED)
 }
 
-/// Whether a listed record is a party's log or a mark, which lie among an operator's histories.
+/// Whether a state record is a log of decisions or a [`JOINED`] mark. Both share a key prefix with
+/// the operator's authorization histories.
 pub fn concerns_withholding(record: &Record) -> bool {
     is_joined_mark(record) || read_log(record).is_some()
 }

@@ -37,9 +37,9 @@ named! {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct CopyFacts {
-    /// The withdrawal in the record's newest version.
+    /// The reason for the withdrawal, if the record's newest version withdraws it.
     pub withdrawn: Option<WithdrawalReason>,
-    /// Whether the newest version has another document.
+    /// Whether a newer version has replaced this copy's document.
     pub is_replaced: bool,
     /// Whether the member owns the record, or an agreement in force covers the version.
     pub is_covered: bool,
@@ -75,7 +75,8 @@ impl CopyState {
         matches!(self, CopyState::Current | CopyState::Uncovered)
     }
 
-    /// Whether the document is delivered, and is used for counts, names, scores and training.
+    /// Whether the document may be delivered, and used for statistics, operator names, risk scores
+    /// and training.
     pub fn is_usable(self) -> bool {
         self == CopyState::Current
     }

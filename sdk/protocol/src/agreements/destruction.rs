@@ -38,8 +38,8 @@ pub struct Destruction {
     pub node: NodeId,
 }
 
-/// A reference to a record of any member. Also the arguments of the query `destructions`, whose
-/// result is an array of all [`Destruction`]s of the record, sorted by holder and node.
+/// A reference to a record of any member. Also the arguments of the query `destructions`, which
+/// returns all [`Destruction`]s of the record, sorted by holder and node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct RecordRef {
     /// The member that owns the record.

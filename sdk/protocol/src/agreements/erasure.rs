@@ -13,8 +13,9 @@ use crate::{
     records::RecordId,
 };
 
-/// Method `erase-replaced`: every holder erases the replaced versions of a record of the caller's
-/// member. Also the stored order, and the payload of the event `agreements.erasure-ordered`.
+/// Arguments of the method `erase-replaced`: a record's owner orders every holder to erase the
+/// record's replaced versions. Also the stored order, and the payload of the event
+/// `agreements.erasure-ordered`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct EraseReplaced {
@@ -44,9 +45,9 @@ impl EraseReplaced {
     }
 }
 
-/// Method `destroyed-replaced`: a node of the caller's member holds no replaced version of a record
-/// numbered below `before`. Also the stored declaration, and the payload of the event
-/// `agreements.replaced-destroyed`.
+/// Arguments of the method `destroyed-replaced`: a node of the caller's member declares that it no
+/// longer holds a record's replaced versions, up to but excluding version `before`. Also the stored
+/// declaration, and the payload of the event `agreements.replaced-destroyed`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ReplacedDestroyed {
@@ -80,7 +81,8 @@ pub struct EraseCopies {
     #[n(0)]
     pub owner: MemberId,
     /// The record to erase; the member never receives it again. If `None`, the order covers all of
-    /// the owner's records, until the two members conclude a new agreement for a record's type.
+    /// the owner's records. It then stops applying to a record type once the two members conclude a
+    /// new agreement for that type.
     #[n(1)]
     pub record: Option<(RecordType, RecordId)>,
     /// Ledger time of the order, Unix time in milliseconds; 0 in a call.
@@ -106,12 +108,12 @@ impl EraseCopies {
     }
 }
 
-/// Returns the record that an `agreements` event concerns, and whether the event orders its erasure
-/// (`true`) or declares it (`false`). Returns `None` for any other event, and for an order that
-/// concerns all records of an owner.
+/// Returns the record that an erasure event concerns, and a flag: `true` for an order to erase,
+/// `false` for a declaration that a copy was erased. Returns `None` for any other event, and for an
+/// order that concerns all records of an owner.
 ///
 /// # Errors
-/// If the payload does not have the encoding of its topic.
+/// If the payload cannot be decoded as the type that `topic` requires.
 pub fn erased_record(topic: &str, payload: &[u8]) -> Result<Option<(RecordRef, bool)>, CborError> {
     Ok(match topic {
         "agreements.destroyed" => Some((decode::<Destruction>(payload)?.record, false)),

@@ -56,9 +56,9 @@ pub struct ScopeFacts<'a> {
     pub chapter: u8,
     /// The categories of the irregularities.
     pub categories: &'a [Category],
-    /// The current types of the authorization to which the details belong.
+    /// For a record of AEO details: the current types of the operator's authorization.
     pub aeo_types: &'a [AeoType],
-    /// The roles that this authorization covers.
+    /// For a record of AEO details: the roles that the operator's authorization covers.
     pub aeo_roles: &'a [SupplyChainRole],
     /// Ledger time at which the record was recorded, Unix time in milliseconds.
     pub recorded_ms: u64,
@@ -74,36 +74,38 @@ pub struct Grant<'a> {
 }
 
 /// Returns the agreement under which a record is shared at `at_ms`. If several apply, returns the
-/// first of those that withhold the fewest fields.
+/// one that withholds the fewest fields; the first wins a tie.
 ///
 /// # Errors
 /// The [`Obstacle`], if the record is not shared.
 pub fn granted<'a>(
     agreements: &'a [Agreement],
-    asked: &Asked<'_>,
+    request: &Asked<'_>,
     at_ms: u64,
 ) -> Result<Grant<'a>, Obstacle> {
-    let mut closest = Obstacle::NoAgreement;
+    let mut closest_obstacle = Obstacle::NoAgreement;
     let mut inactive_but_retaining = None;
     let mut best: Option<Grant<'a>> = None;
     for agreement in agreements {
-        match agreement.grants(asked, at_ms) {
+        match agreement.grants(request, at_ms) {
             Err(obstacle @ (Obstacle::Suspended | Obstacle::Ended))
-                if !is_replaced(agreements, agreement, asked, at_ms)
-                    && !agreement.ended_before(asked) =>
+                if !is_replaced(agreements, agreement, request, at_ms)
+                    && !agreement.ended_before(request) =>
             {
                 inactive_but_retaining = inactive_but_retaining.max(Some(obstacle));
-                closest = closest.max(obstacle);
+                closest_obstacle = closest_obstacle.max(obstacle);
             }
-            Err(obstacle) => closest = closest.max(obstacle),
-            Ok(_) if is_replaced(agreements, agreement, asked, at_ms) => {
-                closest = closest.max(Obstacle::Ended);
+            Err(obstacle) => closest_obstacle = closest_obstacle.max(obstacle),
+            Ok(_) if is_replaced(agreements, agreement, request, at_ms) => {
+                closest_obstacle = closest_obstacle.max(Obstacle::Ended);
             }
             Ok(share) => {
-                let count =
-                    |it: &Share| it.withheld.iter().filter(|it| *it != Share::WITH_PHOTOS).count();
-                let fewer = |best: Grant<'_>| count(share) < count(best.share);
-                if best.is_none_or(fewer) {
+                let withheld_count = |share: &Share| {
+                    share.withheld.iter().filter(|it| *it != Share::WITH_PHOTOS).count()
+                };
+                let withholds_fewer =
+                    |best: Grant<'_>| withheld_count(share) < withheld_count(best.share);
+                if best.is_none_or(withholds_fewer) {
                     best = Some(Grant { agreement, share });
                 }
             }
@@ -111,35 +113,39 @@ pub fn granted<'a>(
     }
     // `RetentionOver` makes the receiver erase its copy. Do not report it while a suspended or
     // ended agreement still allows a longer retention.
-    best.ok_or(match (closest, inactive_but_retaining) {
+    best.ok_or(match (closest_obstacle, inactive_but_retaining) {
         (Obstacle::RetentionOver, Some(obstacle)) => obstacle,
-        _ => closest,
+        _ => closest_obstacle,
     })
 }
 
-/// Returns every agreement that covers a record at a time. Use it where the purpose matters: the
-/// agreement that [`granted`] picks may have been made for another purpose.
-pub fn covering<'a>(agreements: &'a [Agreement], asked: &Asked<'_>, at_ms: u64) -> Vec<Grant<'a>> {
-    let current = agreements.iter().filter(|it| !is_replaced(agreements, it, asked, at_ms));
+/// Returns every agreement that covers a record at `at_ms`. Use this function when the purpose
+/// matters: [`granted`] returns only one agreement, which may be for another purpose.
+pub fn covering<'a>(
+    agreements: &'a [Agreement],
+    request: &Asked<'_>,
+    at_ms: u64,
+) -> Vec<Grant<'a>> {
+    let current = agreements.iter().filter(|it| !is_replaced(agreements, it, request, at_ms));
     let grant = |agreement: &'a Agreement| {
-        Some(Grant { agreement, share: agreement.grants(asked, at_ms).ok()? })
+        Some(Grant { agreement, share: agreement.grants(request, at_ms).ok()? })
     };
     current.filter_map(grant).collect()
 }
 
-/// Returns the end of a copy's retention period: the latest end among the agreements that cover or
-/// covered the record, or `None` if one of them has no end. A replaced agreement counts only if no
-/// other one does.
-pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) -> Option<u64> {
-    let recorded_ms = asked.facts?.recorded_ms;
+/// Returns when a copy's retention period ends. The longest period applies among the agreements
+/// that cover or covered the record; returns `None` if one of them sets no limit. Replaced
+/// agreements are considered only if there are no others, and then the shortest period applies.
+pub fn retention_end(agreements: &[Agreement], request: &Asked<'_>, at_ms: u64) -> Option<u64> {
+    let recorded_ms = request.facts?.recorded_ms;
     let has_covered = |it: &&Agreement| {
         use Obstacle::{Ended, RetentionOver, Suspended};
-        matches!(it.grants(asked, at_ms), Ok(_) | Err(Suspended | Ended | RetentionOver))
-            && !it.ended_before(asked)
+        matches!(it.grants(request, at_ms), Ok(_) | Err(Suspended | Ended | RetentionOver))
+            && !it.ended_before(request)
     };
     let periods = |replaced: bool| {
         let all = agreements.iter().filter(has_covered);
-        all.filter(move |it| is_replaced(agreements, it, asked, at_ms) == replaced)
+        all.filter(move |it| is_replaced(agreements, it, request, at_ms) == replaced)
             .map(|it| it.terms.kept_ms())
     };
     let longest = periods(false).max_by_key(|it| it.unwrap_or(u64::MAX));
@@ -169,8 +175,8 @@ pub fn binds_all(
 
 /// Whether another agreement has replaced `old`. This is permanent: suspending the new one does not
 /// restore `old`.
-fn is_replaced(agreements: &[Agreement], old: &Agreement, asked: &Asked<'_>, at_ms: u64) -> bool {
-    is_replaced_between(agreements, old, [asked.owner, asked.receiver], at_ms)
+fn is_replaced(agreements: &[Agreement], old: &Agreement, request: &Asked<'_>, at_ms: u64) -> bool {
+    is_replaced_between(agreements, old, [request.owner, request.receiver], at_ms)
 }
 
 fn is_replaced_between(
@@ -192,9 +198,9 @@ impl Agreement {
         self.parties.iter().find(|party| party.member == member)
     }
 
-    /// Returns this agreement adjusted so that each removed member has left at its removal. The
-    /// contract cannot read the registry, so nodes apply this function to every agreement that they
-    /// read.
+    /// Returns this agreement with each former member marked as having left when it was removed
+    /// from the channel. The contract cannot read the registry, so nodes apply this function to
+    /// every agreement that they read.
     #[must_use]
     pub fn after_removals(mut self, former: &[FormerMember]) -> Agreement {
         for party in &mut self.parties {
@@ -205,18 +211,18 @@ impl Agreement {
     }
 
     /// Returns the terms under which this agreement shares the requested records.
-    fn grants(&self, asked: &Asked<'_>, at_ms: u64) -> Result<&Share, Obstacle> {
-        let both = self.party(asked.owner).and(self.party(asked.receiver));
+    fn grants(&self, request: &Asked<'_>, at_ms: u64) -> Result<&Share, Obstacle> {
+        let both = self.party(request.owner).and(self.party(request.receiver));
         both.ok_or(Obstacle::NoAgreement)?;
-        let share = self.terms.shares.iter().find(|it| it.record_type == asked.record_type);
+        let share = self.terms.shares.iter().find(|it| it.record_type == request.record_type);
         let share = share.ok_or(Obstacle::NotShared)?;
-        let in_force = self.is_in_force(asked.owner, asked.receiver, at_ms);
-        let Some(facts) = asked.facts else { return in_force.map(|()| share) };
-        let is_over = |kept_ms| facts.recorded_ms + kept_ms <= at_ms;
+        let in_force = self.is_in_force(request.owner, request.receiver, at_ms);
+        let Some(facts) = request.facts else { return in_force.map(|()| share) };
+        let is_over = |retention_ms| facts.recorded_ms + retention_ms <= at_ms;
         match in_force {
             Err(Obstacle::NotSigned | Obstacle::NotYetValid) => in_force.map(|()| share),
             _ if !share.covers(&facts) => Err(Obstacle::OutOfScope),
-            Err(Obstacle::Ended) if self.ended_before(asked) => Err(Obstacle::Ended),
+            Err(Obstacle::Ended) if self.ended_before(request) => Err(Obstacle::Ended),
             _ if self.terms.kept_ms().is_some_and(is_over) => Err(Obstacle::RetentionOver),
             _ => in_force.map(|()| share),
         }
@@ -224,19 +230,20 @@ impl Agreement {
 
     /// Whether the agreement ended between the two members before the record was filed, and so
     /// never covered it.
-    fn ended_before(&self, asked: &Asked<'_>) -> bool {
-        let left = [asked.owner, asked.receiver].map(|member| self.party(member)?.left_ms);
-        let mut ends =
-            left.into_iter().flatten().chain(self.terms.valid_until.map(|it| it.end_ms()));
-        asked.facts.is_some_and(|facts| ends.any(|it| it <= facts.recorded_ms))
+    fn ended_before(&self, request: &Asked<'_>) -> bool {
+        let leave_times =
+            [request.owner, request.receiver].map(|member| self.party(member)?.left_ms);
+        let mut end_times =
+            leave_times.into_iter().flatten().chain(self.terms.valid_until.map(|it| it.end_ms()));
+        request.facts.is_some_and(|facts| end_times.any(|it| it <= facts.recorded_ms))
     }
 
     /// Returns the agreement's start time between two members; `None` if one has not signed, or
     /// left before the start.
     fn began_ms(&self, one: &str, other: &str) -> Option<u64> {
         let pair = [self.party(one)?, self.party(other)?];
-        let signed = pair[0].signed_ms?.max(pair[1].signed_ms?);
-        let began_ms = signed.max(self.terms.valid_from.start_ms());
+        let both_signed_ms = pair[0].signed_ms?.max(pair[1].signed_ms?);
+        let began_ms = both_signed_ms.max(self.terms.valid_from.start_ms());
         pair.iter()
             .all(|it| it.left_ms.is_none_or(|left_ms| left_ms > began_ms))
             .then_some(began_ms)
@@ -248,12 +255,12 @@ impl Agreement {
     /// The [`Obstacle`], if the agreement is not in force.
     pub fn is_in_force(&self, one: &str, other: &str, at_ms: u64) -> Result<(), Obstacle> {
         let pair = self.party(one).zip(self.party(other)).ok_or(Obstacle::NoAgreement)?;
-        let either = |has: fn(&Party) -> bool| has(pair.0) || has(pair.1);
+        let either = |predicate: fn(&Party) -> bool| predicate(pair.0) || predicate(pair.1);
         let terms = &self.terms;
         if either(|party| party.signed_ms.is_none()) {
             Err(Obstacle::NotSigned)
         } else if either(|party| party.left_ms.is_some())
-            || terms.valid_until.is_some_and(|last| last.end_ms() <= at_ms)
+            || terms.valid_until.is_some_and(|last_day| last_day.end_ms() <= at_ms)
         {
             Err(Obstacle::Ended)
         } else if at_ms < terms.valid_from.start_ms() {
@@ -323,8 +330,8 @@ mod tests {
         let recorded_ms = FIRST.start_ms();
         let facts = Some(ScopeFacts { chapter: 8, recorded_ms, ..ScopeFacts::default() });
         let record_type = RecordType::ControlResult;
-        let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
-        granted(agreements, &asked, at_ms).map(|grant| grant.agreement.id.as_str())
+        let request = Asked { owner: "uy", receiver: "br", record_type, facts };
+        granted(agreements, &request, at_ms).map(|grant| grant.agreement.id.as_str())
     }
 
     #[test]
@@ -393,7 +400,7 @@ mod tests {
         let recorded_ms = FIRST.start_ms();
         let facts = Some(ScopeFacts { chapter: 8, recorded_ms, ..ScopeFacts::default() });
         let record_type = RecordType::ControlResult;
-        let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
+        let request = Asked { owner: "uy", receiver: "br", record_type, facts };
         for case in 0..2 * 3 * 3 * 16 {
             let mut all = [agreement("a", &[]), agreement("b", &[])];
             all[0].terms.keep_days = [None, Some(1), Some(3)][case / 16 % 3];
@@ -404,7 +411,7 @@ mod tests {
             all[1].parties[0].suspended_ms = (case & 8 > 0).then_some(2);
             for at_ms in (0..5).map(|day| recorded_ms + day * DAY_MS) {
                 assert_eq!(
-                    retention_end(&all, &asked, at_ms).is_some_and(|it| it <= at_ms),
+                    retention_end(&all, &request, at_ms).is_some_and(|it| it <= at_ms),
                     ask(&all, at_ms) == Err(Obstacle::RetentionOver),
                     "case {case} at {at_ms}"
                 );
@@ -419,9 +426,9 @@ mod tests {
         all[3].parties[0].suspended_ms = Some(2);
         let facts = Some(ScopeFacts { chapter: 8, ..ScopeFacts::default() });
         let record_type = RecordType::ControlResult;
-        let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
+        let request = Asked { owner: "uy", receiver: "br", record_type, facts };
         let ids = |at_ms| -> Vec<&str> {
-            covering(&all, &asked, at_ms).iter().map(|it| it.agreement.id.as_str()).collect()
+            covering(&all, &request, at_ms).iter().map(|it| it.agreement.id.as_str()).collect()
         };
         assert_eq!(ids(FIRST.start_ms()), ["wide", "narrow"]);
         assert_eq!(ids(LAST.end_ms()), [""; 0]);

@@ -49,7 +49,7 @@ pub const CONTRACT: &str = "agreements";
 pub const AGREEMENT: &[u8] = b"a";
 /// First component of the keys of the record logs of [`Agreement`]s.
 pub const HISTORY: &[u8] = b"h";
-/// First component of the keys of the persons who have initialled an [`Agreement`].
+/// First component of the keys that store who initialled an [`Agreement`].
 pub const INITIALS: &[u8] = b"i";
 /// First component of the keys of [`Destruction`]s.
 pub const DESTROYED: &[u8] = b"d";
@@ -95,8 +95,8 @@ pub struct Party {
     /// Time at which the member left the agreement. Leaving is permanent.
     #[n(3)]
     pub left_ms: Option<u64>,
-    /// Time at which the first of [two persons](Terms::two_persons) initialled; reset to `None`
-    /// when the second signs.
+    /// Time at which the first person initialled the agreement under [four-eyes
+    /// approval](Terms::two_persons). Reset to `None` when the second person signs.
     #[n(4)]
     pub initialled_ms: Option<u64>,
 }

@@ -1,5 +1,5 @@
-//! Access reports, with which a node that holds copies reports to each owner which of its records
-//! were read.
+//! Access reports: a node that holds copies of other members' records reports to each owner which
+//! of them were read.
 //!
 //! Ledger time is divided into periods. After each period, a node creates a [`ReadingList`] for
 //! every other member. The list holds the reads of that member's records at the node, and may be
@@ -46,8 +46,8 @@ pub struct Reading {
     pub root: Hash,
 }
 
-/// An access report: the reads of one owner's records at a node that no earlier report of that node
-/// includes.
+/// An access report. It lists the reads of one owner's records at one node, except those already
+/// reported.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReadingList {
     /// Random salt, which prevents others from finding the list's content by guessing.
@@ -70,12 +70,12 @@ pub struct Reads {
     /// The part of the record that was read.
     #[n(2)]
     pub content: Content,
-    /// The readers' roles in their member: sorted, unique. Empty for [training
+    /// The readers' roles in their administration: sorted, unique. Empty for [training
     /// reads](Reads::training).
     #[n(3)]
     pub roles: Vec<Role>,
-    /// The purposes that the covering agreement allowed at that time; empty if none covered the
-    /// record any longer.
+    /// The purposes that the agreement allowed at the time of the reads; empty if no agreement
+    /// covered the record any longer.
     #[n(4)]
     pub purposes: Vec<Purpose>,
     /// Number of reads.

@@ -28,12 +28,12 @@ named! {
 }
 
 named! {
-    /// The onward transfer that a receiver may make outside its node. Nodes themselves never
-    /// forward records.
+    /// The third parties to whom a receiver may pass records on. Nodes themselves never forward
+    /// records.
     pub enum Onward {
-        /// Transfer to recipients to whom the owner has consented, case by case.
+        /// Recipients that the owner has approved, case by case.
         WithConsent = 0, "with-consent";
-        /// Transfer to other authorities of the receiver's country, for the agreed purposes.
+        /// Other authorities of the receiver's country, for the agreed purposes.
         NationalAuthorities = 1, "national-authorities";
     }
 }
@@ -110,12 +110,14 @@ pub struct Share {
 impl Share {
     /// A marker in `withheld` by which the parties opt in to sharing the photos of control results.
     ///
-    /// The marker is a valid pointer that matches no field. Every version of the contract therefore
-    /// stores it, and earlier releases show signers its self-explanatory text.
+    /// The marker is a valid pointer that matches no field, so every version of the contract
+    /// accepts it. Earlier releases display it to signers verbatim, which is why it reads as a
+    /// sentence.
     #[doc(hidden)]
     pub const WITH_PHOTOS: &str = "/(photos are shared)";
 
-    /// The field of a control result that is withheld without [`Share::WITH_PHOTOS`].
+    /// The pointer to a control result's photos. They are withheld unless the share contains
+    /// [`Share::WITH_PHOTOS`].
     #[doc(hidden)]
     pub const PHOTOS: &str = "/photos";
 
@@ -123,9 +125,9 @@ impl Share {
     /// it.
     #[doc(hidden)]
     pub fn take_photos(&mut self) -> bool {
-        let before = self.withheld.len();
+        let previous_len = self.withheld.len();
         self.withheld.retain(|it| it != Share::WITH_PHOTOS);
-        self.withheld.len() < before
+        self.withheld.len() < previous_len
     }
 
     /// Whether the field at a JSON pointer is withheld.

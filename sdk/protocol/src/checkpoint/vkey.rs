@@ -64,7 +64,8 @@ impl FromStr for VerifierKey {
     type Err = ParseKeyError;
 
     fn from_str(text: &str) -> Result<VerifierKey, ParseKeyError> {
-        // Base64 may have plus signs, names may not.
+        // Split at the first two plus signs only: the Base64 part can contain more, but the name
+        // cannot contain any.
         let (name, rest) = text.split_once('+').ok_or(ParseKeyError)?;
         let (_, material) = rest.split_once('+').ok_or(ParseKeyError)?;
         let material = Base64::decode_vec(material).map_err(|_| ParseKeyError)?;
@@ -73,8 +74,8 @@ impl FromStr for VerifierKey {
         let kind = kinds.into_iter().find(|known| *known as u8 == *kind).ok_or(ParseKeyError)?;
         let key = key.try_into().map_err(|_| ParseKeyError)?;
         let parsed = VerifierKey { name: name.into(), kind, key };
-        let named = !name.is_empty() && !name.contains(char::is_whitespace);
+        let has_valid_name = !name.is_empty() && !name.contains(char::is_whitespace);
         // The round trip also verifies the key id.
-        if named && format!("{parsed}") == text { Ok(parsed) } else { Err(ParseKeyError) }
+        if has_valid_name && format!("{parsed}") == text { Ok(parsed) } else { Err(ParseKeyError) }
     }
 }

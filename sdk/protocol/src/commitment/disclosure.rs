@@ -58,7 +58,7 @@ pub enum DisclosureError {
     /// The disclosure belongs to another record or version, or was altered.
     #[error("the disclosure does not belong to the record on the ledger, or was altered")]
     WrongCommitment,
-    /// The bytes are truncated, or are not the canonical encoding.
+    /// The input is incomplete, or is not canonically encoded.
     #[error("the disclosure cannot be read: {0}")]
     Encoding(#[from] CborError),
     /// The tree or the fields are not those of any valid record.
@@ -84,25 +84,26 @@ impl Record {
     /// [`Unfit::Missing`] for each pointer that matches no field, and [`Unfit::Empty`] if
     /// `pointers` is empty.
     pub fn disclose(&self, secret: &Secret, pointers: &[&str]) -> Result<Disclosure, RecordError> {
-        let missing = |pointer: &&&str| !self.fields.iter().any(|field| field.is_within(pointer));
+        let is_missing =
+            |pointer: &&&str| !self.fields.iter().any(|field| field.is_within(pointer));
         let problem = |pointer: &&str| Problem::at(pointer, Unfit::Missing);
-        let mut problems: Vec<_> = pointers.iter().filter(missing).map(problem).collect();
+        let mut problems: Vec<_> = pointers.iter().filter(is_missing).map(problem).collect();
         problems.extend(pointers.is_empty().then_some(Problem::at("", Unfit::Empty)));
         RecordError::fail_if_any(problems)?;
-        Ok(self.show(secret, |field| pointers.iter().any(|at| field.is_within(at))))
+        Ok(self.show(secret, |field| pointers.iter().any(|ancestor| field.is_within(ancestor))))
     }
 
     /// Creates a disclosure of the fields that `choose` accepts. A disclosure without any field
     /// fails verification.
     pub fn show(&self, secret: &Secret, choose: impl Fn(&Field) -> bool) -> Disclosure {
         let salts = secret.salts();
-        let chosen = |(_, field): &(usize, &Field)| choose(field);
+        let is_chosen = |(_, field): &(usize, &Field)| choose(field);
         let shown = |(index, field): (usize, &Field)| DisclosedField {
             index: index as u32,
             salt: salts.of(&field.pointer),
             field: field.clone(),
         };
-        let fields: Vec<_> = self.fields.iter().enumerate().filter(chosen).map(shown).collect();
+        let fields: Vec<_> = self.fields.iter().enumerate().filter(is_chosen).map(shown).collect();
         let leaves = self.leaves(&salts);
         Disclosure {
             record_type: self.record_type,
@@ -117,15 +118,15 @@ impl Record {
     }
 }
 
-/// Returns the sibling hashes that the root needs in addition to the leaves `known`, whose indices
-/// must ascend.
-fn sibling_hashes(mut level: Vec<Hash>, mut known: Vec<usize>) -> Vec<Hash> {
+/// Returns the sibling hashes needed to compute the root from the leaves at `known_indexes`, which
+/// must be in ascending order.
+fn sibling_hashes(mut level: Vec<Hash>, mut known_indexes: Vec<usize>) -> Vec<Hash> {
     let mut hashes = Vec::new();
     while level.len() > 1 {
-        let lacks_sibling = |at: &&usize| known.binary_search(&(**at ^ 1)).is_err();
-        hashes.extend(known.iter().filter(lacks_sibling).map(|at| level[at ^ 1]));
-        known.iter_mut().for_each(|at| *at /= 2);
-        known.dedup();
+        let lacks_sibling = |index: &&usize| known_indexes.binary_search(&(**index ^ 1)).is_err();
+        hashes.extend(known_indexes.iter().filter(lacks_sibling).map(|index| level[index ^ 1]));
+        known_indexes.iter_mut().for_each(|index| *index /= 2);
+        known_indexes.dedup();
         level = parents(&level);
     }
     hashes
@@ -166,9 +167,9 @@ impl Disclosure {
         if !leaves.is_power_of_two() || leaves as usize > MAX_FIELDS {
             return Err(DisclosureError::Impossible("invalid number of leaves"));
         }
-        let ascend =
+        let is_ascending =
             self.fields.is_sorted_by(|a, b| a.index < b.index && a.field.pointer < b.field.pointer);
-        if !ascend || self.fields.last().is_none_or(|last| last.index >= leaves) {
+        if !is_ascending || self.fields.last().is_none_or(|last| last.index >= leaves) {
             return Err(DisclosureError::Impossible(
                 "fields are missing, out of order or out of range",
             ));
@@ -186,15 +187,15 @@ impl Disclosure {
     /// disclosure is malformed.
     pub fn narrowed(&self, choose: impl Fn(&Field) -> bool) -> Option<Disclosure> {
         let fields: Vec<_> = self.fields.iter().filter(|it| choose(&it.field)).cloned().collect();
-        let mut known: Vec<u32> = fields.iter().map(|it| it.index).collect();
+        let mut known_indexes: Vec<u32> = fields.iter().map(|it| it.index).collect();
         let mut hashes = Vec::new();
         let mut height = 0;
         self.compute_root(|level, parent, children| {
             if level > height {
-                known.iter_mut().for_each(|at| *at /= 2);
+                known_indexes.iter_mut().for_each(|index| *index /= 2);
                 height = level;
             }
-            match [0, 1].map(|side| known.binary_search(&(2 * parent + side)).is_ok()) {
+            match [0, 1].map(|side| known_indexes.binary_search(&(2 * parent + side)).is_ok()) {
                 [true, false] => hashes.push(children[1]),
                 [false, true] => hashes.push(children[0]),
                 _ => {}
@@ -218,20 +219,20 @@ impl Disclosure {
         let mut level: Vec<(u32, Hash)> = self.fields.iter().map(leaf).collect();
         let mut hashes = self.hashes.iter().copied();
         for height in 0..self.leaves.checked_ilog2()? {
-            let mut above = Vec::with_capacity(level.len());
+            let mut parent_level = Vec::with_capacity(level.len());
             let mut nodes = level.into_iter().peekable();
-            while let Some((at, hash)) = nodes.next() {
-                let (left, right) = if at % 2 == 1 {
+            while let Some((index, hash)) = nodes.next() {
+                let (left, right) = if index % 2 == 1 {
                     (hashes.next()?, hash)
-                } else if let Some((_, right)) = nodes.next_if(|(next, _)| *next == at + 1) {
+                } else if let Some((_, right)) = nodes.next_if(|(next, _)| *next == index + 1) {
                     (hash, right)
                 } else {
                     (hash, hashes.next()?)
                 };
-                visit(height, at / 2, [left, right]);
-                above.push((at / 2, node_hash(&left, &right)));
+                visit(height, index / 2, [left, right]);
+                parent_level.push((index / 2, node_hash(&left, &right)));
             }
-            level = above;
+            level = parent_level;
         }
         hashes.next().is_none().then_some(level[0].1)
     }

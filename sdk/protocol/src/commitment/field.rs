@@ -61,7 +61,7 @@ pub struct Field {
 }
 
 impl Field {
-    /// Returns the field's leaf under `salt`. `buffer` is reusable scratch space.
+    /// Hashes the field with `salt` to produce its Merkle leaf. `buffer` is reusable scratch space.
     pub(super) fn leaf(&self, salt: &Hash, buffer: &mut Vec<u8>) -> Hash {
         buffer.clear();
         encode(&self.value, &mut *buffer).expect("writing into a vector does not fail");
@@ -71,14 +71,14 @@ impl Field {
     }
 
     fn unfit(&self) -> Option<Unfit> {
-        let of_value = match &self.value {
+        let value_error = match &self.value {
             Value::Text(text) => (text.len() > MAX_TEXT_BYTES).then_some(Unfit::LongText),
             Value::Integer(integer) => {
                 (integer.unsigned_abs() > MAX_INTEGER as u64).then_some(Unfit::LargeInteger)
             }
             _ => None,
         };
-        pointer_error(&self.pointer).or(of_value)
+        pointer_error(&self.pointer).or(value_error)
     }
 
     /// Returns the combined length of the pointer and the text value, in bytes.
@@ -94,8 +94,8 @@ impl Field {
     }
 }
 
-/// Returns the reason why a pointer is invalid. A valid pointer is empty or a sequence of names
-/// that each follow a slash, with `~` only in `~0` and `~1`.
+/// Returns the reason why a pointer is invalid, if it is. A valid pointer is empty or has the form
+/// `/name/name/...`, and uses `~` only in the escapes `~0` and `~1`.
 pub(super) fn pointer_error(pointer: &str) -> Option<Unfit> {
     if pointer.len() > MAX_POINTER_BYTES {
         return Some(Unfit::LongPointer);

@@ -41,7 +41,8 @@ impl Record {
     }
 }
 
-/// A traversal of a JSON document that continues after a validation error.
+/// Collects the fields of a JSON document. It continues after a validation error, so that several
+/// errors can be reported together.
 #[derive(Default)]
 struct FieldCollector {
     /// JSON pointer of the current position.
@@ -79,7 +80,7 @@ impl FieldCollector {
                 }
                 Value::EmptyList
             }
-            [b'"', ..] => Value::Text(decoded(text)?.into()),
+            [b'"', ..] => Value::Text(decode_string(text)?.into()),
             b"true" => Value::Bool(true),
             b"false" => Value::Bool(false),
             b"null" => Value::Null,
@@ -91,7 +92,7 @@ impl FieldCollector {
     fn object(&mut self, members: Vec<(&RawValue, &RawValue)>) {
         let mut names = BTreeSet::new();
         for (name, value) in members {
-            match decoded(name.get()) {
+            match decode_string(name.get()) {
                 Ok(name) => {
                     self.visit_child(&name, |collector| match names.contains(&name) {
                         true => collector.problem(Unfit::Repeated),
@@ -143,7 +144,7 @@ impl From<serde_json::Error> for Unfit {
 
 /// Decodes a quoted string. The JSON was parsed before, so the only possible error is an unpaired
 /// surrogate.
-fn decoded(text: &str) -> Result<Cow<'_, str>, Unfit> {
+fn decode_string(text: &str) -> Result<Cow<'_, str>, Unfit> {
     match text.trim_matches('"') {
         plain if !text.contains('\\') => Ok(Cow::Borrowed(plain)),
         _ => serde_json::from_str(text).map(Cow::Owned).map_err(|_| Unfit::HalfCharacter),

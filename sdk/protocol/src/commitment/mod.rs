@@ -138,8 +138,8 @@ impl Record {
         commitment(self.record_type, &self.schema, count as u32, &level[0])
     }
 
-    /// Returns the leaf hashes of the fields, followed by those of the padding that hides the
-    /// number of fields.
+    /// Returns the leaf hashes: first the fields, then padding leaves that hide the exact number of
+    /// fields.
     fn leaves(&self, salts: &Salts) -> Vec<Hash> {
         let mut buffer = Vec::new();
         let fields =
@@ -150,7 +150,8 @@ impl Record {
     }
 }
 
-/// The next level of a tree whose size is a power of two.
+/// Hashes each pair of nodes in `level` to compute the level above. The length of `level` must be a
+/// power of two.
 fn parents(level: &[Hash]) -> Vec<Hash> {
     level.chunks_exact(2).map(|pair| node_hash(&pair[0], &pair[1])).collect()
 }

@@ -8,7 +8,7 @@ use super::{MAX_DEPTH, MAX_FIELDS, MAX_POINTER_BYTES, MAX_RECORD_BYTES, MAX_TEXT
 /// a time.
 pub const MAX_PROBLEMS: usize = 100;
 
-/// The kind of validation error that prevents a commitment to a document.
+/// The kind of a validation error. No commitment can be computed for a document that has one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
     /// The document is not valid JSON.
@@ -84,8 +84,7 @@ pub struct Problem {
     pub unfit: Unfit,
 }
 
-/// The validation errors that prevent a commitment to a record: at least one, at most
-/// [`MAX_PROBLEMS`].
+/// The validation errors of a record: at least one, at most [`MAX_PROBLEMS`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", .0.iter().map(|problem| alloc::format!("{problem}")).collect::<Vec<_>>().join("\n"))]
 pub struct RecordError(pub Vec<Problem>);

@@ -66,7 +66,7 @@ named! {
         Request = 1, "request";
         /// Obtained by false statements, or forged.
         Fraud = 2, "fraud";
-        /// Lost or stolen: the file, the paper, or the holder's key.
+        /// The file, the paper document or the holder's key was lost or stolen.
         Lost = 3, "lost";
         /// Ordered by a court or another authority.
         Order = 4, "order";
@@ -100,7 +100,7 @@ pub struct Document {
     /// The issuing transaction. Its receipt proves that the document existed by then.
     #[n(7)]
     pub issue: TransactionId,
-    /// Ledger time of the issue, Unix time in milliseconds.
+    /// Ledger time at which the document was issued, Unix time in milliseconds.
     #[n(8)]
     pub issued_ms: u64,
     /// The reason for the revocation, if the document is revoked.
@@ -197,9 +197,9 @@ pub struct Revoke {
     pub reason: RevokeReason,
 }
 
-/// Arguments of the method `replace`: the issuer replaces a document that it may still change, to
-/// set new terms or because the old one was lost. A title must be surrendered first. The goods of
-/// an ATA carnet stay in their locations, under the new carnet.
+/// Arguments of the method `replace`: the issuer replaces a document, to set new terms or because
+/// the old one was lost. If the document is a title, its holder must surrender it first. The goods
+/// of an ATA carnet pass to the new carnet and keep their locations.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Replace {
     /// Digest of the document to replace.

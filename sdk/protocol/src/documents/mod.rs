@@ -51,6 +51,7 @@ pub const HELD: &[u8] = b"k";
 pub const STOCK: &[u8] = b"s";
 /// First component of the keys of the record logs of [`carnet::Moved`].
 pub const MOVEMENTS: &[u8] = b"m";
-/// Last component of the keys of the record logs of [`MovementNote`]s. These keys are below those
-/// of the movements, so a proof of the movements cannot omit a cancellation.
+/// Last component of the key of a carnet's log of [`MovementNote`]s. The key of the carnet's
+/// movements is a prefix of this key, so a prefix proof of the movements cannot omit a
+/// cancellation.
 pub const NOTES: &[u8] = b"n";

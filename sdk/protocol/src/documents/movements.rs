@@ -1,7 +1,8 @@
 //! Vouchers, late returns and cancellations of a carnet's movements.
 //!
-//! A movement's number is its position in the carnet's log of [`Moved`], from 1. That log never
-//! changes; a second log holds notes about its entries.
+//! A movement's number is its position in the carnet's log of [`Moved`] entries, starting at 1.
+//! Those entries never change, so further facts about them are stored in a second log, as
+//! [`MovementNote`]s.
 
 use alloc::vec::Vec;
 
@@ -98,19 +99,20 @@ pub struct RecordedMovement {
     pub cancelled_ms: Option<u64>,
 }
 
-/// Joins a carnet's logs of movements and of notes, as recorded by `known_ms`.
+/// Returns a carnet's movements with their notes applied. Entries recorded after `known_ms` are
+/// ignored.
 ///
 /// # Errors
-/// If an entry is malformed, or a note names no movement.
+/// If an entry is malformed, or a note refers to an unknown movement.
 pub fn movements(
     log: &[RecordLogEntry],
     notes: &[RecordLogEntry],
     known_ms: u64,
 ) -> Result<Vec<RecordedMovement>, CborError> {
     use MovementNote::{Cancelled, Late, Voucher};
-    let mut all = Vec::new();
+    let mut recorded_movements = Vec::new();
     for (number, entry) in (1..).zip(log.iter().filter(|it| it.time_ms <= known_ms)) {
-        all.push(RecordedMovement {
+        recorded_movements.push(RecordedMovement {
             number,
             moved: cbor::decode(&entry.payload)?,
             recorded_ms: entry.time_ms,
@@ -122,13 +124,13 @@ pub fn movements(
     for entry in notes.iter().filter(|it| it.time_ms <= known_ms) {
         let note: MovementNote = cbor::decode(&entry.payload)?;
         let (Voucher(number, _) | Late(number) | Cancelled(number)) = note;
-        let index = all.binary_search_by_key(&number, |it| it.number);
-        let movement = &mut all[index.map_err(|_| CborError::Malformed)?];
+        let index = recorded_movements.binary_search_by_key(&number, |it| it.number);
+        let movement = &mut recorded_movements[index.map_err(|_| CborError::Malformed)?];
         match note {
             Voucher(_, voucher) => movement.voucher = Some(voucher),
             Late(_) => movement.late = true,
             Cancelled(_) => movement.cancelled_ms = Some(entry.time_ms),
         }
     }
-    Ok(all)
+    Ok(recorded_movements)
 }

@@ -45,12 +45,12 @@ pub struct DocumentAnswer {
     pub document: Document,
 }
 
-/// Returns a document and its status at a time, from its whole history; `None` if it was not
-/// recorded by `as_of.recorded_ms`.
+/// Computes a document's status at `as_of` from its whole history. Returns `None` if the document
+/// was not recorded by `as_of.recorded_ms`.
 ///
-/// The days of validity apply even before the document was recorded. Every later change applies
-/// from the time at which it was recorded, except that a document revoked for error or fraud was
-/// never valid.
+/// The validity period can start before the document was recorded. Every later change applies from
+/// the time at which it was recorded, except that a document revoked for error or fraud was never
+/// valid.
 ///
 /// # Errors
 /// If an entry is not a [`DocumentChange`].
@@ -58,13 +58,17 @@ pub fn standing(
     history: &[RecordLogEntry],
     as_of: AsOf,
 ) -> Result<Option<DocumentAnswer>, CborError> {
-    let known = || history.iter().filter(|it| it.time_ms <= as_of.recorded_ms);
-    let (Some(first), Some(last)) = (known().next(), known().next_back()) else { return Ok(None) };
-    let read =
+    let known_entries = || history.iter().filter(|it| it.time_ms <= as_of.recorded_ms);
+    let (Some(first), Some(last)) = (known_entries().next(), known_entries().next_back()) else {
+        return Ok(None);
+    };
+    let decode_document =
         |entry: &RecordLogEntry| cbor::decode(&entry.payload).map(|it: DocumentChange| it.document);
-    let mut document = read(last)?;
+    let mut document = decode_document(last)?;
     if !matches!(document.reason, Some(RevokeReason::Error | RevokeReason::Fraud)) {
-        document = read(known().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first))?;
+        document = decode_document(
+            known_entries().rfind(|it| it.time_ms <= as_of.effective_ms).unwrap_or(first),
+        )?;
     }
     let as_of_ms = as_of.effective_ms;
     Ok(Some(DocumentAnswer { as_of_ms, standing: document.standing(as_of_ms), document }))
@@ -98,7 +102,8 @@ pub struct IssuedQuery {
     pub limit: u32,
 }
 
-/// Query `held`: documents whose title one key holds, by digest. The result is [`DocumentPage`].
+/// Query `held`: the documents whose title is held by one key, sorted by digest. The result is
+/// [`DocumentPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HeldQuery {
     /// The holder's Ed25519 public key.

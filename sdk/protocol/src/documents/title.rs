@@ -19,7 +19,7 @@ pub struct Title {
     /// The holder's Ed25519 public key; [`ISSUER`] once the title is surrendered.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub holder: [u8; 32],
-    /// Number of the transfer to this holder; 0 for the issue.
+    /// Sequence number of the transfer to this holder; 0 for the first holder.
     #[n(1)]
     pub number: u32,
     /// Ledger time of that transfer, Unix time in milliseconds.
@@ -38,7 +38,8 @@ pub struct HandOver {
     pub from: [u8; 32],
     /// The next holder's key, or [`ISSUER`].
     pub to: [u8; 32],
-    /// The title's current number plus one; 0 for the issue.
+    /// Sequence number of this transfer: [`Title::number`] plus one, or 0 when the document is
+    /// issued.
     pub number: u32,
 }
 
@@ -88,7 +89,7 @@ pub struct Transfer {
     /// The next holder's Ed25519 public key.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub to: [u8; 32],
-    /// Number of this transfer: the title's current number plus one.
+    /// Sequence number of this transfer: [`Title::number`] plus one.
     #[n(2)]
     pub number: u32,
     /// The current holder's signature over the [`HandOver`].
@@ -106,7 +107,7 @@ pub struct Surrender {
     /// Digest of the document.
     #[n(0)]
     pub document: Hash,
-    /// Number of this transfer: the title's current number plus one.
+    /// Sequence number of this transfer: [`Title::number`] plus one.
     #[n(1)]
     pub number: u32,
     /// The holder's signature over the [`HandOver`] to [`ISSUER`].

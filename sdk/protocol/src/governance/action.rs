@@ -86,8 +86,8 @@ pub enum Action {
         /// The proposal.
         #[n(0)]
         proposal: ProposalId,
-        /// The quorums of that proposal, which its cancellation needs too. The contract fills them
-        /// in.
+        /// The quorums of the proposal to be cancelled. The cancellation must reach the same
+        /// quorums. The contract sets this field.
         #[n(1)]
         quorums: Vec<Quorum>,
     },
@@ -154,10 +154,11 @@ impl Configuration {
         match action {
             Action::AddMember(applicant) => self.add_member(applicant)?,
             Action::RemoveMember(id) => {
-                let at = self.members.iter().position(|member| member.id == *id);
-                let at = at.ok_or_else(|| Objection::invalid(format!("{id:?} is not a member")))?;
+                let index = self.members.iter().position(|member| member.id == *id);
+                let index =
+                    index.ok_or_else(|| Objection::invalid(format!("{id:?} is not a member")))?;
                 self.former
-                    .push(FormerMember { member: self.members.remove(at), removed_ms: time_ms });
+                    .push(FormerMember { member: self.members.remove(index), removed_ms: time_ms });
                 for node in self.nodes.iter_mut().filter(|node| node.member == *id) {
                     node.retired_ms.get_or_insert(time_ms);
                 }
@@ -175,12 +176,14 @@ impl Configuration {
             Action::SetParameter(it) => self.set_parameter(&it.name, it.value),
             Action::SetPolicy { contract, policy } => {
                 let entry = self.contracts.iter_mut().find(|it| it.name == *contract);
-                let known = entry
-                    .and_then(|it| it.policies.iter_mut().find(|it| it.method == policy.method));
-                let unknown = || {
+                let current_policy = entry.and_then(|entry| {
+                    entry.policies.iter_mut().find(|it| it.method == policy.method)
+                });
+                let unknown_method_message = || {
                     format!("no installed contract {contract:?} has a method {:?}", policy.method)
                 };
-                *known.ok_or_else(|| Objection::invalid(unknown()))? = policy.clone();
+                *current_policy.ok_or_else(|| Objection::invalid(unknown_method_message()))? =
+                    policy.clone();
             }
             Action::InstallContract(installation) => self.install(installation)?,
             Action::ActivateProtocol(version) => {
@@ -213,8 +216,8 @@ impl Configuration {
                 "member {id} must bring at least one node, and only its own"
             )));
         }
-        let at = self.members.partition_point(|member| member.id < *id);
-        self.members.insert(at, applicant.member.clone());
+        let index = self.members.partition_point(|member| member.id < *id);
+        self.members.insert(index, applicant.member.clone());
         applicant.nodes.iter().try_for_each(|node| self.add_node(node))
     }
 
@@ -240,8 +243,8 @@ impl Configuration {
 
     fn set_parameter(&mut self, name: &str, value: u64) {
         self.parameters.retain(|it| it.name != name);
-        let at = self.parameters.partition_point(|it| it.name.as_str() < name);
-        self.parameters.insert(at, Parameter { name: name.into(), value });
+        let index = self.parameters.partition_point(|it| it.name.as_str() < name);
+        self.parameters.insert(index, Parameter { name: name.into(), value });
     }
 
     fn install(&mut self, new: &Installation) -> Result<(), Objection> {
@@ -265,37 +268,38 @@ impl Configuration {
         if self.contracts.iter().any(|it| it.id == id && it.name != name) {
             return invalid(format!("id {id} is in use"));
         }
-        let lacks =
+        let is_missing =
             |method: &&str| name == CONTRACT && !policies.iter().any(|it| it.method == *method);
-        if let Some(method) = VITAL_METHODS.into_iter().find(lacks) {
+        if let Some(method) = VITAL_METHODS.into_iter().find(is_missing) {
             return invalid(format!(
                 "without the method {method}, members could never decide again"
             ));
         }
         self.contracts.retain(|it| it.name != name);
-        let at = self.contracts.partition_point(|it| it.name < name);
-        self.contracts.insert(at, ContractEntry { id, name, version, code_hash, policies });
+        let index = self.contracts.partition_point(|it| it.name < name);
+        self.contracts.insert(index, ContractEntry { id, name, version, code_hash, policies });
         Ok(())
     }
 
     /// Refuses a change that the Raft group or the signers could not complete. A retired node stops
-    /// immediately, so the others must be a majority of the old group and of the old signer set.
+    /// immediately, so the remaining nodes must form a majority of both the old Raft group and the
+    /// old signer set.
     fn check_quorum(&self, after: &Configuration) -> Result<(), Objection> {
         let refuse = |message: String| Err(Objection::new(code::WOULD_LOSE_QUORUM, message));
         if self.nodes == after.nodes {
             return Ok(());
         }
         let voters = &self.membership.voters;
-        let staying = || after.active_nodes().filter(|node| voters.contains(&node.id));
-        let left = staying().count();
-        let all = voters.len();
-        if 2 * left <= all {
+        let remaining_voters = || after.active_nodes().filter(|node| voters.contains(&node.id));
+        let remaining_count = remaining_voters().count();
+        let voter_count = voters.len();
+        if 2 * remaining_count <= voter_count {
             return refuse(format!(
-                "only {left} of {all} voters would remain, which is not a majority: add a voter first, or make the \
-                 leaving voter a learner first"
+                "only {remaining_count} of {voter_count} voters would remain, which is not a majority: \
+                 add a voter first, or make the leaving voter a learner first"
             ));
         }
-        if !staying().any(|node| node.role == NodeRole::Voter) {
+        if !remaining_voters().any(|node| node.role == NodeRole::Voter) {
             return refuse(
                 "none of the current voters would remain a voter: change them in two proposals"
                     .into(),
@@ -306,10 +310,10 @@ impl Configuration {
                 "too few of the current signers would remain to seal the new signer set".into(),
             );
         }
-        let operates = |id: &str| after.active_nodes().any(|node| node.member == id);
+        let has_active_node = |id: &str| after.active_nodes().any(|node| node.member == id);
         match self
             .operating_members()
-            .find(|it| after.member(&it.id).is_some() && !operates(&it.id))
+            .find(|it| after.member(&it.id).is_some() && !has_active_node(&it.id))
         {
             Some(member) => {
                 refuse(format!("{} would have no node: remove the member instead", member.id))

@@ -31,7 +31,7 @@ named! {
     }
 }
 
-/// One value before and after a proposal.
+/// A configuration setting that a proposal changes, with its old and new values.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Change {
     /// The kind of thing that changes.

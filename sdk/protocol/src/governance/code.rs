@@ -12,7 +12,7 @@ pub const PROTOCOL_TOO_OLD: &str = "protocol-too-old";
 pub const UNKNOWN_PROPOSAL: &str = "unknown-proposal";
 /// The member has already voted.
 pub const ALREADY_VOTED: &str = "already-voted";
-/// The member may not vote on this proposal, or withdraw it.
+/// The member is not allowed to vote on this proposal or to withdraw it.
 pub const NOT_ENTITLED: &str = "not-entitled";
 /// The proposal has expired.
 pub const PROPOSAL_EXPIRED: &str = "proposal-expired";
@@ -22,11 +22,12 @@ pub const PROPOSAL_CLOSED: &str = "proposal-closed";
 pub const PROPOSAL_CONFLICT: &str = "proposal-conflict";
 /// The member has the maximum number of undecided proposals.
 pub const TOO_MANY_PROPOSALS: &str = "too-many-proposals";
-/// The proposal has no step to take now.
+/// The proposal cannot advance now.
 pub const NOT_DUE: &str = "not-due";
 /// A root key's signature is missing, invalid or expired.
 pub const BAD_ROOT_SIGNATURE: &str = "bad-root-signature";
 /// The root statement does not fit this ledger, or was applied before.
 pub const BAD_ROOT_STATEMENT: &str = "bad-root-statement";
-/// The ledger accepts no other call until the signatures of its recovery are recorded.
+/// A recovery is in progress. The ledger refuses all other calls until the recovery's signatures
+/// are recorded.
 pub const RECOVERY_PENDING: &str = "recovery-pending";

@@ -41,8 +41,8 @@ impl Objection {
 }
 
 named! {
-    /// A decision with its own quorum. The name is that of the parameter that holds the quorum as a
-    /// percentage of the members; without the parameter, the quorum is two thirds.
+    /// A kind of decision that has its own quorum. Each variant's text name is also a channel
+    /// parameter, which sets the quorum as a percentage of the members. The default is two thirds.
     pub enum Quorum {
         /// Adding or removing a member.
         Members = 0, "quorum-members";
@@ -66,7 +66,7 @@ named! {
 /// A member that was removed. Its id is never used again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FormerMember {
-    /// The member at its removal.
+    /// The member's registry entry at the time of removal.
     #[n(0)]
     pub member: Member,
     /// Ledger time of the removal, Unix time in milliseconds.
@@ -127,32 +127,35 @@ impl Configuration {
     pub fn read<E>(
         scan: impl Fn(&StateKey) -> Result<Vec<(Vec<u8>, Vec<u8>)>, E>,
     ) -> Result<Configuration, E> {
-        fn all<T: for<'b> Decode<'b, ()>>(entries: Vec<(Vec<u8>, Vec<u8>)>) -> Vec<T> {
+        fn decode_values<T: for<'b> Decode<'b, ()>>(entries: Vec<(Vec<u8>, Vec<u8>)>) -> Vec<T> {
             entries.iter().filter_map(|(_, value)| minicbor::decode(value).ok()).collect()
         }
-        let parameter = |(name, value): (Vec<u8>, Vec<u8>)| {
+        let decode_parameter = |(name, value): (Vec<u8>, Vec<u8>)| {
             Some(Parameter {
                 name: String::from_utf8(name).ok()?,
                 value: cbor::decode(&value).ok()?,
             })
         };
         Ok(Configuration {
-            protocol: all(scan(&RegistryKey::protocol())?).pop().unwrap_or(PROTOCOL_VERSION),
-            members: all(scan(&RegistryKey::members())?),
-            former: all(scan(&RegistryKey::former_members())?),
-            nodes: all(scan(&RegistryKey::nodes())?),
-            contracts: all(scan(&RegistryKey::contracts())?),
+            protocol: decode_values(scan(&RegistryKey::protocol())?)
+                .pop()
+                .unwrap_or(PROTOCOL_VERSION),
+            members: decode_values(scan(&RegistryKey::members())?),
+            former: decode_values(scan(&RegistryKey::former_members())?),
+            nodes: decode_values(scan(&RegistryKey::nodes())?),
+            contracts: decode_values(scan(&RegistryKey::contracts())?),
             parameters: scan(&RegistryKey::parameters())?
                 .into_iter()
-                .filter_map(parameter)
+                .filter_map(decode_parameter)
                 .collect(),
-            membership: all(scan(&RegistryKey::membership())?).pop().unwrap_or_default(),
-            signers: all(scan(&RegistryKey::signer_set())?).pop().unwrap_or_default(),
+            membership: decode_values(scan(&RegistryKey::membership())?).pop().unwrap_or_default(),
+            signers: decode_values(scan(&RegistryKey::signer_set())?).pop().unwrap_or_default(),
         })
     }
 
     /// Returns the state writes that turn this configuration into `after`; `None` removes a key.
-    /// The Raft group, the signer set and the epoch are left to execution.
+    /// The Raft group, the signer set and the epoch are not included, because block execution
+    /// writes them.
     pub fn writes(&self, after: &Configuration) -> Vec<(StateKey, Option<Vec<u8>>)> {
         let mut before = self.entries();
         let mut writes = Vec::new();
@@ -167,7 +170,8 @@ impl Configuration {
 
     fn entries(&self) -> BTreeMap<StateKey, Vec<u8>> {
         let mut entries = BTreeMap::new();
-        // Validation bounds every name, so each key fits.
+        // Key errors can be ignored: validation limits the length of every name, so no key is too
+        // long.
         let mut put = |key: Result<StateKey, _>, value| entries.extend(key.map(|key| (key, value)));
         for member in &self.members {
             put(RegistryKey::member(&member.id), cbor::encode(member));
@@ -207,15 +211,16 @@ impl Configuration {
 
     /// Returns the members that run an active node.
     pub fn operating_members(&self) -> impl Iterator<Item = &Member> {
-        let operates = |member: &&Member| self.active_nodes().any(|node| node.member == member.id);
-        self.members.iter().filter(operates)
+        let has_active_node =
+            |member: &&Member| self.active_nodes().any(|node| node.member == member.id);
+        self.members.iter().filter(has_active_node)
     }
 
-    /// Returns the members that can seal the next signer set without a root key: each has an active
-    /// node that is a signer, and is `available`.
+    /// Returns the members that can seal the next signer set without a root key. Such a member has
+    /// an active node that is in the current signer set and for which `available` returns `true`.
     pub fn sealing_members(&self, available: impl Fn(NodeId) -> bool) -> BTreeSet<&MemberId> {
-        let signs = |node: &&Node| self.signers.signer(node.id).is_some() && available(node.id);
-        self.active_nodes().filter(signs).map(|node| &node.member).collect()
+        let can_sign = |node: &&Node| self.signers.signer(node.id).is_some() && available(node.id);
+        self.active_nodes().filter(can_sign).map(|node| &node.member).collect()
     }
 
     /// Returns the active version of a contract.
@@ -228,8 +233,8 @@ impl Configuration {
         self.parameters.iter().find(|it| it.name == name).map(|it| it.value)
     }
 
-    /// Returns the number of members that reach the quorum, out of a total of `members`. The result
-    /// is always a majority.
+    /// Returns how many members are needed for `quorum` when there are `members` in total. The
+    /// result is always more than half.
     pub fn needed(&self, quorum: Quorum, members: usize) -> usize {
         let needed = match self.parameter(quorum.name()) {
             Some(percent) => (members * percent.min(100) as usize).div_ceil(100),
@@ -238,14 +243,14 @@ impl Configuration {
         needed.max(members / 2 + 1)
     }
 
-    /// Whether the Raft group has applied every registration, retirement and demotion. A pending
-    /// promotion does not count: it depends on its node catching up, so one member could block the
-    /// others.
+    /// Whether the Raft group has applied every registration, retirement and demotion. Pending
+    /// promotions are ignored: they wait for a node to catch up, so one member's slow node could
+    /// otherwise block all further node changes.
     pub fn is_settled(&self) -> bool {
         self.nodes.iter().all(|node| {
-            let demoted =
+            let is_demotion_pending =
                 node.role == NodeRole::Learner && self.membership.voters.contains(&node.id);
-            self.membership.contains(node.id) == node.is_active() && !demoted
+            self.membership.contains(node.id) == node.is_active() && !is_demotion_pending
         })
     }
 }

@@ -89,7 +89,8 @@ impl Applicant {
         tagged("precinto/applicant", &[channel.as_bytes(), &self.admin_key, &rest])
     }
 
-    /// Checks all signatures, so that no sponsor can change the request.
+    /// Checks all signatures, so that the member that proposes the applicant cannot alter the
+    /// request.
     ///
     /// # Errors
     /// [`code::NO_POSSESSION`].

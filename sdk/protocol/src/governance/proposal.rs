@@ -14,8 +14,8 @@ use crate::{
     proof::CheckSignature,
 };
 
-/// Number of a proposal within its channel, from 1. The methods `withdraw` and `advance` take it as
-/// their argument, and `propose` returns it.
+/// Sequence number of a proposal within its channel, starting at 1. The methods `withdraw` and
+/// `advance` take it as their argument, and `propose` returns it.
 pub type ProposalId = u64;
 
 /// Maximum number of actions of a proposal.
@@ -28,12 +28,14 @@ pub const MAX_PROBLEM_BYTES: usize = 160;
 pub const MAX_PROPOSAL_MS: u64 = 366 * DAY_MS;
 /// Maximum number of open and accepted proposals of one member.
 pub const MAX_OPEN_PER_MEMBER: usize = 8;
-/// Maximum number of nodes that one proposal registers; each takes fuel and events.
+/// Maximum number of nodes that one proposal may register. Each registration uses fuel and emits
+/// events, and both are limited per transaction.
 const MAX_NEW_NODES: usize = 8;
-/// Maximum size of a new proposal. The rest of a state value is reserved for ballots and reports.
+/// Maximum encoded size of a new proposal, in bytes. It is below the size limit of a state value,
+/// to leave space for the ballots and reports that are added later.
 const MAX_PROPOSAL_BYTES: usize = 14 * 1024;
 
-/// Method `propose`. Proposing is not a ballot.
+/// Arguments of the method `propose`. Proposing does not count as a yes vote.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Propose {
     /// The actions, which take effect together or not at all.
@@ -112,7 +114,8 @@ named! {
     pub enum ProposalStatus {
         /// Members are voting.
         Open = 0, "open";
-        /// The quorum is reached, and the proposal is [`Waiting`].
+        /// The quorum is reached, but the proposal cannot take effect yet. [`Waiting`] lists the
+        /// possible reasons.
         Accepted = 1, "accepted";
         /// The proposal has taken effect.
         Enacted = 2, "enacted";
@@ -156,16 +159,17 @@ pub struct Proposal {
     /// The proposal's actions, reason and times.
     #[n(3)]
     pub terms: Propose,
-    /// The effect on which members vote. The proposal fails if its effect would be a different one.
+    /// The changes on which members vote. The proposal fails if its actions would produce different
+    /// changes by the time it takes effect.
     #[n(4)]
     pub changes: Vec<Change>,
     /// The proposal's status.
     #[n(5)]
     pub status: ProposalStatus,
-    /// The members entitled to vote, as of the last step.
+    /// The members entitled to vote. [`Proposal::advance`] updates this list.
     #[n(6)]
     pub electorate: Vec<MemberId>,
-    /// Number of yes votes needed, as of the last step.
+    /// Number of yes votes needed. [`Proposal::advance`] updates this number.
     #[n(7)]
     pub needed: u32,
     /// The ballots, in the order in which they were cast.
@@ -207,10 +211,11 @@ impl Propose {
         cancelled.take(MAX_ACTIONS).collect()
     }
 
-    /// Makes the cancellation of `target` need the quorums of `target`.
+    /// Copies the quorums of `target` into each action that cancels it, so that cancelling a
+    /// proposal needs the same quorums as accepting it.
     ///
     /// # Errors
-    /// Those of [`Proposal::check_pending`].
+    /// The errors of [`Proposal::check_pending`].
     pub fn inherit_quorums(&mut self, target: &Proposal, time_ms: u64) -> Result<(), Objection> {
         target.check_pending(time_ms)?;
         let needed: Vec<Quorum> = target.terms.actions.iter().flat_map(Action::quorums).collect();
@@ -287,7 +292,7 @@ impl Proposal {
             closed_ms: None,
             failure: None,
         };
-        proposal.count_electorate(configuration);
+        proposal.update_electorate(configuration);
         if proposal.changes.is_empty() && proposal.terms.cancels().is_empty() {
             return Err(Objection::invalid("the proposal would change nothing"));
         }
@@ -364,10 +369,10 @@ impl Proposal {
 
     /// Returns the number of the electorate's yes votes (`true`) or no votes (`false`).
     pub fn votes(&self, approve: bool) -> usize {
-        let counts = |ballot: &&Ballot| {
+        let is_counted = |ballot: &&Ballot| {
             ballot.approve == approve && self.electorate.contains(&ballot.member)
         };
-        self.ballots.iter().filter(counts).count()
+        self.ballots.iter().filter(is_counted).count()
     }
 
     /// Returns the code hashes of the modules that the proposal installs.
@@ -394,18 +399,19 @@ impl Proposal {
     /// Returns the active nodes that have not reported a successful installation; none if the
     /// proposal needs no reports.
     pub fn lagging(&self, configuration: &Configuration) -> Vec<NodeId> {
-        let installed =
+        let has_installed =
             |id: &NodeId| self.installs.iter().any(|it| it.node == *id && it.problem.is_none());
         let nodes =
             configuration.active_nodes().filter(|node| Some(&node.member) != self.removes());
-        nodes.map(|node| node.id).filter(|id| self.needs_installs() && !installed(id)).collect()
+        nodes.map(|node| node.id).filter(|id| self.needs_installs() && !has_installed(id)).collect()
     }
 
-    /// Returns how many members have installed the proposal on all their nodes, and how many must.
-    /// Every member must support a protocol version.
+    /// Returns how many members have installed the proposal on all their nodes, and how many are
+    /// required. If the proposal activates a protocol version, all members that run a node are
+    /// required.
     pub fn installed_members(&self, configuration: &Configuration) -> (usize, usize) {
         let lagging = self.lagging(configuration);
-        let lags = |id: &str| {
+        let has_lagging_node = |id: &str| {
             configuration.active_nodes().any(|it| it.member == id && lagging.contains(&it.id))
         };
         let members =
@@ -414,7 +420,7 @@ impl Proposal {
             Some(_) => members().count(),
             None => configuration.needed(Quorum::Install, members().count()),
         };
-        (members().filter(|member| !lags(&member.id)).count(), needed)
+        (members().filter(|member| !has_lagging_node(&member.id)).count(), needed)
     }
 
     /// Returns the first condition that keeps an accepted proposal from taking effect at this time
@@ -440,8 +446,8 @@ impl Proposal {
     /// Returns the configuration that the proposal would produce now.
     ///
     /// # Errors
-    /// [`code::PROPOSAL_CONFLICT`] if the proposal is no longer valid, or would have another effect
-    /// than was voted on.
+    /// [`code::PROPOSAL_CONFLICT`] if the proposal is no longer valid, or its changes would differ
+    /// from those that members voted on.
     pub fn effect(
         &self,
         configuration: &Configuration,
@@ -456,15 +462,17 @@ impl Proposal {
         let after =
             configuration.after(&self.terms.actions, time_ms).map_err(|it| conflict(it.message))?;
         let changes = configuration.changes(&after);
-        // A member must not block its removal by replacing one of its nodes.
-        let leaves = |change: &Change| {
+        // Ignore changes to the nodes of the member that is being removed. Otherwise, that member
+        // could block its removal by replacing a node.
+        let is_node_of_removed_member = |change: &Change| {
             let node = change.name.parse().ok().and_then(|id| configuration.node(id));
             change.subject == Subject::Node
                 && node.is_some_and(|it| Some(&it.member) == self.removes())
         };
-        let lost = self.changes.iter().filter(|change| !changes.contains(change));
-        let gained = changes.iter().filter(|change| !self.changes.contains(change));
-        match lost.chain(gained).find(|change| !leaves(change)) {
+        let missing_changes = self.changes.iter().filter(|change| !changes.contains(change));
+        let extra_changes = changes.iter().filter(|change| !self.changes.contains(change));
+        match missing_changes.chain(extra_changes).find(|change| !is_node_of_removed_member(change))
+        {
             Some(Change { subject, name, .. }) => {
                 Err(conflict(format!("{subject} {name} has changed since the proposal was made")))
             }
@@ -472,8 +480,9 @@ impl Proposal {
         }
     }
 
-    /// Takes every step that is due at this time and height. Returns the new configuration if the
-    /// proposal takes effect.
+    /// Updates the proposal's status for this time and height: checks the expiry, counts the votes,
+    /// and enacts the proposal if it is ready. Returns the new configuration if the proposal takes
+    /// effect.
     pub fn advance(
         &mut self,
         configuration: &Configuration,
@@ -496,7 +505,7 @@ impl Proposal {
             return None;
         }
         // Members may have joined or left since the last step, and the quorum may have changed.
-        self.count_electorate(configuration);
+        self.update_electorate(configuration);
         let voted = |member: &&MemberId, approve| {
             self.ballot(member).is_some_and(|it| it.approve == approve)
         };
@@ -544,7 +553,7 @@ impl Proposal {
         self.close(ProposalStatus::Failed, time_ms);
     }
 
-    fn count_electorate(&mut self, configuration: &Configuration) {
+    fn update_electorate(&mut self, configuration: &Configuration) {
         let members = configuration.members.iter().map(|member| &member.id);
         self.electorate = members.filter(|id| Some(*id) != self.removes()).cloned().collect();
         let quorums = self.terms.actions.iter().flat_map(Action::quorums);

@@ -2,9 +2,11 @@
 //!
 //! A recovery has two steps. First, the administrator of each surviving node appends the [recovery
 //! block](RootStatement::recovery_block), which contains no signatures, so that all survivors
-//! compute the same block. Then the new Raft group orders the [`SignedStatement`]; until then,
-//! execution refuses every other call. The statement's seal is an ordinary one: root keys belong to
-//! the signer set, so verifiers follow a recovery like any other change of signers.
+//! compute the same block. Then the new Raft group commits the [`SignedStatement`]; until then,
+//! execution refuses every other call.
+//!
+//! The statement carries an ordinary [`Seal`]. Root keys belong to the signer set, so verifiers
+//! check a recovery like any other change of signers.
 
 use alloc::{collections::BTreeSet, format, string::String, vec, vec::Vec};
 
@@ -24,16 +26,18 @@ use crate::{
     registry::{Member, NodeRole},
 };
 
-/// The method of the governance contract that takes a [`SignedStatement`]. Execution handles it
-/// without the module.
+/// The method of the governance contract that takes a [`SignedStatement`]. Nodes execute it
+/// natively, without calling the contract's WASM module.
 pub const ROOT_STATEMENT: &str = "root-statement";
-/// Maximum time from the execution of a [`RootCall`] or a repair to its expiry, in milliseconds.
+/// When a [`RootCall`] or a repair is executed, its expiry may be at most this many milliseconds in
+/// the future.
 pub const MAX_ROOT_CALL_MS: u64 = 31 * DAY_MS;
 
 /// A decision that members sign with their root keys when they cannot use a proposal on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RootStatement {
-    /// The channel, its epoch, and a state of its log. A recovery cuts the log here.
+    /// Identifies the channel, its epoch and a position in its log. A recovery discards everything
+    /// after this position.
     #[n(0)]
     pub checkpoint: Checkpoint,
     /// The decision.
@@ -131,11 +135,11 @@ pub struct Recovery {
     /// Raft index of the recovery block: beyond the log of every survivor.
     #[n(1)]
     pub index: u64,
-    /// The nodes that continue, in their new roles. All other nodes are retired. A successor that
-    /// is named here starts with the ledger of an archive.
+    /// The nodes that continue, in their new roles. All other nodes are retired. A node from
+    /// `successors` that is also listed here starts with a ledger restored from an archive.
     #[n(2)]
     pub survivors: Membership,
-    /// Nodes that replace lost ones. The member of each must sign.
+    /// Nodes that replace lost nodes. Every member that gets such a node must sign the statement.
     #[n(3)]
     pub successors: Vec<NewNode>,
     /// Number of transactions that the recovery discards from the Raft log of the node that drafted
@@ -192,7 +196,7 @@ impl RootStatement {
     }
 
     /// Returns the first block of the new epoch, if this is a recovery. `previous` and
-    /// `previous_ms` are the content hash and the time of the block at the cut.
+    /// `previous_ms` are the content hash and the time of the last block that the recovery keeps.
     pub fn recovery_block(&self, previous: Hash, previous_ms: u64) -> Option<Block> {
         let RootAction::Recover(recovery) = &self.action else { return None };
         let epoch = u32::try_from(self.checkpoint.epoch).ok()?.checked_add(1)?;
@@ -214,9 +218,9 @@ impl RootStatement {
         time_ms: u64,
         check: CheckSignature<'_>,
     ) -> Result<Configuration, Objection> {
-        let governed = configuration.protocol >= GOVERNED_VERSION;
+        let is_governed = configuration.protocol >= GOVERNED_VERSION;
         match &self.action {
-            RootAction::Enable(_) if governed => Err(bad_statement(
+            RootAction::Enable(_) if is_governed => Err(bad_statement(
                 "governance is already enabled on this channel; `precinto root repair` replaces a broken module",
             )),
             RootAction::Enable(module) | RootAction::Repair { module, .. }
@@ -231,7 +235,7 @@ impl RootStatement {
                 ];
                 configuration.after(&actions, time_ms)
             }
-            RootAction::Recover(_) if !governed => {
+            RootAction::Recover(_) if !is_governed => {
                 let message =
                     "a channel can be recovered only if governance was enabled before the loss";
                 Err(Objection::new(code::PROTOCOL_TOO_OLD, message))
@@ -248,16 +252,16 @@ impl RootStatement {
                     return Err(bad_statement("the governance module has changed since the draft"));
                 }
                 let install = [Action::InstallContract(module.clone())];
-                repairable(configuration, time_ms, *expires_ms)?.after(&install, time_ms)
+                prepare_repair(configuration, time_ms, *expires_ms)?.after(&install, time_ms)
             }
             RootAction::ReplaceRoot { member, lost, key, expires_ms } => {
-                let mut after = repairable(configuration, time_ms, *expires_ms)?;
+                let mut after = prepare_repair(configuration, time_ms, *expires_ms)?;
                 let is_owner = |it: &&mut Member| it.id == *member && it.root_key == *lost;
                 let owner = after.members.iter_mut().find(is_owner).filter(|_| key != lost);
-                let changed = || {
+                let key_changed_error = || {
                     bad_statement(format!("the root key of {member} has changed since the draft"))
                 };
-                owner.ok_or_else(changed)?.root_key = *key;
+                owner.ok_or_else(key_changed_error)?.root_key = *key;
                 configuration.check_change(&after)?;
                 Ok(after)
             }
@@ -281,9 +285,10 @@ impl RootStatement {
     }
 }
 
-/// Checks the expiry of a repair, and returns the configuration with the protocol version that a
-/// repair needs. A broken governance module could not activate that version.
-fn repairable(
+/// Checks the expiry of a repair, and returns the configuration with at least
+/// [`REPAIRABLE_VERSION`] active. The version is activated here because a broken governance module
+/// could not do so.
+fn prepare_repair(
     before: &Configuration,
     time_ms: u64,
     expires_ms: u64,

@@ -16,15 +16,16 @@ use crate::{
 pub const MAX_ADDRESSES: usize = 8;
 /// Maximum length of an address in bytes: a domain name, a colon and a port.
 pub const MAX_ADDRESS_BYTES: usize = 260;
-/// Maximum distance of a new node's id above the highest id. Without a bound, one member could take
-/// the last id.
+/// A new node's id may exceed the highest existing id by at most this much. Without a limit, one
+/// member could take the largest possible id and leave none for later nodes.
 pub const MAX_ID_STEP: u64 = 1000;
 /// Maximum number of members, and of active nodes. A proposal holds an entry for each.
 const MAX_PARTIES: usize = 64;
 const MAX_MEMBER_NAME_BYTES: usize = 256;
 /// Methods of the governance contract that nodes call automatically.
 const NODE_METHODS: [&str; 5] = ["advance", "installed", "report", "seal", START_SIGNING];
-/// Methods without which members could never decide again.
+/// Methods that every governance module must have. Without them, members could never pass another
+/// proposal.
 pub(super) const VITAL_METHODS: [&str; 5] = ["advance", "installed", "propose", "seal", "vote"];
 
 /// Returns why peers cannot dial `address`, which must be `host:port` with a DNS name or an IP
@@ -43,7 +44,7 @@ pub fn address_problem(address: &str) -> Option<&'static str> {
             && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
     };
     let name = host.strip_suffix('.').unwrap_or(host);
-    // Resolvers read a numeric name, such as "0", as an IP address.
+    // Reject numeric host names such as "0": resolvers read them as IP addresses.
     let is_name = name.split('.').all(is_label)
         && !name.bytes().all(|b| b.is_ascii_digit() || b == b'.')
         && address.len() <= MAX_ADDRESS_BYTES;
@@ -70,14 +71,11 @@ impl Configuration {
         for it in &self.parameters {
             match self.range(&it.name) {
                 None => problems.push(format!("parameter {:?} is not a known parameter", it.name)),
-                Some((least, most)) if !(least..=most).contains(&it.value) => {
-                    let most = if most == u64::MAX {
-                        String::new()
-                    } else {
-                        format!(" and at most {most}")
-                    };
+                Some((min, max)) if !(min..=max).contains(&it.value) => {
+                    let max =
+                        if max == u64::MAX { String::new() } else { format!(" and at most {max}") };
                     problems.push(format!(
-                        "parameter {} = {}: must be at least {least}{most}",
+                        "parameter {} = {}: must be at least {min}{max}",
                         it.name, it.value
                     ));
                 }
@@ -87,8 +85,9 @@ impl Configuration {
         problems
     }
 
-    /// Refuses `after` if it has problems that this configuration does not have. An earlier release
-    /// accepted geneses with problems; those must not block every change.
+    /// Refuses `after` if it has problems that this configuration does not have. Existing problems
+    /// are tolerated: an earlier release accepted some invalid genesis files, and those channels
+    /// must still be able to change.
     ///
     /// # Errors
     /// [`super::code::INVALID_CHANGE`].
@@ -108,7 +107,8 @@ impl Configuration {
             // With less than the minimum, the governance contract could not undo the change. At the
             // maximum, one call takes about a second.
             parameter::CALL_FUEL => (10_000_000, 2_000_000_000),
-            // Nodes sign calls that expire after five minutes, and clocks may differ.
+            // The minimum is six minutes, because nodes sign calls that expire after five minutes
+            // and clocks may differ.
             parameter::MAX_EXPIRY_MS => (360_000, 86_400_000),
             parameter::PROTOCOL_VERSION => (self.protocol.into(), self.protocol.into()),
             parameter::MEMBER_TX_PER_SECOND | parameter::MEMBER_PENDING_MAX => (1, u64::MAX),

@@ -54,11 +54,12 @@ impl Frontier {
         self.append_with(leaf, |_, _, _| {});
     }
 
-    /// Appends a leaf and calls `complete(level, index, hash)` for every node this completes, the
-    /// leaf itself (level 0) first. Over the life of a log each complete node is reported once.
-    pub fn append_with(&mut self, leaf: Hash, mut complete: impl FnMut(u8, u64, &Hash)) {
+    /// Appends a leaf, and calls `on_complete(level, index, hash)` for every tree node that becomes
+    /// complete, starting with the leaf itself (level 0). Each node is reported exactly once in the
+    /// life of a log.
+    pub fn append_with(&mut self, leaf: Hash, mut on_complete: impl FnMut(u8, u64, &Hash)) {
         assert!(self.size < MAX_TREE_SIZE, "no log reaches 2^63 leaves");
-        complete(0, self.size, &leaf);
+        on_complete(0, self.size, &leaf);
         let mut hash = leaf;
         // Adding one to the size carries through its trailing one bits; each carry joins two
         // subtrees of equal size.
@@ -66,7 +67,7 @@ impl Frontier {
             let left = self.subtrees.pop().expect("one subtree per one bit of the size");
             hash = node_hash(&left, &hash);
             let level = carry + 1;
-            complete(level, self.size >> level, &hash);
+            on_complete(level, self.size >> level, &hash);
         }
         self.subtrees.push(hash);
         self.size += 1;

@@ -135,7 +135,8 @@ pub fn root_from_inclusion(
     Ok(root)
 }
 
-/// Checks that the leaf with hash `leaf` is at `index` of the log of `size` leaves with `root`.
+/// Checks that the leaf hash `leaf` is at position `index` in the log that has this `size` and
+/// `root`.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`], [`LogProofError::WrongLength`], [`LogProofError::WrongRoot`].
@@ -149,10 +150,11 @@ pub fn verify_inclusion(
     expect_root(root_from_inclusion(leaf, index, size, proof)?, root)
 }
 
-/// Returns a consistency proof in which the first hash is always present. If `old` is a power of
-/// two, RFC 9162 omits the old log's root because the verifier has it. [`roots_from_consistency`]
-/// takes the complete form, because evidence of a fork must state which old root the new log
-/// contains.
+/// Turns a consistency proof into the complete path that [`roots_from_consistency`] needs.
+///
+/// If `old` is a power of two, RFC 9162 omits the old root from the proof, because the verifier
+/// already has it. This function prepends that root: evidence of a fork must state which old root
+/// the new log contains.
 pub fn consistency_path(old: u64, old_root: &Hash, proof: &[Hash]) -> Vec<Hash> {
     let seed = old.is_power_of_two().then_some(*old_root);
     seed.into_iter().chain(proof.iter().copied()).collect()
@@ -192,8 +194,8 @@ pub fn roots_from_consistency(
     Ok((old_root, new_root))
 }
 
-/// Checks that the log of `new` leaves with `new_root` begins with the log of `old` leaves with
-/// `old_root`. Every log begins with the empty one.
+/// Checks that the old log (size `old`, root `old_root`) is a prefix of the new log (size `new`,
+/// root `new_root`). The empty log is a prefix of every log.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`], [`LogProofError::WrongLength`], [`LogProofError::WrongRoot`].
@@ -217,7 +219,7 @@ pub fn verify_consistency(
     expect_root(new_found, new_root)
 }
 
-/// The side of the path's next hash.
+/// Whether the next hash of a path is the left or the right sibling.
 enum Side {
     Left,
     Right,
@@ -243,8 +245,8 @@ impl PathCursor {
         } else {
             (Side::Right, 1)
         };
-        // Trailing zeros are counted only for a non-zero position, so the first shift is at most 63
-        // bits.
+        // Shift in two steps, because `levels` can be 64 and a single shift would overflow. It
+        // cannot exceed 64: trailing zeros are counted only for a non-zero position.
         self.position = self.position >> (levels - 1) >> 1;
         self.last = self.last >> (levels - 1) >> 1;
         Ok(side)
@@ -265,8 +267,8 @@ fn split(size: u64) -> u64 {
     1 << (size - 1).ilog2()
 }
 
-/// Hash over the leaves `start..end` of a subtree of the log: `start` is a multiple of every
-/// power of two up to the range's length.
+/// Returns the root hash of the subtree with the leaves `start..end`. `start` must be a multiple of
+/// the largest power of two that does not exceed `end - start`.
 fn range_hash(
     start: u64,
     end: u64,

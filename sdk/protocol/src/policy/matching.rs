@@ -61,7 +61,7 @@ impl<'a> Matching<'a> {
             // If the term already has a signer of this group, that signer must move. Otherwise, use
             // a free slot, or move any of the term's signers.
             let holder = assigned.iter().copied().find(|other| self.group(term, *other) == group);
-            let free = match holder {
+            let has_free_slot = match holder {
                 Some(holder) => self.find_slot(holder, visited),
                 None if !visited.terms.insert(term) => false,
                 None if assigned.len() < self.terms[term].count => true,
@@ -70,7 +70,7 @@ impl<'a> Matching<'a> {
                         && self.find_slot(other, visited)
                 }),
             };
-            if free {
+            if has_free_slot {
                 self.assignments[signer] = Some(term);
                 return true;
             }

@@ -1,5 +1,5 @@
-//! Receipts and signed notes. They do not name their signer set, so the verifier searches the chain
-//! for it.
+//! Verification of receipts and signed notes. Neither states which signer set signed it, so the
+//! verifier tries each known set.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -12,7 +12,7 @@ use crate::{
     registry::{Signer, SignerSet},
 };
 
-/// The signatures of enough members of one signer set.
+/// The result of verifying receipts or a signed note: the signer set, and the nodes that signed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Attested {
@@ -30,13 +30,14 @@ impl Attested {
         self.signed.iter().map(|(signer, _)| signer.member.as_str()).collect()
     }
 
-    /// Returns the lowest signed epoch, so that no single node can claim a recovery.
+    /// Returns the lowest epoch among the signed checkpoints. Taking the lowest prevents a single
+    /// node from falsely claiming that a recovery happened.
     pub fn epoch(&self) -> u64 {
         self.signed.iter().map(|(_, checkpoint)| checkpoint.epoch).min().unwrap_or(0)
     }
 }
 
-/// A valid signature by a node of the chain.
+/// A valid signature by a node of any known signer set.
 struct Signature {
     key: [u8; 32],
     checkpoint: Checkpoint,
@@ -60,8 +61,8 @@ impl Verifier {
         for receipt in receipts {
             let signer = nodes.iter().find(|(_, key)| KeyId::of(key) == receipt.key_id);
             let Some(&(node, key)) = signer else { continue };
-            let public = PublicKey::from_bytes(&key).ok();
-            let signed = public.and_then(|key| receipt.verify_inclusion(&leaf, &key).ok());
+            let public_key = PublicKey::from_bytes(&key).ok();
+            let signed = public_key.and_then(|key| receipt.verify_inclusion(&leaf, &key).ok());
             let (Some(checkpoint), Evidence::Inclusion { index, .. }) = (signed, &receipt.evidence)
             else {
                 return Err(ProofError::BadSignature(node).into());
@@ -72,8 +73,9 @@ impl Verifier {
         self.attested(&chain, &signatures)
     }
 
-    /// Verifies that enough members of one signer set cosigned the checkpoint of a note, and
-    /// returns it. [`Checkpoint::cosigned`] verifies the lines of witnesses.
+    /// Verifies that enough members of one signer set cosigned a note's checkpoint, and returns the
+    /// checkpoint with its signers. To verify the signatures of external witnesses, use
+    /// [`Checkpoint::cosigned`].
     ///
     /// # Errors
     /// See [`ChainError`].
@@ -99,8 +101,9 @@ impl Verifier {
         Ok((checkpoint, self.attested(&chain, &signatures)?))
     }
 
-    /// Finds the newest set that accepts the signatures. The error is that of the newest set in
-    /// which enough members signed, or else of the newest set.
+    /// Finds the newest signer set for which the signatures pass all checks. If there is none,
+    /// returns the error from the newest set that had enough signatures. If no set had enough,
+    /// returns the error from the newest set.
     fn attested(
         &self,
         chain: &Chain<'_>,
@@ -126,23 +129,24 @@ impl Verifier {
         signatures: &[Signature],
     ) -> Result<Attested, ChainError> {
         let signers = chain.sets[index];
-        let counting = |counts: &dyn Fn(&Signature) -> bool| {
-            let signed = signatures.iter().filter(|it| counts(it)).filter_map(|it| {
+        let attested_where = |is_counted: &dyn Fn(&Signature) -> bool| {
+            let signed = signatures.iter().filter(|it| is_counted(it)).filter_map(|it| {
                 Some((signers.nodes().find(|node| node.key == it.key)?.clone(), it.checkpoint))
             });
             let replaced = index + 1 < chain.sets.len();
             Attested { signers: signers.clone(), replaced, signed: signed.collect() }
         };
-        let found = counting(&|_| true).members().len();
+        let found = attested_where(&|_| true).members().len();
         let needed = self.trust.needed(signers);
         if found < needed {
             return Err(ProofError::TooFewMembers { found, needed }.into());
         }
         chain.usable(index)?;
-        if counting(&|it| !it.is_abandoned).members().len() < needed {
+        if attested_where(&|it| !it.is_abandoned).members().len() < needed {
             return Err(ChainError::Abandoned);
         }
-        let attested = counting(&|it| !it.is_abandoned && chain.follows_pin(index, &it.checkpoint));
+        let attested =
+            attested_where(&|it| !it.is_abandoned && chain.follows_pin(index, &it.checkpoint));
         if attested.members().len() < needed {
             return Err(ProofError::BehindPin.into());
         }
@@ -150,7 +154,7 @@ impl Verifier {
     }
 }
 
-/// Returns the id and the key of every node of the chain.
+/// Returns the id and the key of every node in the chain's signer sets.
 fn nodes(chain: &Chain<'_>) -> BTreeSet<(u64, [u8; 32])> {
     chain.sets.iter().flat_map(|set| set.nodes()).map(|it| (it.node, it.key)).collect()
 }

@@ -1,5 +1,5 @@
-//! The chain of signer sets, built from the seals of a trust file and of the verified file
-//! (docs/assurance/FORMATS.md).
+//! The chain of signer sets since the genesis. Its seals come from the trust file and from the file
+//! that is being verified (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
@@ -35,7 +35,7 @@ impl DatedSeal {
     }
 }
 
-/// A verifier of proofs, receipts and signed notes, with the content of a trust file.
+/// Verifies proofs, receipts and signed notes against the content of a trust file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Verifier {
@@ -54,7 +54,7 @@ pub enum ChainError {
     /// The file or a seal is invalid.
     #[error(transparent)]
     Proof(#[from] ProofError),
-    /// A short proof is signed by a set beyond the known seals.
+    /// A short proof (one without seals) is signed by a newer signer set than the verifier knows.
     #[error(
         "this short proof is signed by signer set {needed}, but the genesis or trust file only reaches set {known}"
     )]
@@ -67,7 +67,7 @@ pub enum ChainError {
     /// The file and the trust file have different seals for the set with this version.
     #[error("the file and the trust file disagree about the change to signer set {0}")]
     OtherSeals(u64),
-    /// The set with this version signed a block from after its replacement.
+    /// The signer set with this version had already been replaced at the block that it signed.
     #[error("signer set {0} had already been replaced at the height or time that the proof claims")]
     AfterReplacement(u64),
     /// The signatures cover a part of the log that a recovery cut off.
@@ -81,8 +81,8 @@ impl Verifier {
         Verifier { trust, seals: Vec::new(), linked: Vec::new() }
     }
 
-    /// Returns the fingerprint of the trust file that has these contract ids. It excludes the pin
-    /// and its links.
+    /// Returns the fingerprint of a trust file that consists of this verifier and the contract ids
+    /// in `contracts`. The pin and [`Verifier::linked`] do not affect the fingerprint.
     pub fn fingerprint(&self, contracts: &BTreeMap<String, u32>) -> Hash {
         let Trust { channel, signers, members, .. } = &self.trust;
         let content = (channel, signers.digest(), members, &self.seals, Vec::from_iter(contracts));
@@ -131,8 +131,9 @@ impl Verifier {
         let signers = chain.usable(index)?;
         let checkpoint =
             bundle.head.verify(&trust.channel, signers, trust.needed(signers), check)?;
-        let is_late = |it: &DatedSeal| block.height >= it.height || block.time_ms >= it.time_ms;
-        if self.replacement(signers).is_some_and(is_late) {
+        let is_block_after =
+            |it: &DatedSeal| block.height >= it.height || block.time_ms >= it.time_ms;
+        if self.replacement(signers).is_some_and(is_block_after) {
             return Err(ChainError::AfterReplacement(signers.version));
         }
         if chain.is_abandoned(checkpoint.epoch, checkpoint.size) {
@@ -158,14 +159,15 @@ impl Verifier {
     /// Merges the known seals with those that a file carries, and verifies them.
     pub(super) fn chain<'a>(
         &'a self,
-        carried: &'a [Seal],
+        file_seals: &'a [Seal],
         check: CheckSignature<'_>,
     ) -> Result<Chain<'a>, ChainError> {
-        let known = self.seals.iter().map(|it| &it.seal);
-        if let Some((seal, _)) = known.clone().zip(carried).find(|(a, b)| a != b) {
+        let known_seals = self.seals.iter().map(|it| &it.seal);
+        if let Some((seal, _)) = known_seals.clone().zip(file_seals).find(|(a, b)| a != b) {
             return Err(ChainError::OtherSeals(seal.next.version));
         }
-        let seals: Vec<&Seal> = known.chain(carried.iter().skip(self.seals.len())).collect();
+        let seals: Vec<&Seal> =
+            known_seals.chain(file_seals.iter().skip(self.seals.len())).collect();
         let mut signers = &self.trust.signers;
         let mut sets = Vec::from([signers]);
         for seal in &seals {
@@ -208,7 +210,7 @@ impl Chain<'_> {
         Ok(self.sets[index])
     }
 
-    /// Whether a recovery cut the log of `epoch` below `size`.
+    /// Whether a recovery discarded any of the first `size` leaves of the log of `epoch`.
     pub(super) fn is_abandoned(&self, epoch: u64, size: u64) -> bool {
         self.seals.iter().any(|it| u64::from(it.head.block.epoch) > epoch && it.head.size <= size)
     }

@@ -148,7 +148,8 @@ impl Claim {
 }
 
 impl TransactionClaim {
-    /// The block that executed the transaction, in a bundle with this head.
+    /// Returns the block that executed the transaction. `head` is the head of the bundle that
+    /// contains this claim.
     pub fn block<'a>(&'a self, head: &'a Head) -> &'a BlockLeaf {
         self.block.as_ref().map_or(&head.block, |block| &block.leaf)
     }
@@ -159,15 +160,15 @@ impl TransactionClaim {
         checkpoint: &Checkpoint,
         check: CheckSignature<'_>,
     ) -> Result<(), ProofError> {
-        let included = |index, path: &[Hash], leaf: Vec<u8>| {
+        let check_inclusion = |index, path: &[Hash], leaf: Vec<u8>| {
             verify_inclusion(&leaf_hash(&leaf), index, checkpoint.size, path, &checkpoint.root)
         };
-        included(self.index, &self.path, cbor::encode(&self.outcome))?;
+        check_inclusion(self.index, &self.path, cbor::encode(&self.outcome))?;
         if let Some(block) = &self.block {
             if block.leaf.height == head.block.height {
                 return Err(ProofError::Unneeded);
             }
-            included(block.index, &block.path, cbor::encode(&block.leaf))?;
+            check_inclusion(block.index, &block.path, cbor::encode(&block.leaf))?;
         }
         if self.block(head).height != self.outcome.height {
             return Err(ProofError::Mismatch("the transaction was executed in a different block"));

@@ -1,7 +1,8 @@
-//! The members and times on which the results of a bundle depend.
+//! Finds the members and the times that can affect the results derived from a bundle.
 //!
-//! Values are recognized by their encoding, without contract ids. A value of another contract that
-//! happens to decode can only add a member or a time, which never makes a result wrong.
+//! Contract ids are not known here, so a value's type is detected by trying to decode it. A value
+//! of another contract may decode by accident. That only adds an extra member or time, which never
+//! makes a result wrong.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 

@@ -1,9 +1,9 @@
 //! The names and identifiers that a proof discloses from issuers' `aeo` records
 //! (docs/assurance/FORMATS.md).
 //!
-//! A lookup tag is a keyed hash, so nobody without the key can link an identifier to it. The
-//! issuer's notarized record gives that link instead: it names the authorization in public, and
-//! lists the identifier in a field that can be disclosed.
+//! A lookup tag is a keyed hash, so a verifier without the key cannot link it to an identifier. The
+//! issuer's notarized record provides the link instead: its public facts include the authorization
+//! number, and a field that can be disclosed contains the identifier.
 
 use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
 
@@ -37,10 +37,10 @@ pub struct Details(BTreeMap<(MemberId, String), Holder>);
 
 /// Decodes a listing whose only entry is the newest version of an `aeo` record; `None` for any
 /// other listing.
-fn newest(listing: &Listing) -> Option<Version<DetailFacts>> {
-    let is_of_records = listing.prefix.components().next()? == RECORD;
+fn newest_version(listing: &Listing) -> Option<Version<DetailFacts>> {
+    let has_record_prefix = listing.prefix.components().next()? == RECORD;
     match listing.records() {
-        [only] if is_of_records => match &only.value {
+        [only] if has_record_prefix => match &only.value {
             RecordValue::Plain(value) => cbor::decode(value).ok(),
             RecordValue::Log(_) => None,
         },
@@ -49,25 +49,28 @@ fn newest(listing: &Listing) -> Option<Version<DetailFacts>> {
 }
 
 pub(super) fn is_details(listing: &Listing) -> bool {
-    newest(listing).is_some()
+    newest_version(listing).is_some()
 }
 
-/// Groups the listed versions that are not withdrawn by commitment, each with its contract id.
-/// Several versions may share a commitment, because any member can notarize the commitment of
-/// another member's record.
+/// Maps each commitment to the bundle's record versions that have it, each with its contract id.
+/// Withdrawn versions are skipped. Several versions may share a commitment, because any member can
+/// notarize the commitment of another member's record.
 fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {
-    let mut all = BTreeMap::<_, Vec<_>>::new();
+    let mut by_commitment = BTreeMap::<_, Vec<_>>::new();
     for listing in bundle.listings() {
-        if let Some(version) = newest(listing).filter(|it| it.withdrawn.is_none()) {
-            all.entry(version.commitment).or_default().push((listing.prefix.contract(), version));
+        if let Some(version) = newest_version(listing).filter(|it| it.withdrawn.is_none()) {
+            by_commitment
+                .entry(version.commitment)
+                .or_default()
+                .push((listing.prefix.contract(), version));
         }
     }
-    all
+    by_commitment
 }
 
 impl Details {
-    /// Checks disclosures against a verified bundle, in which `aeo-details` has the id `contract`.
-    /// Without that id, the result contains no holders.
+    /// Checks disclosures against a verified bundle. `contract` is the id of the `aeo-details`
+    /// contract; if it is `None`, the result contains no holders.
     ///
     /// # Errors
     /// [`ProofError::Disclosure`] if a disclosure does not belong to a record's newest version in
@@ -78,12 +81,13 @@ impl Details {
         contract: Option<u32>,
     ) -> Result<Details, ProofError> {
         let mut holders = BTreeMap::new();
-        let listed = if disclosures.is_empty() { BTreeMap::new() } else { versions(bundle) };
+        let listed_versions =
+            if disclosures.is_empty() { BTreeMap::new() } else { versions(bundle) };
         for disclosure in disclosures {
-            let all = listed
+            let matching_versions = listed_versions
                 .get(&disclosure.commitment()?)
                 .filter(|_| disclosure.record_type == RecordType::Aeo);
-            for (id, version) in all.ok_or(DisclosureError::WrongCommitment)? {
+            for (id, version) in matching_versions.ok_or(DisclosureError::WrongCommitment)? {
                 if Some(*id) == contract {
                     holders
                         .entry((version.member.clone(), version.facts.number.clone()))
@@ -94,11 +98,13 @@ impl Details {
         Ok(Details(holders))
     }
 
-    /// Retains the disclosures that [`Details::read`] accepts: a record may change between its
-    /// disclosure and its proof.
+    /// Removes the disclosures that match no record version in the bundle, which [`Details::read`]
+    /// would refuse. This happens if a record changes after the disclosure is created, but before
+    /// the proof is.
     pub fn retain_listed(disclosures: &mut Vec<Disclosure>, bundle: &ProofBundle) {
-        let listed = versions(bundle);
-        disclosures.retain(|it| it.commitment().is_ok_and(|it| listed.contains_key(&it)));
+        let listed_versions = versions(bundle);
+        disclosures
+            .retain(|it| it.commitment().is_ok_and(|hash| listed_versions.contains_key(&hash)));
     }
 
     /// Returns the holder of an authorization, if the proof discloses anything about it.
@@ -111,10 +117,10 @@ impl Details {
     #[cfg(feature = "signatures")]
     pub(super) fn matching_identifier(
         &self,
-        of: &crate::aeo::Authorization,
+        authorization: &crate::aeo::Authorization,
         entry: &str,
     ) -> Option<PublicIdentifier> {
-        self.holder(&of.member, &of.number)?
+        self.holder(&authorization.member, &authorization.number)?
             .identifiers
             .iter()
             .find_map(|it| super::list::spelt(entry, it))
@@ -124,9 +130,9 @@ impl Details {
 impl Holder {
     fn of(disclosure: &Disclosure) -> Holder {
         let text = |pointer: &str| {
-            let at =
+            let position =
                 disclosure.fields.binary_search_by(|it| (*it.field.pointer).cmp(pointer)).ok()?;
-            match &disclosure.fields[at].field.value {
+            match &disclosure.fields[position].field.value {
                 Value::Text(text) => Some(text.clone()),
                 _ => None,
             }

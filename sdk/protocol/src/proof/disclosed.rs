@@ -9,8 +9,8 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// Returns the record version, among those that the claims list, to which the disclosure belongs.
-/// After a withdrawal, two versions have the same commitment; the first is returned.
+/// Searches the claims for the record version to which the disclosure belongs. A withdrawal repeats
+/// the commitment of the previous version, so two versions can match; the first is returned.
 ///
 /// # Errors
 /// [`ProofError::Disclosure`].

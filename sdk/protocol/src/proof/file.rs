@@ -15,7 +15,7 @@ use crate::{
 pub(crate) struct FileFormat {
     /// The label at the start of the file: its format and version.
     pub(crate) label: &'static str,
-    /// Tag of the hash.
+    /// The domain tag with which the file's body is hashed.
     pub(crate) tag: &'static str,
 }
 
@@ -55,7 +55,7 @@ impl FileFormat {
         known.unwrap_or(Err(ProofError::UnknownFormat))
     }
 
-    /// Reads a file of this kind that has up to `max_bytes`.
+    /// Like [`FileFormat::decode`], but with a size limit of `max_bytes`.
     pub(crate) fn decode_up_to<T>(&self, bytes: &[u8], max_bytes: usize) -> Result<T, ProofError>
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,
@@ -63,8 +63,8 @@ impl FileFormat {
         if bytes.len() > max_bytes {
             return Err(ProofError::TooLarge);
         }
-        let mut start = Decoder::new(bytes);
-        if start.array().is_err() || !start.str().is_ok_and(|label| label == self.label) {
+        let mut decoder = Decoder::new(bytes);
+        if decoder.array().is_err() || !decoder.str().is_ok_and(|label| label == self.label) {
             return Err(ProofError::UnknownFormat);
         }
         let Envelope { body, digest, .. } = cbor::decode(bytes)?;

@@ -61,13 +61,13 @@ impl Head {
     /// # Errors
     /// [`LogProofError`] if the path does not fit the size.
     pub fn checkpoint(&self) -> Result<Checkpoint, LogProofError> {
-        let last = self.size.checked_sub(1).ok_or(LogProofError::OutOfRange)?;
+        let last_index = self.size.checked_sub(1).ok_or(LogProofError::OutOfRange)?;
         let leaf = leaf_hash(&cbor::encode(&self.block));
         Ok(Checkpoint {
             genesis: self.block.channel,
             epoch: u64::from(self.block.epoch),
             size: self.size,
-            root: root_from_inclusion(&leaf, last, self.size, &self.path)?,
+            root: root_from_inclusion(&leaf, last_index, self.size, &self.path)?,
         })
     }
 
@@ -109,11 +109,11 @@ pub(crate) fn count_members(
     check: CheckSignature<'_>,
 ) -> Result<usize, ProofError> {
     let mut members: Vec<&MemberId> = Vec::new();
-    let mut last = 0;
+    let mut previous_node = 0;
     for cosignature in cosignatures {
         let Cosignature { node, time_s, signature } = *cosignature;
         let signer = signers.signer(node).ok_or(ProofError::UnknownSigner(node))?;
-        if node <= last || members.contains(&&signer.member) {
+        if node <= previous_node || members.contains(&&signer.member) {
             return Err(ProofError::RepeatedSigner);
         }
         let signed = SignedCheckpoint { checkpoint: *checkpoint, node, time_s, signature };
@@ -121,7 +121,7 @@ pub(crate) fn count_members(
             return Err(ProofError::BadSignature(node));
         }
         members.push(&signer.member);
-        last = node;
+        previous_node = node;
     }
     Ok(members.len())
 }

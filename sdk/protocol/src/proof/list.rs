@@ -1,7 +1,7 @@
-//! The proof of a checked list: its rows, and bundles with the ledger's records on them
-//! (docs/assurance/FORMATS.md).
+//! The proof for a list of operators that was checked in bulk (docs/assurance/FORMATS.md).
 //!
-//! A row states no result. The verifier derives each result from the bundle of the row's part.
+//! The list's rows are split into parts. Each part has a bundle with the ledger records that
+//! concern its rows. The file stores no results: the verifier derives them from the bundles.
 
 #[cfg(feature = "signatures")]
 mod entry;
@@ -28,7 +28,7 @@ use crate::{
 const FORMAT: FileFormat = FileFormat { label: "precinto/list/1", tag: "precinto/list" };
 
 /// The format that includes the issuers' details. A verifier before release 0.4 refuses it.
-const DETAILED: FileFormat = FileFormat { label: "precinto/list/2", tag: "precinto/list/2" };
+const DETAILED_FORMAT: FileFormat = FileFormat { label: "precinto/list/2", tag: "precinto/list/2" };
 
 /// Maximum size of a list proof in bytes: several times the size that 10,000 rows need.
 pub const MAX_LIST_BYTES: usize = 128 * 1024 * 1024;
@@ -52,31 +52,34 @@ pub struct ListProof {
     /// The required role; any if absent.
     #[n(3)]
     pub role: Option<SupplyChainRole>,
-    /// The rows in their order, in parts that each fit one bundle.
+    /// The rows in their original order, split into parts so that each part's proof fits in one
+    /// bundle.
     #[n(4)]
     pub parts: Vec<ListPart>,
 }
 
-/// Rows with their proof. CBOR `[[row, ...], bundle, [disclosure, ...]]`; the last element is
-/// absent without details.
+/// Consecutive rows with their proof. CBOR `[[row, ...], bundle, [disclosure, ...]]`; the last
+/// element is omitted if there are no disclosures.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListPart {
     /// The rows.
     #[n(0)]
     pub rows: Vec<ListRow>,
-    /// Lists all arrangements and, for each subject of a row, its aliases, its histories and those
-    /// of the aliases' operators.
+    /// The proof for these rows. It lists all arrangements. For each lookup tag in the rows, it
+    /// also lists the tag's aliases, the tag's authorization histories, and the histories of the
+    /// operators to which the aliases point.
     #[n(1)]
     pub bundle: ProofBundle,
-    /// Fields of the issuers' `aeo` records, whose newest versions the bundle lists.
+    /// Disclosed fields of the issuers' `aeo` records. The bundle lists the newest version of each
+    /// such record.
     #[n(2)]
     pub details: Option<Vec<Disclosure>>,
 }
 
 /// An entry of the list, and the node's interpretation of it. No member's signature covers a row.
-/// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is absent unless the
-/// entry is a number.
+/// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is present only if the
+/// entry is an authorization number.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListRow {
@@ -148,15 +151,17 @@ impl ListProof {
 
     /// Returns the `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
-        if self.parts.iter().any(|it| it.details.is_some()) { DETAILED } else { FORMAT }
+        if self.parts.iter().any(|it| it.details.is_some()) { DETAILED_FORMAT } else { FORMAT }
             .encode(self)
     }
 
     /// Whether a file begins like a list proof, which may be larger than other `.precinto` files.
     pub fn has_label(bytes: &[u8]) -> bool {
-        let mut start = Decoder::new(bytes);
-        start.array().is_ok()
-            && start.str().is_ok_and(|label| [FORMAT.label, DETAILED.label].contains(&label))
+        let mut decoder = Decoder::new(bytes);
+        decoder.array().is_ok()
+            && decoder
+                .str()
+                .is_ok_and(|label| [FORMAT.label, DETAILED_FORMAT.label].contains(&label))
     }
 
     /// Reads a `.precinto` file, without verifying it.
@@ -166,8 +171,8 @@ impl ListProof {
     /// damaged.
     pub fn decode(bytes: &[u8]) -> Result<ListProof, ProofError> {
         match FORMAT.decode_up_to(bytes, MAX_LIST_BYTES) {
-            Err(ProofError::UnknownFormat) => DETAILED.decode_up_to(bytes, MAX_LIST_BYTES),
-            read => read,
+            Err(ProofError::UnknownFormat) => DETAILED_FORMAT.decode_up_to(bytes, MAX_LIST_BYTES),
+            result => result,
         }
     }
 }

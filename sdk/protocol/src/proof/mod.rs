@@ -72,13 +72,14 @@ pub const MAX_BUNDLE_BYTES: usize = 4 * 1024 * 1024;
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precinto/proof" };
 
-/// The format of a bundle with a history that corrects a first day; the body is unchanged. A
-/// verifier before release 0.4 cannot decode that history and would report the operator as unknown,
-/// so it must refuse the whole file.
+/// The format for a bundle in which an authorization's first day of validity was corrected. The
+/// body is encoded as in [`FORMAT`]. The new label makes verifiers older than release 0.4 refuse
+/// the file: they cannot decode the correction, and would report the operator as unknown.
 const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
 
-/// The format of a bundle that lists a withholding; the body is unchanged. A verifier before
-/// release 0.5 does not understand withholdings, so it must refuse the whole file.
+/// The format for a bundle that lists a withholding. The body is encoded as in [`FORMAT`]. The new
+/// label makes verifiers older than release 0.5 refuse the file, because they do not understand
+/// withholdings.
 const WITHHOLDING: FileFormat = FileFormat { label: "precinto/proof/3", tag: "precinto/proof/3" };
 
 /// A function that returns whether a public key signed a message, under strict Ed25519:
@@ -95,8 +96,9 @@ pub struct Trust {
     /// Number of members that must have signed the head and every seal; `None` requires more than
     /// half of them.
     pub members: Option<usize>,
-    /// A known state of the channel. A proof must follow from its signer set, and must not have an
-    /// older log or a conflicting log of the same size.
+    /// A known state of the channel. A proof must be signed by the pinned signer set or one of its
+    /// successors. The proof's log must not be shorter than the pinned log, or have the same size
+    /// but a different root.
     pub pin: Option<Pin>,
 }
 
@@ -126,9 +128,10 @@ impl Trust {
     }
 }
 
-/// A proof bundle. CBOR `[[seal, ...], head, [claim, ...], disclosure?]`, which a file wraps:
-/// `["precinto/proof/1", these bytes, SHA-256(tag "precinto/proof", these bytes)]`.
-/// The hash detects corruption; it does not protect against forgery.
+/// A proof bundle. CBOR `[[seal, ...], head, [claim, ...], disclosure?]`.
+///
+/// In a file, this encoding is the `body` of `["precinto/proof/1", body, SHA-256(tag
+/// "precinto/proof", body)]`. The hash detects corruption; it does not protect against forgery.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ProofBundle {
     /// The unbroken chain of seals from the genesis signer set to the set that signed the head;
@@ -142,9 +145,9 @@ pub struct ProofBundle {
     /// without claims proves only the state of the log.
     #[n(2)]
     pub claims: Vec<Claim>,
-    /// Fields of a notarized record, one of whose versions is in a listing. The record's owner or a
-    /// recipient of the fields adds them, because the node that generates a proof does not know
-    /// them.
+    /// Disclosed fields of a notarized record. One of the listings must contain the matching
+    /// version. The record's owner or a recipient adds the disclosure, because the node that
+    /// generates a proof does not know the fields.
     #[n(3)]
     pub disclosure: Option<Disclosure>,
 }
@@ -159,7 +162,7 @@ pub struct Proven {
 }
 
 impl Proven {
-    /// Returns a pin of this state, which a verifier can require of later bundles.
+    /// Returns a pin of this state. Set it as [`Trust::pin`] to check later bundles against it.
     pub fn pin(&self) -> Pin {
         Pin {
             version: self.signers.version,
@@ -270,13 +273,13 @@ impl ProofBundle {
     }
 
     fn corrects_first_day(&self) -> bool {
-        let corrects = |record: &Record| match &record.value {
+        let has_correction = |record: &Record| match &record.value {
             RecordValue::Log(entries) => {
                 entries.iter().any(|it| crate::aeo::Transition::is_correction(&it.payload))
             }
             RecordValue::Plain(_) => false,
         };
-        self.listings().flat_map(Listing::records).any(corrects)
+        self.listings().flat_map(Listing::records).any(has_correction)
     }
 
     /// Reads a file. Nothing is verified yet. [`question::ProofFile`] also returns the file's
@@ -346,14 +349,18 @@ impl ProofBundle {
 
     /// Checks that the claims ascend, and that none contains another.
     fn check_order(&self) -> Result<(), ProofError> {
-        let apart = |pair: &[Claim]| {
+        let is_ordered_and_disjoint = |pair: &[Claim]| {
             let contained = match (&pair[0], &pair[1]) {
                 (Claim::Listing(a), Claim::Listing(b)) => a.prefix.is_prefix_of(&b.prefix),
                 _ => false,
             };
             pair[0].sort_key() < pair[1].sort_key() && !contained
         };
-        if self.claims.windows(2).all(apart) { Ok(()) } else { Err(ProofError::Unneeded) }
+        if self.claims.windows(2).all(is_ordered_and_disjoint) {
+            Ok(())
+        } else {
+            Err(ProofError::Unneeded)
+        }
     }
 }
 
@@ -365,7 +372,7 @@ impl Pin {
     /// Whether a log is shorter than the pinned one, or has the same size and a different root. A
     /// longer log cannot be checked without its leaves.
     fn refuses(&self, checkpoint: &Checkpoint) -> bool {
-        let is_other = self.root.is_some_and(|root| root != checkpoint.root);
-        checkpoint.size < self.size || (checkpoint.size == self.size && is_other)
+        let has_different_root = self.root.is_some_and(|root| root != checkpoint.root);
+        checkpoint.size < self.size || (checkpoint.size == self.size && has_different_root)
     }
 }

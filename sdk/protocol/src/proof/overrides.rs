@@ -24,13 +24,13 @@ pub const ISSUER_LEFT: &str = "issuer-left";
 /// still a member.
 pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
 
-/// The removals of members, and the parties' withholdings of operators' benefits, that a node or a
-/// proof knows about.
+/// The facts that override an issuer's records: removals of members, and withholdings of benefits.
+/// They come from a node's state or from a proof.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Removals {
     former: Vec<FormerMember>,
-    /// The members for which `former` is complete; `None` stands for all.
+    /// The members whose removal status is known. `None` means that it is known for every member.
     covered: Option<BTreeSet<MemberId>>,
     withholdings: Arc<Withholdings>,
 }
@@ -70,7 +70,8 @@ impl Removals {
         Removals::new(bundle.listings().filter_map(|it| Removals::read_listing(it)?.1).collect())
     }
 
-    /// Returns the member of a `former-member` listing, with its removal if there is one.
+    /// Decodes a `former-member` listing into the member's id and, if the member was removed, its
+    /// [`FormerMember`] entry. Returns `None` for any other listing.
     pub fn read_listing(listing: &Listing) -> Option<(MemberId, Option<FormerMember>)> {
         let id = String::from_utf8(listing.prefix.components().nth(1)?).ok()?;
         if listing.prefix != RegistryKey::former_member(&id).ok()? {
@@ -100,21 +101,28 @@ impl Removals {
     }
 
     /// Returns the name of an authorization's status, and the time since which the status applies.
-    pub fn authorization(&self, of: &StandingAuthorization, as_of: AsOf) -> (&'static str, u64) {
+    pub fn authorization(
+        &self,
+        authorization_status: &StandingAuthorization,
+        as_of: AsOf,
+    ) -> (&'static str, u64) {
         use Standing::{NotYetValid, Suspended, Valid};
-        match (of.standing, self.issuer_status(&of.authorization.member, as_of)) {
+        match (
+            authorization_status.standing,
+            self.issuer_status(&authorization_status.authorization.member, as_of),
+        ) {
             (NotYetValid | Valid | Suspended, Some((status, since_ms))) => {
-                (status, since_ms.unwrap_or(of.since_ms))
+                (status, since_ms.unwrap_or(authorization_status.since_ms))
             }
-            _ => (of.standing.name(), of.since_ms),
+            _ => (authorization_status.standing.name(), authorization_status.since_ms),
         }
     }
 
     /// Returns the name of a document's status.
-    pub fn document(&self, of: &DocumentAnswer, as_of: AsOf) -> &'static str {
-        match (of.standing, self.issuer_status(&of.document.issuer, as_of)) {
+    pub fn document(&self, answer: &DocumentAnswer, as_of: AsOf) -> &'static str {
+        match (answer.standing, self.issuer_status(&answer.document.issuer, as_of)) {
             (DocumentStanding::NotYetValid | DocumentStanding::Valid, Some((status, _))) => status,
-            _ => of.standing.name(),
+            _ => answer.standing.name(),
         }
     }
 

@@ -23,8 +23,9 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/answer/1", tag: "precinto/answer" };
 
-/// The format of a file whose bundle lists a withholding; the body is unchanged. Release 0.4 would
-/// report the operator as unknown, so it must refuse the whole file.
+/// The format for a file whose bundle lists a withholding. The body is encoded as in [`FORMAT`].
+/// The new label makes release 0.4 refuse the file; that release would otherwise report the
+/// operator as unknown.
 const WITHHOLDING: FileFormat = FileFormat { label: "precinto/answer/2", tag: "precinto/answer/2" };
 
 /// An operator, with the identifier that the officer queried. CBOR `[tag, [scheme, value]]`.
@@ -56,7 +57,7 @@ pub enum Subject {
         /// The operator.
         #[n(0)]
         operator: Named,
-        /// The member whose view of the aliases counts.
+        /// The member from whose point of view aliases are resolved.
         #[n(1)]
         party: MemberId,
     },
@@ -79,7 +80,7 @@ pub enum Subject {
         /// The member that would grant the benefit.
         #[n(1)]
         party: MemberId,
-        /// The member whose authorizations count.
+        /// The member whose authorizations are considered.
         #[n(2)]
         issuer: MemberId,
         /// Id of the arrangement.
@@ -129,8 +130,8 @@ pub struct ProofFile {
     pub question: Option<Question>,
     /// The bundle.
     pub bundle: ProofBundle,
-    /// Fields of the issuers' `aeo` records, whose newest versions the bundle lists. Only a file
-    /// with a question has any.
+    /// Disclosed fields of the issuers' `aeo` records. The bundle lists the newest version of each
+    /// such record. Empty if the file has no question.
     pub details: Vec<Disclosure>,
 }
 
@@ -141,8 +142,8 @@ impl From<ProofBundle> for ProofFile {
 }
 
 impl ProofFile {
-    /// Creates a file with a question. A recorded time after the proof becomes the time of the
-    /// proof.
+    /// Creates a file with a question. `as_of.recorded_ms` is capped at the time of the bundle's
+    /// head.
     pub fn new(
         subject: Subject,
         mut as_of: AsOf,
@@ -168,12 +169,12 @@ impl ProofFile {
     /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] for a time that the proof cannot
     /// answer.
     pub fn decode(bytes: &[u8]) -> Result<ProofFile, ProofError> {
-        let read = FileFormat::decode_any(&[FORMAT, WITHHOLDING], bytes);
-        let (question, bundle, details): (Question, ProofBundle, _) = match read {
+        let decoded = FileFormat::decode_any(&[FORMAT, WITHHOLDING], bytes);
+        let (question, bundle, details): (Question, ProofBundle, _) = match decoded {
             Err(ProofError::UnknownFormat) => {
                 return ProofBundle::decode_bare(bytes).map(Into::into);
             }
-            read => read?,
+            decoded => decoded?,
         };
         let AsOf { effective_ms, recorded_ms } = question.as_of;
         if recorded_ms > bundle.head.block.time_ms || effective_ms >= Date::LAST.end_ms() {

@@ -10,9 +10,11 @@ use crate::{
     state::{Entry, StateProof},
 };
 
-/// Proof that members of one signer set signed a state that names the next set. It is the argument
-/// of the governance contract's method `seal`, which puts the next set in force, and it stays on
-/// the ledger permanently. CBOR `[head, signer set, state proof]`.
+/// Proof that members of one signer set signed a ledger state that contains the next signer set.
+/// CBOR `[head, signer set, state proof]`.
+///
+/// The governance contract's method `seal` takes this proof and puts the next set in force. The
+/// seal then stays on the ledger permanently.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Seal {
     /// A head that the old set signed.
@@ -27,8 +29,8 @@ pub struct Seal {
 }
 
 impl Seal {
-    /// Checks that at least `needed` members of `signers` sealed the set that follows them, and
-    /// returns that set.
+    /// Checks that at least `needed` members of `signers` signed the handover to the next signer
+    /// set, and returns that set.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -47,9 +49,9 @@ impl Seal {
             other => other,
         })?;
         let key = RegistryKey::next_signer_set();
-        let held = self.proof.verify_key(&self.head.block.state_root, &key)?;
-        let follows = signers.version.checked_add(1) == Some(version);
-        if follows && held == Some(Entry::plain(&cbor::encode(&self.next))) {
+        let proven_entry = self.proof.verify_key(&self.head.block.state_root, &key)?;
+        let is_next_version = signers.version.checked_add(1) == Some(version);
+        if is_next_version && proven_entry == Some(Entry::plain(&cbor::encode(&self.next))) {
             Ok(&self.next)
         } else {
             Err(ProofError::WrongSigners)

@@ -1,8 +1,8 @@
 //! The training manifest of a model, and proofs that a record is or is not listed in it.
 //!
-//! A [`Manifest`] is a state tree in which a record's owner and id lead to a salted [`Leaf`]. The
-//! model's card states the root. A [`Trace`] joins a path in this tree with proofs of the card and
-//! of the record.
+//! A [`Manifest`] is a state tree that maps each record's owner and id to a salted [`Leaf`]. The
+//! model card contains the tree's root. A [`Trace`] combines a path in this tree with proofs of the
+//! model card and of the record.
 
 use alloc::vec::Vec;
 
@@ -85,7 +85,7 @@ pub struct Membership {
 /// A file that proves whether a control result is in the training set of a model.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Trace {
-    /// Proof of the model's versions, which discloses the card's [`ROOT_POINTER`].
+    /// Proof of the model's versions. It also discloses the manifest's root from the model card.
     #[n(0)]
     pub model: ProofBundle,
     /// Proof of the control result's versions.
@@ -106,7 +106,8 @@ impl Manifest {
         Some(self.tree()?.root())
     }
 
-    /// Proves that a record is or is not listed; `None` as for [`Manifest::root`].
+    /// Proves that a record is or is not listed. Returns `None` unless the records are sorted and
+    /// unique.
     pub fn prove(&self, owner: &str, id: &RecordId) -> Option<Membership> {
         let path = self.tree()?.prove(&key(owner, id)?);
         let listed = self.records.iter().find(|it| it.owner == owner && it.id == *id);
@@ -164,11 +165,11 @@ impl Trace {
         FORMAT.decode(bytes)
     }
 
-    /// Checks the membership against the root that the card discloses. The caller verifies both
-    /// bundles, and compares the leaf with the record's versions.
+    /// Checks [`Trace::membership`] against the manifest root that the model card discloses. The
+    /// caller must also verify both bundles, and compare the leaf with the record's versions.
     ///
     /// # Errors
-    /// [`ProofError::Mismatch`] if no root is disclosed; as [`Membership::verify`].
+    /// [`ProofError::Mismatch`] if no root is disclosed, and the errors of [`Membership::verify`].
     pub fn verify_membership(&self) -> Result<(), ProofError> {
         let card = self.model.disclosure.iter().filter(|it| it.record_type == RecordType::Model);
         let root = card.flat_map(|it| &it.fields).find_map(|it| match &it.field.value {

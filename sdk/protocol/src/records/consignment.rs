@@ -74,14 +74,15 @@ impl ConsignmentScheme {
         // category letter.
         let shape = match self {
             ConsignmentScheme::Ucr => {
-                let length = (1..=35).contains(&identifier.len());
-                return length && identifier.bytes().all(|byte| byte.is_ascii_alphanumeric());
+                let has_valid_length = (1..=35).contains(&identifier.len());
+                return has_valid_length
+                    && identifier.bytes().all(|byte| byte.is_ascii_alphanumeric());
             }
             ConsignmentScheme::Mrn => "99AAXXXXXXXXXXXXX9",
             ConsignmentScheme::Container => "AAAU9999999",
             ConsignmentScheme::Parcel => "AA999999999AA",
         };
-        let fits = |(byte, place): (u8, u8)| match place {
+        let fits = |(byte, symbol): (u8, u8)| match symbol {
             b'9' => byte.is_ascii_digit(),
             b'A' => byte.is_ascii_uppercase(),
             b'U' => matches!(byte, b'U' | b'J' | b'Z'),
@@ -110,7 +111,7 @@ fn freight_digit(body: &[u8]) -> u8 {
         }
         digit => u32::from(digit - b'0'),
     };
-    let sum: u32 = body.iter().enumerate().map(|(place, byte)| value(*byte) << place).sum();
+    let sum: u32 = body.iter().enumerate().map(|(position, byte)| value(*byte) << position).sum();
     b'0' + (sum % 11 % 10) as u8
 }
 
@@ -162,7 +163,7 @@ mod tests {
                 );
             }
         }
-        // Printed in many places as an example of a container number.
+        // This container number is widely used as an example, but its check digit is wrong.
         let famous = ConsignmentScheme::Container.normalize("MSCU6639871");
         assert!(matches!(famous, Err(IdentifierError::CheckDigit { .. })));
     }

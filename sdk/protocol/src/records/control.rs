@@ -11,8 +11,9 @@ use crate::names::named;
 pub const CONTRACT: &str = "control-results";
 
 named! {
-    /// The outcome of a control, reduced to the classes that are useful for learning. The EU's
-    /// control result codes are more detailed; each variant lists its codes in parentheses.
+    /// The outcome of a control, reduced to the classes that are useful for training risk models.
+    /// The EU's control result codes are more detailed; each variant lists its codes in
+    /// parentheses.
     pub enum Finding {
         /// The goods were examined and were as declared (A1).
         Conforming = 0, "conforming";

@@ -1,4 +1,5 @@
-//! Public facts of an operator's details: the private part of an authorization.
+//! Public facts of an `aeo-details` record, which holds the private part of an operator's
+//! authorization.
 
 use alloc::string::String;
 
@@ -10,7 +11,8 @@ pub const CONTRACT: &str = "aeo-details";
 /// The public facts of an operator's details: only the authorization to which the details belong.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DetailFacts {
-    /// Number of the authorization that the same member granted ([`crate::aeo::Authorization`]).
+    /// The number of the [`crate::aeo::Authorization`]. Its issuer is the member that owns this
+    /// record.
     #[n(0)]
     pub number: String,
 }

@@ -1,4 +1,5 @@
-//! Public facts of a document's details: the private content of a document.
+//! Public facts of a `document-details` record, which holds the private content of a trade
+//! document.
 
 use minicbor::{Decode, Encode};
 
@@ -7,9 +8,9 @@ use crate::documents::DocumentKind;
 /// Name of the contract.
 pub const CONTRACT: &str = "document-details";
 
-/// The public facts of a document's details. They omit the file's digest: a member with an
-/// agreement can find the record by that digest, but others cannot determine whether an unpublished
-/// document is on record.
+/// The public facts of a `document-details` record. The file's digest is deliberately not public.
+/// Members with a sharing agreement can find the record by that digest, but others cannot test
+/// whether an unpublished document has been recorded.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentFacts {
     /// The kind of document.

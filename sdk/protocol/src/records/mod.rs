@@ -46,7 +46,7 @@ pub use version::{
 
 use crate::names::named;
 
-/// First component of the keys of newest [`Version`]s.
+/// First component of the key that stores a record's newest [`Version`].
 pub const RECORD: &[u8] = b"r";
 /// First component of the keys of the record logs of [`Version`]s.
 pub const HISTORY: &[u8] = b"h";

@@ -34,8 +34,9 @@ named! {
 }
 
 impl ModelStatus {
-    /// Returns the status name to display for `version`. A candidate is displayed as `approved`
-    /// after its first version, unless it is withdrawn: only an approval adds such a version.
+    /// Returns the status name to display for `version`. A candidate gets a second version only
+    /// when it is approved or withdrawn. A later version that is not withdrawn is therefore
+    /// displayed as `approved`.
     #[doc(hidden)]
     pub fn name_in<F>(self, version: &Version<F>) -> &'static str {
         let is_later = version.number > 1 && version.withdrawn.is_none();

@@ -33,8 +33,8 @@ pub struct HistoryQuery {
     pub from: u64,
 }
 
-/// Query `tagged`: the records whose newest version has a lookup tag, including withdrawn ones,
-/// sorted by member and id. The result is [`RecordPage`].
+/// Query `tagged`: the records whose newest version has the lookup tag `tag`. The result is a
+/// [`RecordPage`], sorted by member and id. It includes withdrawn records.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TaggedQuery {
     /// The lookup tag.

@@ -39,7 +39,7 @@ named! {
         None = 0, "none";
         /// Annotated by one person, or by software.
         Proposed = 1, "proposed";
-        /// Reviewed by a second person of the owner.
+        /// Reviewed by a second person at the member that owns the data.
         Reviewed = 2, "reviewed";
         /// Agreed by annotators of at least two members. Only the method `agree` records this
         /// level.

@@ -1,4 +1,4 @@
-//! Public facts of the description of a reference table's version.
+//! Public facts of a `table-details` record, which describes one version of a reference table.
 
 use minicbor::{Decode, Encode};
 
@@ -7,8 +7,8 @@ use crate::tables::TableKind;
 /// Name of the contract.
 pub const CONTRACT: &str = "table-details";
 
-/// The public facts of a reference table's description. A table that is meant for all members is
-/// itself published separately ([`crate::tables`]).
+/// The public facts of a `table-details` record. To publish the table itself to all members, use
+/// the [`reference-tables`](crate::tables) contract.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TableFacts {
     /// The kind of table.

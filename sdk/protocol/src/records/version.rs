@@ -58,8 +58,8 @@ pub struct Version<F> {
     /// tags and facts.
     #[n(9)]
     pub withdrawn: Option<WithdrawalReason>,
-    /// Pseudonym of the owner's second person who approved this version, as stated by the owner's
-    /// node; absent if four-eyes approval was not required.
+    /// Pseudonym of the person who approved this version, as stated by the owner's node; absent if
+    /// four-eyes approval was not required.
     #[cbor(n(10), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
@@ -74,7 +74,7 @@ impl<F> Version<F> {
             commitment,
             schema,
             tags,
-            facts: before,
+            facts: old_facts,
             endorsed_by,
             recorded_ms,
             withdrawn,
@@ -87,7 +87,7 @@ impl<F> Version<F> {
             commitment,
             schema,
             tags,
-            facts: facts(before),
+            facts: facts(old_facts),
             endorsed_by,
             recorded_ms,
             withdrawn,
@@ -107,8 +107,8 @@ impl<'b, C> Decode<'b, C> for AnyFacts {
     }
 }
 
-/// Arguments of the method `notarize`, which creates the first version of a record of the author's
-/// member.
+/// Arguments of the method `notarize`, which creates a record's first version. The author's member
+/// becomes the owner.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Notarize<F> {
     /// An id that the member has not used in this contract.
@@ -126,8 +126,8 @@ pub struct Notarize<F> {
     /// The public facts of the record.
     #[n(4)]
     pub facts: F,
-    /// Pseudonym of the member's second person who approved the version. Allowed only if a node
-    /// signs for an officer, who is the first person.
+    /// Pseudonym of the approver in four-eyes approval. Allowed only if a node signs the call on
+    /// behalf of the officer who made the change.
     #[cbor(n(5), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
@@ -179,7 +179,8 @@ pub struct Withdraw {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct WithdrawNewest {
-    /// Number of the version that must be the newest.
+    /// The expected number of the record's newest version. The call is refused if the actual number
+    /// differs.
     #[n(0)]
     pub follows: u32,
     /// The withdrawal.
@@ -188,7 +189,8 @@ pub struct WithdrawNewest {
 }
 
 impl WithdrawNewest {
-    /// Name of a query that succeeds if the contract's module accepts these arguments.
+    /// Name of the query that tests whether the installed contract supports [`WithdrawNewest`]. The
+    /// query succeeds if it does.
     pub const QUERY: &str = "withdraws-newest";
 
     /// Creates the arguments.

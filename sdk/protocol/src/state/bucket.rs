@@ -61,10 +61,11 @@ impl Bucket {
         Span { bucket: self, first_leaf: 0, first_branch: 0, count: self.0[0] }
     }
 
-    /// Returns a branch or a record bound, by its index after the header.
+    /// Reads the 16-bit word at `index`, counted from the end of the header. The words hold the
+    /// branches, then the record bounds.
     fn word(&self, index: usize) -> u16 {
-        let at = HEADER_BYTES + 2 * index;
-        u16::from_le_bytes([self.0[at], self.0[at + 1]])
+        let position = HEADER_BYTES + 2 * index;
+        u16::from_le_bytes([self.0[position], self.0[position + 1]])
     }
 
     /// Returns the prefix, the dictionary, and the bytes from the first record on.
@@ -80,7 +81,8 @@ impl Bucket {
         self.word(usize::from(self.0[0]) - 1 + leaf).into()
     }
 
-    /// Returns the mask and the stored hashes from a node on.
+    /// Returns the hash mask and the stored hashes, both starting at the node whose post-order
+    /// index is `node`.
     fn hashes_from(&self, node: usize) -> (u128, &[[u8; HASH_BYTES]]) {
         let mask = u128::from_le_bytes(array(&self.0[3..])) >> node;
         (mask, self.0[self.0.len() - HASH_BYTES * mask.count_ones() as usize..].as_chunks().0)
@@ -247,9 +249,10 @@ impl<'t> Packer<'t> {
     /// that they fit.
     fn fragment(&mut self, bytes: &[u8]) -> (usize, usize) {
         let end = self.dictionary.len();
-        let shared = |at| self.dictionary[at..].iter().zip(bytes).take_while(|(a, b)| a == b);
-        let starts = (0..end).filter(|at| Some(&self.dictionary[*at]) == bytes.first());
-        let matches = starts.map(|at| (at, shared(at).count()));
+        let shared =
+            |position| self.dictionary[position..].iter().zip(bytes).take_while(|(a, b)| a == b);
+        let starts = (0..end).filter(|position| Some(&self.dictionary[*position]) == bytes.first());
+        let matches = starts.map(|position| (position, shared(position).count()));
         let best = matches.max_by_key(|(_, length)| *length).unwrap_or((0, 0));
         if 2 * best.1 >= bytes.len() || end + bytes.len() > u8::MAX.into() {
             return best;

@@ -16,14 +16,15 @@ use crate::hash::Hash;
 struct Packing {
     /// Maximum number of leaves in a new bucket. Every change copies a bucket.
     max_leaves: u64,
-    /// Minimum number of leaves for which a subtree within a bucket has its hash stored. Updates
-    /// and proofs recompute the hashes of smaller subtrees. With random keys, the stored hashes
-    /// take 64, 32, 23, 15 and 12 bytes per key for the values 1 to 5.
+    /// A subtree within a bucket stores its hash only if it has at least this many leaves. Updates
+    /// and proofs recompute the hashes of smaller subtrees. With random keys, the values 1 to 5
+    /// cost 64, 32, 23, 15 and 12 bytes of stored hashes per key.
     min_hashed: u8,
 }
 
 impl Packing {
-    /// Returns the values for a tree of this size: fast if it is small, compact if it is large.
+    /// Returns the packing for a tree with this many keys. Small trees favour speed, and large
+    /// trees favour low memory use.
     fn of(keys: u64) -> Packing {
         match keys {
             ..100_000 => Packing { max_leaves: 16, min_hashed: 1 },
@@ -63,7 +64,7 @@ struct Part {
 /// A tree under construction. Between two additions, call [`Builder::separate`].
 #[derive(Default)]
 pub(super) struct Builder<'t> {
-    /// Size of the tree, as far as it is known.
+    /// Estimated number of keys in the finished tree. It selects the [`Packing`].
     pub(super) keys: u64,
     /// The branches that still lack their right child, each as (bit index, left child), in
     /// ascending order of bit index.

@@ -61,10 +61,11 @@ impl StateKey {
         Ok(StateKey(bytes.to_vec()))
     }
 
-    /// The key of `contract` whose escaped components are `suffix`, as contracts pass them.
+    /// Creates a key from a contract id and already escaped components, the form in which contracts
+    /// pass keys to the host.
     ///
     /// # Errors
-    /// Every [`StateKeyError`] but [`StateKeyError::NoContract`].
+    /// Every [`StateKeyError`] except [`StateKeyError::NoContract`].
     pub fn from_suffix(contract: u32, suffix: &[u8]) -> Result<StateKey, StateKeyError> {
         if suffix.len() > MAX_STATE_KEY_BYTES - CONTRACT_BYTES {
             return Err(StateKeyError::TooLong);
@@ -123,8 +124,8 @@ impl StateKey {
     }
 
     /// Returns the smallest byte string above every key with this prefix: the exclusive end of a
-    /// range scan. Returns `None` if there is none, which happens only for the prefix of the whole
-    /// contract 2^32 - 1.
+    /// range scan. Returns `None` if there is none, which happens only for
+    /// `StateKey::new(u32::MAX)`.
     pub fn prefix_end(&self) -> Option<Vec<u8>> {
         let mut end = self.0.clone();
         while let Some(byte) = end.pop() {
@@ -153,9 +154,9 @@ fn validate(bytes: &[u8]) -> Result<(), StateKeyError> {
         return Err(StateKeyError::TooLong);
     }
     let mut rest = bytes.get(CONTRACT_BYTES..).ok_or(StateKeyError::NoContract)?.iter();
-    let mut ended = true;
+    let mut is_terminated = true;
     while let Some(byte) = rest.next() {
-        ended = match byte {
+        is_terminated = match byte {
             0x00 => match rest.next() {
                 Some(0x01) => true,
                 Some(0xff) => false,
@@ -164,7 +165,7 @@ fn validate(bytes: &[u8]) -> Result<(), StateKeyError> {
             _ => false,
         };
     }
-    if ended { Ok(()) } else { Err(StateKeyError::Unterminated) }
+    if is_terminated { Ok(()) } else { Err(StateKeyError::Unterminated) }
 }
 
 /// Bit `index` of a key: bit 0 is the most significant of the first byte, bits past the end are 0.
@@ -175,10 +176,10 @@ pub(super) fn bit(key: &[u8], index: u16) -> usize {
 
 /// The first bit at which two keys differ; `None` if they are equal.
 pub(super) fn first_difference(a: &[u8], b: &[u8]) -> Option<u16> {
-    (0..a.len().max(b.len())).find_map(|at| {
-        let byte = |key: &[u8]| key.get(at).copied().unwrap_or(0);
+    (0..a.len().max(b.len())).find_map(|offset| {
+        let byte = |key: &[u8]| key.get(offset).copied().unwrap_or(0);
         let difference = byte(a) ^ byte(b);
-        (difference != 0).then(|| at as u16 * 8 + difference.leading_zeros() as u16)
+        (difference != 0).then(|| offset as u16 * 8 + difference.leading_zeros() as u16)
     })
 }
 

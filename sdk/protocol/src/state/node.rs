@@ -87,7 +87,7 @@ impl<'t> Subtree<'t> {
         until: u16,
         mut visit: impl FnMut(Subtree<'t>, usize),
     ) -> Subtree<'t> {
-        // One loop for each representation: this is the hot path of every look-up.
+        // Branches and buckets have separate loops for speed: every look-up runs this code.
         let mut subtree = self;
         while let Subtree::Branch(branch) = subtree
             && branch.bit < until

@@ -1,4 +1,5 @@
-//! Proofs against a state root, and the checks that make them sound (see the module's overview).
+//! Proofs against a state root, and their verification. The [parent module](super) explains why
+//! they are sound.
 
 use alloc::vec::Vec;
 
@@ -54,7 +55,8 @@ pub enum StateProof {
     /// The tree has no keys.
     #[n(0)]
     Empty,
-    /// The path to the leaf at which the look-up of the key, padded with zero bits, ends.
+    /// The path that a look-up of the key takes from the root to a leaf. Bits past the end of the
+    /// key count as 0.
     #[n(1)]
     Path(#[n(0)] StatePath),
 }
@@ -63,7 +65,7 @@ pub enum StateProof {
 /// `[1, [[leaf, ...], [step, ...]]]`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum PrefixProof {
-    /// No key has the prefix, as a proof of the count 0 shows.
+    /// No key has the prefix. The inner proof shows that the number of such keys is 0.
     #[n(0)]
     Nothing(#[n(0)] StateProof),
     /// At least one key has the prefix.
@@ -84,13 +86,14 @@ pub enum StateProofError {
     /// The proof leads to a different root.
     #[error("the proof leads to another root")]
     WrongRoot,
-    /// Bit indices do not rise from the root down, or reach into a subtree listed in full.
+    /// The bit indices do not increase from the root down, or a step of a prefix proof is beyond
+    /// the end of the prefix.
     #[error("the bit indices of the path are not ascending, or reach beyond the prefix")]
     BadBits,
     /// The proof's leaf is not on the look-up path of the queried key.
     #[error("the proof's leaf is not on the key's lookup path")]
     WrongDirection,
-    /// Listed keys are not in order or lack the prefix, or a list that should have some is empty.
+    /// The list of leaves is empty or out of order, or contains a key without the prefix.
     #[error("the key list is empty, out of order, or has a key without the prefix")]
     BadListing,
     /// Keys with the prefix exist, but the proof claims there are none.
@@ -128,8 +131,8 @@ impl StateProof {
         Ok(subtree.map_or(1, |branch| branch.count))
     }
 
-    /// Checks that the path is the one that the look-up of `key`, continued by zeros, takes under
-    /// `root`; `None` if the tree is empty.
+    /// Checks that the proof is the look-up path of `key` in the tree with this `root`. Bits past
+    /// the end of the key count as 0. Returns the path, or `None` if the tree is empty.
     fn verify_path(
         &self,
         root: &Hash,
@@ -176,7 +179,8 @@ impl PrefixProof {
     }
 }
 
-/// Folds `steps` onto the hash below them, in the directions of `key`, and compares with `root`.
+/// Starts from the subtree hash `below`, hashes upwards through `steps`, and compares the result
+/// with `root`. At each step, the bit of `key` decides on which side the sibling is.
 fn verify_steps(
     below: Hash,
     steps: &[Step],

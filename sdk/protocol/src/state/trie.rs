@@ -171,8 +171,8 @@ fn subtrees_after<'t>(subtree: Subtree<'t>, after: &[u8]) -> Vec<Subtree<'t>> {
             pending.push(branch.child(1));
         }
     });
-    // All keys in `rest` have the opposite value of `after` at the differing bit, so they are
-    // greater if `after` has a 0 there. If no bit differs, `rest` is the leaf of `after` itself.
+    // At the differing bit, every key in `rest` has a 1 if `after` has a 0, and is then greater
+    // than `after`. If no bit differs, `rest` is the leaf of `after` itself.
     if difference.is_some_and(|difference| bit(after, difference) == 0) {
         pending.push(rest);
     }

@@ -39,9 +39,9 @@ impl Trie {
         Trie::part(0, entries)
     }
 
-    /// Builds one of the parts for [`Trie::join`], as [`Trie::from_sorted`] does. `preceding` is
-    /// the number of keys in the parts before it, which decides only how compactly the part is
-    /// stored.
+    /// Like [`Trie::from_sorted`], but builds one part of a larger tree for [`Trie::join`].
+    /// `preceding` is the number of keys in the earlier parts. It affects only how compactly this
+    /// part is stored.
     ///
     /// # Errors
     /// [`NotAscending`].
@@ -63,8 +63,8 @@ impl Trie {
         Ok(Trie { root: builder.finish() })
     }
 
-    /// Returns the tree of all keys of `parts`, which may be cut anywhere. Only the branches along
-    /// the cuts are hashed again.
+    /// Joins trees that cover consecutive key ranges into one tree. The ranges can be split at any
+    /// key. Only the branches along the boundaries are hashed again.
     ///
     /// # Errors
     /// [`NotAscending`], unless each part's keys are greater than those of the parts before it.
@@ -99,9 +99,11 @@ impl Trie {
         Ok(Trie { root: builder.finish() })
     }
 
-    /// Applies changes. `keys` is the tree size for which new buckets are packed.
-    fn apply(&mut self, mut changes: Vec<(&StateKey, Option<Entry>)>, keys: u64) {
-        // The sort is stable, so the last change of a key comes first and survives.
+    /// Applies changes. `tree_size` is the number of keys to assume when choosing how to pack new
+    /// buckets.
+    fn apply(&mut self, mut changes: Vec<(&StateKey, Option<Entry>)>, tree_size: u64) {
+        // Keep only the last change of each key. Reversing puts it first, the stable sort preserves
+        // that order, and `dedup_by_key` keeps the first.
         changes.reverse();
         changes.sort_by_key(|(key, _)| *key);
         changes.dedup_by_key(|(key, _)| *key);
@@ -115,7 +117,7 @@ impl Trie {
             prefetch(root, group);
             edits.extend(group.iter().filter_map(|(key, entry)| Edit::locate(root, key, *entry)));
         }
-        self.root = merge(root, &edits, keys);
+        self.root = merge(root, &edits, tree_size);
     }
 }
 
@@ -155,8 +157,8 @@ fn prefetch(root: Subtree<'_>, changes: &[(&StateKey, Option<Entry>)]) {
 struct Edit<'k> {
     key: &'k StateKey,
     entry: Option<Entry>,
-    /// Index, in key order, of the old leaf that has the key, or else of the neighbouring leaf
-    /// that shares more bits with the key.
+    /// Index, in key order, of the old leaf with this key. For a new key, the index of whichever
+    /// adjacent leaf shares the longer prefix with it.
     leaf: u64,
     /// Order of the key relative to that leaf's key.
     side: Ordering,
@@ -165,7 +167,7 @@ struct Edit<'k> {
 }
 
 impl<'k> Edit<'k> {
-    /// Returns `None` for a change without effect.
+    /// Finds the position of a change in the old tree. Returns `None` if the change has no effect.
     fn locate(root: Subtree<'_>, key: &'k StateKey, entry: Option<Entry>) -> Option<Edit<'k>> {
         let bytes = key.as_bytes();
         let closest = root.closest(bytes);
@@ -186,9 +188,9 @@ impl<'k> Edit<'k> {
         Some(Edit { key, entry, leaf, side, depth })
     }
 
-    /// Returns the first bit at which this key differs from the adjacent key on the side of
-    /// `self.leaf`. The adjacent key is that of `neighbour` if that edit lies in between, and
-    /// otherwise the leaf's key.
+    /// Returns the first bit at which this edit's key differs from the next key in the direction of
+    /// `self.leaf`. If the edit `neighbour` lies between this edit and the leaf, its key is
+    /// compared; otherwise, the leaf's key is.
     fn gap(&self, neighbour: Option<&Edit<'_>>) -> u16 {
         let between = neighbour.filter(|other| (other.leaf, other.side) == (self.leaf, self.side));
         let gap = between.and_then(|it| first_difference(self.key.as_bytes(), it.key.as_bytes()));
@@ -204,9 +206,9 @@ impl<'k> Edit<'k> {
 
 /// Returns the tree after `edits`, which are in key order. Walks the old tree from left to right,
 /// opens the branches that an edit changes, and reuses all other subtrees.
-fn merge(root: Subtree<'_>, edits: &[Edit<'_>], keys: u64) -> Option<Node> {
+fn merge(root: Subtree<'_>, edits: &[Edit<'_>], tree_size: u64) -> Option<Node> {
     let mut builder = Builder::default();
-    builder.keys = keys;
+    builder.keys = tree_size;
     // Subtrees to visit, each with the bit that separates it from its left neighbour.
     let mut pending = vec![(root, u16::MAX)];
     // The numbers of old leaves and of edits that have been processed.

@@ -115,8 +115,8 @@ pub struct Edition {
 /// The withdrawal of a version that was published by mistake.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdrawal {
-    /// Ledger time of the withdrawal, Unix time in milliseconds. Earlier queries treated the
-    /// version as valid.
+    /// Ledger time of the withdrawal, Unix time in milliseconds. Queries for an earlier recorded
+    /// time still treat the version as valid.
     #[n(0)]
     pub recorded_ms: u64,
     /// Human-readable reason: at most 200 bytes.

@@ -20,8 +20,8 @@ pub struct InForceQuery {
     /// The day to query; `None` for the day (UTC) of the current ledger time.
     #[n(2)]
     pub day: Option<Date>,
-    /// Recorded time, Unix time in milliseconds; `None` for the present. Use a past time to explain
-    /// a decision that was based on a version that was later corrected.
+    /// Recorded time, Unix time in milliseconds; `None` for the present. A past time returns the
+    /// version as it was known then, even if it was corrected later.
     #[n(3)]
     pub known_ms: Option<u64>,
 }

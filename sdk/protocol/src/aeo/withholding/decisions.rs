@@ -1,4 +1,5 @@
-//! All parties' decisions, and the one that governs an authorization.
+//! An index of all parties' withholding decisions, and the rules that select the decision that
+//! applies to an authorization.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -12,24 +13,25 @@ use crate::{aeo::AsOf, hash::Hash, identity::MemberId};
 #[derive(Clone, Debug, Default)]
 pub struct Withholdings {
     logs: BTreeMap<Hash, BTreeMap<MemberId, Vec<RecordedWithholding>>>,
-    /// The recorded times, in the order of [`Withholdings::push`].
+    /// The recorded time of each decision, in the order in which the decisions were added.
     recorded: Vec<u64>,
     /// The [implied](Withholdings::imply) periods of each operator.
     implied: BTreeMap<Hash, Vec<Vec<RecordedWithholding>>>,
 }
 
 impl Withholdings {
-    /// Adds a decision. Those of one party on one operator must come in the order of their
-    /// recording.
+    /// Adds a decision. For each party and operator, decisions must be added in the order in which
+    /// they were recorded.
     pub fn push(&mut self, entry: RecordedWithholding) {
         self.recorded.push(entry.recorded_ms);
-        let of_operator = self.logs.entry(entry.decision.operator).or_default();
-        of_operator.entry(entry.decision.party.clone()).or_default().push(entry);
+        let logs_by_party = self.logs.entry(entry.decision.operator).or_default();
+        logs_by_party.entry(entry.decision.party.clone()).or_default().push(entry);
     }
 
-    /// Adds a period in which an operator is withheld because it is linked with a withheld one,
-    /// whatever its own log says. The period has the form of a log: withholdings, then the liftings
-    /// that end them. Only a party's node knows such periods.
+    /// Adds an *implied period*: a time during which an operator counts as withheld because it is
+    /// linked to a withheld operator, regardless of its own log. `period` is ordered like a log:
+    /// first the decisions to withhold, then the decisions that lift them. Only the party's own
+    /// node knows such periods.
     pub fn imply(&mut self, period: Vec<RecordedWithholding>) {
         if let Some(first) = period.first() {
             self.implied.entry(first.decision.operator).or_default().push(period);
@@ -61,16 +63,16 @@ impl Withholdings {
         self.implied.get(operator).into_iter().flatten().map(Vec::as_slice)
     }
 
-    /// Returns the decisions that a proof can show.
+    /// Returns a copy without the implied periods, which a proof cannot show.
     #[must_use]
     pub fn without_implied(&self) -> Withholdings {
         let logs = self.logs.clone();
         Withholdings { logs, recorded: self.recorded.clone(), implied: BTreeMap::new() }
     }
 
-    /// Returns the party's decision on an operator, which is the last recorded one that
-    /// [applies](RecordedWithholding::applies). If no recorded withholding is in force, an implied
-    /// one takes precedence.
+    /// Returns the party's decision on an operator at `as_of`: the last one that was recorded and
+    /// effective by then. If no recorded withholding is in force, an implied withholding takes
+    /// precedence.
     pub fn deciding(
         &self,
         operator: &Hash,
@@ -81,30 +83,40 @@ impl Withholdings {
         let periods = periods.filter(|it| it[0].decision.party == party).map(Vec::as_slice);
         let logs = [self.log(operator, party)].into_iter().chain(periods);
         let applying = logs.filter_map(|log| log.iter().rfind(|it| it.applies(as_of)));
-        strongest(applying, |it| (it.is_implied, it.decision.effective_ms))
+        prevailing_decision(applying, |it| (it.is_implied, it.decision.effective_ms))
     }
 
-    /// Returns the party's decision that governs an authorization of the operator `own`: a
-    /// withholding in force, or else the latest lifting. An alias must not make a withheld
-    /// identifier eligible, so the `asked` tags count too. So do the other `reached` operators,
-    /// unless a supervisor has ever released `own`.
+    /// Returns the party's decision that governs an authorization of `operator`: a withholding in
+    /// force, or else the latest decision to lift one.
+    ///
+    /// Decisions on `queried_tags` apply too, because an alias must not make a withheld identifier
+    /// eligible. Decisions on `found_tags`, the other operators that the query found, apply unless
+    /// a supervisor has ever released `operator` from an extension.
     pub fn governing(
         &self,
-        own: Hash,
-        asked: &[Hash],
-        reached: impl IntoIterator<Item = Hash>,
+        operator: Hash,
+        queried_tags: &[Hash],
+        found_tags: impl IntoIterator<Item = Hash>,
         party: &str,
         as_of: AsOf,
     ) -> Option<&RecordedWithholding> {
         let is_released =
-            self.releases(&own, party).any(|(_, it)| it.recorded_ms <= as_of.recorded_ms);
-        let reached = reached.into_iter().filter(|_| !is_released);
-        let tags = asked.iter().copied().chain(reached).filter(|it| *it != own).chain([own]);
-        let all = tags.filter_map(|it| self.deciding(&it, party, as_of));
-        strongest(all, |it| (it.decision.operator != own, it.decision.operator))
+            self.releases(&operator, party).any(|(_, it)| it.recorded_ms <= as_of.recorded_ms);
+        let found_tags = found_tags.into_iter().filter(|_| !is_released);
+        let tags = queried_tags
+            .iter()
+            .copied()
+            .chain(found_tags)
+            .filter(|it| *it != operator)
+            .chain([operator]);
+        let decisions = tags.filter_map(|it| self.deciding(&it, party, as_of));
+        prevailing_decision(decisions, |it| {
+            (it.decision.operator != operator, it.decision.operator)
+        })
     }
 
-    /// Returns each extension from which a supervisor released the operator, with the release.
+    /// Returns an (extension, release) pair for each time that a supervisor released the operator
+    /// from an extension.
     pub fn releases(
         &self,
         operator: &Hash,
@@ -134,13 +146,14 @@ impl Withholdings {
     }
 }
 
-/// Returns the withholding with the least `order`, or else the latest lifting.
-fn strongest<'a, K: Ord>(
+/// Returns the decision to withhold that has the smallest `sort_key`. If there is none, returns the
+/// latest decision to lift.
+fn prevailing_decision<'a, K: Ord>(
     decisions: impl Iterator<Item = &'a RecordedWithholding>,
-    order: impl Fn(&RecordedWithholding) -> K,
+    sort_key: impl Fn(&RecordedWithholding) -> K,
 ) -> Option<&'a RecordedWithholding> {
     let (withheld, lifted): (Vec<_>, Vec<_>) = decisions.partition(|it| it.decision.is_withheld);
-    let first = withheld.into_iter().min_by_key(|it| order(it));
+    let first = withheld.into_iter().min_by_key(|it| sort_key(it));
     first.or_else(|| lifted.into_iter().max_by_key(|it| it.decision.effective_ms))
 }
 

@@ -16,15 +16,15 @@ const MAX_PREFIX_CHARS: usize = 24;
 
 /// Returns the entry in upper case, with ASCII digits, and with spaces, hyphens and full stops as
 /// its only separators.
-fn text_of(entry: &str) -> String {
-    let replace = |it: char| match it {
+fn normalize_entry(entry: &str) -> String {
+    let replace = |character: char| match character {
         '\t' | '/' | ':' | '#' | '°' | 'º' => ' ',
         ',' => '.',
         'ñ' => 'Ñ',
         '\u{660}'..='\u{669}' | '\u{6f0}'..='\u{6f9}' | '\u{ff10}'..='\u{ff19}' => {
-            char::from_digit(u32::from(it) % 16, 10).unwrap_or(it)
+            char::from_digit(u32::from(character) % 16, 10).unwrap_or(character)
         }
-        _ => it.to_ascii_uppercase(),
+        _ => character.to_ascii_uppercase(),
     };
     let text: String = entry.chars().filter_map(plain).map(replace).collect();
     text.trim_matches(' ').into()
@@ -32,20 +32,22 @@ fn text_of(entry: &str) -> String {
 
 /// Whether an entry is the authorization number `number`.
 pub(super) fn is_number(entry: &str, number: &str) -> bool {
-    let text = text_of(entry);
+    let text = normalize_entry(entry);
     text.bytes().all(|it| it.is_ascii_alphanumeric() || b" -".contains(&it))
         && normalize_number(&text).is_some_and(|it| it == number)
 }
 
-/// Whether an entry consists of an identifier, perhaps after the names of its register and its
-/// country.
+/// Whether `entry` is a spelling of `identifier`. The entry may start with labels for the register
+/// and its country, such as `UY RUT`.
 pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     let Ok(scheme) = identifier.scheme.parse::<Scheme>() else { return false };
-    let in_tin = |it: &Scheme| Some((*it, identifier.value.strip_prefix(country(*it)?.as_str())?));
-    let national = Scheme::ALL.iter().filter(|_| scheme == Scheme::Tin).find_map(in_tin);
+    let as_national_number =
+        |it: &Scheme| Some((*it, identifier.value.strip_prefix(country(*it)?.as_str())?));
+    let national =
+        Scheme::ALL.iter().filter(|_| scheme == Scheme::Tin).find_map(as_national_number);
     let (scheme, value) = national.unwrap_or((scheme, identifier.value.as_str()));
 
-    let text = text_of(entry);
+    let text = normalize_entry(entry);
     let is_national = country(scheme).is_some();
     let zeros: &[char] = if is_national { &['0'] } else { &[] };
     let value = value.trim_start_matches(zeros);
@@ -58,14 +60,15 @@ pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     let parts = name.split('-').filter(|_| scheme != Scheme::Aeo);
     let labels: Vec<&str> = parts.chain(is_national.then_some("TIN")).collect();
     let prefix = prefix.trim_end_matches(zeros);
-    prefix.len() <= MAX_PREFIX_CHARS && is_labels(prefix, &labels, &[])
+    prefix.len() <= MAX_PREFIX_CHARS && consists_of_labels(prefix, &labels, &[])
 }
 
-/// Returns the issuer's identifier `written` without its separators, if `entry` is a spelling of
-/// it.
-pub fn spelt(entry: &str, written: &PublicIdentifier) -> Option<PublicIdentifier> {
-    let value = text_of(&written.value).replace([' ', '-', '.'], "");
-    Some(PublicIdentifier { scheme: written.scheme.clone(), value }).filter(|it| spells(entry, it))
+/// If `entry` is a spelling of the issuer's `identifier`, returns that identifier without its
+/// separators.
+pub fn spelt(entry: &str, identifier: &PublicIdentifier) -> Option<PublicIdentifier> {
+    let value = normalize_entry(&identifier.value).replace([' ', '-', '.'], "");
+    Some(PublicIdentifier { scheme: identifier.scheme.clone(), value })
+        .filter(|it| spells(entry, it))
 }
 
 /// Returns the country of a national tax register, in upper case.
@@ -74,7 +77,8 @@ fn country(scheme: Scheme) -> Option<String> {
     Some(country.to_ascii_uppercase())
 }
 
-/// Whether a text may be a number without its check digit, or with decimals.
+/// Whether the text looks like a number that has lost its check digit, or to which a spreadsheet
+/// added decimals.
 fn may_be_damaged(text: &str) -> bool {
     let ends_in_thousands = match text.as_bytes() {
         [.., before, b' ' | b'.' | b'-', a, b, c] => {
@@ -87,7 +91,7 @@ fn may_be_damaged(text: &str) -> bool {
 
 /// Whether `text` is a concatenation of `labels` and [`NUMBER_WORDS`]. The first item must come
 /// from `labels` or `words`.
-fn is_labels(text: &str, labels: &[&str], words: &[&str]) -> bool {
+fn consists_of_labels(text: &str, labels: &[&str], words: &[&str]) -> bool {
     let mut rests = labels.iter().chain(words).filter_map(|it| text.strip_prefix(*it));
-    text.is_empty() || rests.any(|rest| is_labels(rest, labels, &NUMBER_WORDS))
+    text.is_empty() || rests.any(|rest| consists_of_labels(rest, labels, &NUMBER_WORDS))
 }

@@ -15,7 +15,8 @@ use crate::{
     proof::{ChainError, ProofBundle, ProofError, Proven, Removals, Verifier, details::Details},
 };
 
-/// Maximum number of subjects in a row. A node states at most a tax number and its TIN.
+/// Maximum number of subjects in a row. Nodes write at most two: a national tax number, and the
+/// same number as a TIN.
 const MAX_SUBJECTS: usize = 8;
 
 const NOT_IDENTIFIED: &str = "not-identified";
@@ -29,11 +30,12 @@ pub const WRONG_TAG: ProofError =
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ProvenList {
-    /// Index of the part with the earliest head, whose time is the time of the proof.
+    /// Index of the part with the earliest head. That head's time counts as the time of the whole
+    /// proof.
     pub earliest: usize,
     /// The checkpoint and the signers of that part.
     pub proven: Proven,
-    /// The effective time, and the recorded time of that part.
+    /// The times of the check. The recorded time is capped at the time of the earliest head.
     pub as_of: AsOf,
     /// One result for each of [`ListProof::rows`].
     pub rows: Vec<ProvenRow>,
@@ -46,27 +48,27 @@ pub struct ProvenRow {
     /// [`Verdict::reason`] or `no-authorization`. A row that is not proven has `not-identified` or
     /// `unproven`.
     pub reason: &'static str,
-    /// The deciding authorization, and the name of its status after removals.
+    /// The verdict, and the status of its authorization as returned by [`Removals::authorization`].
     pub verdict: Option<(Verdict, &'static str)>,
-    /// The evidence that the entry names that authorization, if there is any.
+    /// The evidence that the entry refers to that authorization, if there is any.
     pub tie: Option<Tie>,
-    /// The identifiers for which the result is proven, whatever the entry says.
+    /// The identifiers for which the result is proven. They need not match the text of the entry.
     pub identifiers: Vec<PublicIdentifier>,
     /// The holder's legal name in the issuer's record, if the file discloses it.
     pub name: Option<String>,
 }
 
-/// The evidence that an entry names an authorization.
+/// The evidence that a list entry refers to an authorization.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum Tie {
     /// The entry is the authorization's number.
     Number,
-    /// The entry spells identifiers whose lookup tags lead to the authorization.
+    /// The entry matches the row's identifiers, and their tags were verified with the lookup key.
     LookupKey,
-    /// The entry spells the identifier that the authorization publishes.
+    /// The entry matches the identifier that is published in the authorization.
     Published,
-    /// The entry spells an identifier that the issuer's record of the authorization lists.
+    /// The entry matches an identifier that is disclosed from the issuer's `aeo` record.
     IssuerRecord,
 }
 
@@ -99,8 +101,8 @@ impl ProvenRow {
 }
 
 impl ListProof {
-    /// Verifies the file, and derives the result of each row. The `aeo` contract has the id
-    /// `contract`.
+    /// Verifies the file, and derives the result of each row. `contract` is the id of the `aeo`
+    /// contract.
     ///
     /// # Errors
     /// [`ProofError::Mismatch`] if the file exceeds a limit, [`WRONG_TAG`], or the reason why a
@@ -114,11 +116,11 @@ impl ListProof {
         self.verify_with_details(verifier, contract, None, lookup_key)
     }
 
-    /// Like [`ListProof::verify`], and also reads the issuers' details. The `aeo-details` contract
-    /// has the id `details`.
+    /// Like [`ListProof::verify`], but also reads the issuers' details. `details` is the id of the
+    /// `aeo-details` contract.
     ///
     /// # Errors
-    /// As [`ListProof::verify`].
+    /// See [`ListProof::verify`].
     pub fn verify_with_details(
         &self,
         verifier: &Verifier,
@@ -160,17 +162,17 @@ impl ListProof {
                     part.details.as_deref().unwrap_or_default(),
                     details,
                 )?,
-                has_key: lookup_key.is_some(),
+                has_lookup_key: lookup_key.is_some(),
             };
             rows.extend(part.rows.iter().map(|row| inputs.decide(row)));
             heads.push((time_ms, index, proven, as_of));
         }
-        let contradicts = |subject: &ListSubject| {
-            let stated = lookup_key.zip(subject.identifier.as_ref());
-            stated
+        let has_wrong_tag = |subject: &ListSubject| {
+            let key_and_identifier = lookup_key.zip(subject.identifier.as_ref());
+            key_and_identifier
                 .is_some_and(|(key, it)| identifier::tag(key, &it.scheme, &it.value) != subject.tag)
         };
-        if self.rows().flat_map(|it| &it.subjects).any(contradicts) {
+        if self.rows().flat_map(|it| &it.subjects).any(has_wrong_tag) {
             return Err(WRONG_TAG.into());
         }
         let first = heads.into_iter().min_by_key(|it| it.0);
@@ -203,7 +205,7 @@ struct Inputs {
     details: Details,
     /// Whether the verifier has the lookup key, and therefore checks each identifier against its
     /// tag.
-    has_key: bool,
+    has_lookup_key: bool,
 }
 
 impl Inputs {
@@ -213,43 +215,48 @@ impl Inputs {
         if row.subjects.is_empty() {
             return ProvenRow::without_verdict(NOT_IDENTIFIED);
         }
-        let is_listed = row.subjects.iter().all(|it| self.operators.is_complete(it.tag));
-        let Some(mras) = self.mras.as_ref().filter(|_| is_listed) else {
+        let has_all_listings = row.subjects.iter().all(|it| self.operators.is_complete(it.tag));
+        let Some(mras) = self.mras.as_ref().filter(|_| has_all_listings) else {
             return ProvenRow::without_verdict(UNPROVEN);
         };
-        let reach =
+        let find_authorizations =
             |it: &ListSubject| self.operators.authorizations(it.tag, Some(party.as_str()), *as_of);
-        let mut reached: Vec<_> = row.subjects.iter().flat_map(reach).collect();
+        let mut authorizations: Vec<_> =
+            row.subjects.iter().flat_map(find_authorizations).collect();
         if let Some((member, number)) = &row.only {
-            reached.retain(|it| {
+            authorizations.retain(|it| {
                 it.authorization.member == *member && it.authorization.number == *number
             });
         }
-        if reached.iter().any(|it| removals.is_unproven(&it.authorization.member))
+        if authorizations.iter().any(|it| removals.is_unproven(&it.authorization.member))
             || (removals.is_unproven(party)
                 && mras.iter().any(|it| it.terms.parties.contains(party)))
         {
             return ProvenRow::without_verdict(UNPROVEN);
         }
         let mut result = ProvenRow::without_verdict("no-authorization");
-        if self.has_key && row.only.is_none() {
+        if self.has_lookup_key && row.only.is_none() {
             result.identifiers.extend(row.subjects.iter().filter_map(|it| it.identifier.clone()));
         }
-        let asked = Vec::from_iter(row.subjects.iter().map(|it| it.tag));
-        if let Some(verdict) = self.inquiry.verdict_for(&asked, &reached, mras, removals) {
+        let queried_tags = Vec::from_iter(row.subjects.iter().map(|it| it.tag));
+        if let Some(verdict) =
+            self.inquiry.verdict_for(&queried_tags, &authorizations, mras, removals)
+        {
             let deciding = &verdict.authorization.authorization;
             result.reason = verdict.reason();
             result.tie = self.tie(row, deciding);
             if result.tie == Some(Tie::Published) {
                 result.identifiers = deciding.terms.identifier.iter().cloned().collect();
             }
-            let listed = self
+            let disclosed_identifier = self
                 .details
                 .matching_identifier(deciding, &row.entry)
                 .filter(|_| row.only.is_none());
-            if let Some(listed) = listed.filter(|_| result.tie.is_none()) {
+            if let Some(disclosed_identifier) =
+                disclosed_identifier.filter(|_| result.tie.is_none())
+            {
                 result.tie = Some(Tie::IssuerRecord);
-                result.identifiers = [listed].into();
+                result.identifiers = [disclosed_identifier].into();
             }
             let holder = self.details.holder(&deciding.member, &deciding.number);
             result.name = holder.and_then(|it| it.name.clone());
@@ -263,9 +270,10 @@ impl Inputs {
         if row.only.is_some() {
             return is_number(&row.entry, &deciding.number).then_some(Tie::Number);
         }
-        let is_spelt =
-            |it: &ListSubject| it.identifier.as_ref().is_some_and(|it| spells(&row.entry, it));
-        if self.has_key && row.subjects.iter().all(is_spelt) {
+        let matches_entry = |it: &ListSubject| {
+            it.identifier.as_ref().is_some_and(|identifier| spells(&row.entry, identifier))
+        };
+        if self.has_lookup_key && row.subjects.iter().all(matches_entry) {
             return Some(Tie::LookupKey);
         }
         // The contract cannot check a published identifier against its tag. So only the identifier
@@ -273,7 +281,7 @@ impl Inputs {
         let is_published = |it: &ListSubject| {
             it.tag == deciding.operator
                 && it.identifier == deciding.terms.identifier
-                && is_spelt(it)
+                && matches_entry(it)
         };
         row.subjects.iter().any(is_published).then_some(Tie::Published)
     }

@@ -23,7 +23,7 @@ const NO_AUTHORIZATION: &str = "no-authorization";
 const OTHER_IDENTIFIER: ProofError =
     ProofError::Mismatch("the question names another identifier than the authorization publishes");
 
-/// A verified file.
+/// The result of verifying a [`ProofFile`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ProvenAnswer {
@@ -35,15 +35,15 @@ pub struct ProvenAnswer {
     /// [`BenefitReason`], `withheld`, `no-authorization`, or `unproven` if the file lacks data on
     /// which the answer depends.
     pub reason: Option<&'static str>,
-    /// The deciding authorization.
+    /// The authorization on which the answer is based.
     pub authorization: Option<StandingAuthorization>,
-    /// The evidence that the question names that authorization, if there is any.
+    /// The evidence that the question refers to that authorization, if there is any.
     pub tie: Option<Tie>,
 }
 
 impl ProvenAnswer {
-    /// Returns whether the authorization is valid, or the benefit due; `None` without a proven
-    /// [`ProvenAnswer::reason`].
+    /// Returns whether the authorization is valid or the benefit is due. Returns `None` if the file
+    /// proves neither yes nor no.
     pub fn is_yes(&self) -> Option<bool> {
         let reason =
             self.reason.filter(|it| ![UNPROVEN, crate::proof::ISSUER_UNPROVEN].contains(it))?;
@@ -85,41 +85,50 @@ impl ProofFile {
         let mut answer =
             ProvenAnswer { proven, details, reason: None, authorization: None, tie: None };
         let Some(Question { as_of, subject }) = &self.question else { return Ok(answer) };
-        let named = match subject {
+        let queried_operator = match subject {
             Subject::Operator { operator, .. } | Subject::Benefit { operator, .. } => {
                 Some(operator)
             }
             Subject::Authorization { .. } => None,
             Subject::Document(_) | Subject::Table { .. } => return Ok(answer),
         };
-        if let Some((key, Named { tag, identifier })) = lookup_key.zip(named)
+        if let Some((key, Named { tag, identifier })) = lookup_key.zip(queried_operator)
             && identifier::tag(key, &identifier.scheme, &identifier.value) != *tag
         {
             return Err(WRONG_TAG.into());
         }
-        let decided =
+        let decision =
             contract(aeo::CONTRACT).and_then(|id| self.decide(id, subject, *as_of, removals));
-        let (reason, authorization) = decided.unwrap_or((UNPROVEN, None));
-        if let (None, Some(named), Some(StandingAuthorization { authorization: it, .. })) =
-            (lookup_key, named, &authorization)
-            && it.operator == named.tag
-            && it.terms.identifier.as_ref().is_some_and(|it| *it != named.identifier)
+        let (reason, authorization) = decision.unwrap_or((UNPROVEN, None));
+        if let (
+            None,
+            Some(queried_operator),
+            Some(StandingAuthorization { authorization: deciding, .. }),
+        ) = (lookup_key, queried_operator, &authorization)
+            && deciding.operator == queried_operator.tag
+            && deciding
+                .terms
+                .identifier
+                .as_ref()
+                .is_some_and(|it| *it != queried_operator.identifier)
         {
             return Err(OTHER_IDENTIFIER.into());
         }
         answer.tie = authorization.as_ref().and_then(
-            |StandingAuthorization { authorization: it, .. }| {
-                let Some(Named { tag, identifier }) = named else { return Some(Tie::Number) };
-                let is_published =
-                    it.operator == *tag && it.terms.identifier.as_ref() == Some(identifier);
-                let listed = answer
+            |StandingAuthorization { authorization: deciding, .. }| {
+                let Some(Named { tag, identifier }) = queried_operator else {
+                    return Some(Tie::Number);
+                };
+                let is_published = deciding.operator == *tag
+                    && deciding.terms.identifier.as_ref() == Some(identifier);
+                let disclosed_identifier = answer
                     .details
-                    .matching_identifier(it, &identifier.value)
+                    .matching_identifier(deciding, &identifier.value)
                     .filter(|it| it.scheme == identifier.scheme);
                 let by_key = lookup_key.map(|_| Tie::LookupKey);
                 by_key
                     .or(is_published.then_some(Tie::Published))
-                    .or(listed.map(|_| Tie::IssuerRecord))
+                    .or(disclosed_identifier.map(|_| Tie::IssuerRecord))
             },
         );
         Ok(ProvenAnswer { reason: Some(reason), authorization, ..answer })
@@ -136,7 +145,7 @@ impl ProofFile {
     ) -> Option<Decision> {
         let operators = ProvenOperators::read(&self.bundle, contract).with_removals(removals);
         let status = |it: &StandingAuthorization| operators.removals().authorization(it, as_of).0;
-        let of_status = |it: Option<_>| (it.as_ref().map_or(NO_AUTHORIZATION, status), it);
+        let to_decision = |it: Option<_>| (it.as_ref().map_or(NO_AUTHORIZATION, status), it);
         let listing = |kind: &[u8], name: &[u8]| {
             let prefix = StateKey::new(contract).component(kind).ok()?.component(name).ok()?;
             self.bundle.listings().find(|it| it.prefix == prefix)
@@ -146,26 +155,29 @@ impl ProofFile {
                 let histories = listing(HISTORY, operator.tag.as_bytes())?.records();
                 let mut histories = histories.iter().filter(|it| !concerns_withholding(it));
                 histories.try_for_each(|it| read_history(&it.value).map(drop))?;
-                let reached =
+                let authorizations =
                     operators.authorizations(operator.tag, Some(party), as_of).into_iter();
-                Some(of_status(reached.max_by_key(|found| {
-                    let it = &found.authorization;
+                Some(to_decision(authorizations.max_by_key(|found| {
+                    let authorization = &found.authorization;
                     (
                         status(found) == Standing::Valid.name(),
-                        it.valid_from,
-                        it.member.clone(),
-                        it.number.clone(),
+                        authorization.valid_from,
+                        authorization.member.clone(),
+                        authorization.number.clone(),
                     )
                 })))
             }
             Subject::Authorization { issuer, number } => {
                 let mut records = self.bundle.listings().flat_map(Listing::records);
-                let record = records.find(|it| {
-                    let parts: alloc::vec::Vec<_> = it.key.components().collect();
-                    it.key.contract() == contract
-                        && matches!(&parts[..], [kind, _, member, own] if kind == HISTORY && member == issuer.as_bytes() && own == number.as_bytes())
+                let record = records.find(|record| {
+                    let parts: alloc::vec::Vec<_> = record.key.components().collect();
+                    record.key.contract() == contract
+                        && matches!(&parts[..], [kind, _, member, key_number]
+                            if kind == HISTORY
+                                && member == issuer.as_bytes()
+                                && key_number == number.as_bytes())
                 })?;
-                Some(of_status(aeo::standing(&read_history(&record.value)?, as_of)))
+                Some(to_decision(aeo::standing(&read_history(&record.value)?, as_of)))
             }
             Subject::Benefit { operator, party, issuer, mra, aeo_type, role } => {
                 let mra: Option<Mra> =
