@@ -1,5 +1,5 @@
-//! XML documents whose root holds a list of small elements. The caller gives the elements their
-//! meaning.
+//! Reads XML documents whose root holds a list of small elements. The caller interprets the
+//! elements.
 
 use std::io::{self, BufRead, Read, Seek};
 
@@ -59,8 +59,8 @@ pub fn xml_elements(
     root: &str,
     mut visit: impl FnMut(Element) -> Result<(), Error>,
 ) -> Result<Option<&'static str>, Error> {
-    let Kind::Xml(marked) = crate::kind_of(&mut input)? else { return Ok(None) };
-    let encoding = choose(&mut input, marked, options)?;
+    let Kind::Xml(detected_encoding) = crate::kind_of(&mut input)? else { return Ok(None) };
+    let encoding = choose_encoding(&mut input, detected_encoding, options)?;
     let mut source = Source { input: &mut input, encoding };
     let mut reader = Reader::from_reader(BoundedText { text: source.text()?, start: 0 });
     reader.config_mut().expand_empty_elements = true;
@@ -78,7 +78,7 @@ pub fn xml_elements(
         }
         match event.map_err(|it| malformed(it, line))? {
             Event::Start(tag) => {
-                let element = started(&tag, line)?;
+                let element = parse_start_tag(&tag, line)?;
                 if open.len() == MAX_DEPTH {
                     return Err(malformed("the elements are nested too deeply", line));
                 } else if open.is_empty() && has_root {
@@ -128,7 +128,7 @@ fn malformed(cause: impl ToString, line: u64) -> Error {
     Error::new("bad-xml", format!("the XML document is not well formed: {cause}"), hint).at(line)
 }
 
-fn started(tag: &BytesStart<'_>, line: u64) -> Result<Element, Error> {
+fn parse_start_tag(tag: &BytesStart<'_>, line: u64) -> Result<Element, Error> {
     let mut attributes = Vec::new();
     for (count, attribute) in tag.attributes().enumerate() {
         let attribute = attribute.map_err(|it| malformed(it, line))?;
@@ -159,37 +159,38 @@ fn add_text(open: &mut [Element], text: &str, line: u64) -> Result<(), Error> {
 
 /// Chooses the encoding. In order of precedence: the file's first bytes, the user's option, the XML
 /// declaration, and UTF-8.
-fn choose(
+fn choose_encoding(
     input: &mut dyn Input,
-    marked: Option<&'static Encoding>,
+    detected_encoding: Option<&'static Encoding>,
     options: &Options,
 ) -> Result<Charset, Error> {
-    if marked.is_some() || options.encoding.is_some() {
-        return Ok(encoding::choose(input, marked, options)?.0);
+    if detected_encoding.is_some() || options.encoding.is_some() {
+        return Ok(encoding::choose(input, detected_encoding, options)?.0);
     }
     let mut start = Vec::new();
     input.rewind().map_err(Error::io)?;
     (&mut *input).take(MAX_DECLARATION_BYTES).read_to_end(&mut start).map_err(Error::io)?;
     let start = String::from_utf8_lossy(&start).to_ascii_lowercase();
-    // A declaration that is readable as ASCII is not UTF-16, whatever it says.
-    let label = declared(&start).filter(|it| !it.starts_with("utf-16")).unwrap_or("utf-8");
-    let named = Options { encoding: Some(label.to_owned()), ..Options::default() };
-    let (charset, _) = encoding::choose(input, None, &named)?;
-    if matches!(charset, Charset::Web(it) if it.is_single_byte()) && has_utf8(input)? {
+    // Ignore a declared encoding of UTF-16: the declaration was readable as ASCII, so the file
+    // cannot be UTF-16.
+    let label = declared_encoding(&start).filter(|it| !it.starts_with("utf-16")).unwrap_or("utf-8");
+    let declared_options = Options { encoding: Some(label.to_owned()), ..Options::default() };
+    let (charset, _) = encoding::choose(input, None, &declared_options)?;
+    if matches!(charset, Charset::Web(it) if it.is_single_byte()) && is_non_ascii_utf8(input)? {
         let message = format!("the document declares the encoding {label}, but its text is UTF-8");
         return Err(encoding_error("bad-encoding", message));
     }
     Ok(charset)
 }
 
-/// Returns the encoding that an XML declaration names.
-fn declared(start: &str) -> Option<&str> {
+/// Extracts the encoding label from the XML declaration.
+fn declared_encoding(start: &str) -> Option<&str> {
     let (declaration, _) = start.trim_start().strip_prefix("<?xml")?.split_once("?>")?;
     declaration.split_once("encoding")?.1.split(['"', '\'']).nth(1)
 }
 
-/// Whether the file is valid UTF-8, and has more than ASCII.
-fn has_utf8(input: &mut dyn Input) -> Result<bool, Error> {
+/// Whether the file is valid UTF-8 and contains at least one non-ASCII character.
+fn is_non_ascii_utf8(input: &mut dyn Input) -> Result<bool, Error> {
     let mut source = Source { input, encoding: Charset::Web(UTF_8) };
     let mut text = source.text()?;
     let mut is_ascii = true;

@@ -157,7 +157,8 @@ struct Admission<'a> {
     table_elements: u64,
     exported: [bool; EXPORTS.len()],
     exports_memory: bool,
-    /// The number of blocks, each counted once for every parameter and local of its function.
+    /// Running total that is checked against [`MAX_MERGES`]. Each block adds the number of
+    /// parameters and locals in its function.
     merges: u64,
     allocations: FuncValidatorAllocations,
     code: CodeSection,
@@ -277,11 +278,11 @@ impl<'a> Admission<'a> {
         for global in section {
             let global = global?;
             let mut init = global.init_expr.get_binary_reader();
-            // The encoder adds the `end` that the parser counts as part of the expression.
+            // Leave out the expression's final `end` opcode, because the encoder adds its own.
             let bytes = init.read_bytes(init.bytes_remaining() - 1)?;
             globals.global(
                 GlobalType {
-                    val_type: encoded(global.ty.content_type)?,
+                    val_type: encode_type(global.ty.content_type)?,
                     mutable: global.ty.mutable,
                     shared: false,
                 },
@@ -307,18 +308,18 @@ impl<'a> Admission<'a> {
             self.write_globals(GlobalSection::new());
         }
         let mut exports = ExportSection::new();
-        for found in section {
-            let found = found?;
-            if found.name == STACK_EXPORT {
+        for entry in section {
+            let entry = entry?;
+            if entry.name == STACK_EXPORT {
                 return Err(AdmissionError::ReservedExport);
             }
-            let kind = match found.kind {
+            let kind = match entry.kind {
                 ExternalKind::Func => {
-                    self.function_export(found.name, found.index)?;
+                    self.function_export(entry.name, entry.index)?;
                     ExportKind::Func
                 }
                 ExternalKind::Memory => {
-                    self.exports_memory |= found.name == export::MEMORY;
+                    self.exports_memory |= entry.name == export::MEMORY;
                     ExportKind::Memory
                 }
                 ExternalKind::Global => ExportKind::Global,
@@ -327,7 +328,7 @@ impl<'a> Admission<'a> {
                     return Err(AdmissionError::Invalid("unsupported kind of export".into()));
                 }
             };
-            exports.export(found.name, kind, found.index);
+            exports.export(entry.name, kind, entry.index);
         }
         exports.export(STACK_EXPORT, ExportKind::Global, self.globals);
         self.metered.section(&exports);
@@ -335,13 +336,13 @@ impl<'a> Admission<'a> {
     }
 
     fn function_export(&mut self, name: &str, function: u32) -> Result<()> {
-        let Some(at) = EXPORTS.iter().position(|(known, ..)| *known == name) else {
+        let Some(position) = EXPORTS.iter().position(|(known_name, ..)| *known_name == name) else {
             return Ok(());
         };
-        let (known, params, results) = EXPORTS[at];
+        let (known_name, params, results) = EXPORTS[position];
         let index = self.functions.get(function as usize).copied();
-        self.exported[at] = index.is_some_and(|index| self.has_type(index, params, results));
-        if self.exported[at] { Ok(()) } else { Err(AdmissionError::Export(known)) }
+        self.exported[position] = index.is_some_and(|index| self.has_type(index, params, results));
+        if self.exported[position] { Ok(()) } else { Err(AdmissionError::Export(known_name)) }
     }
 
     fn elements(&mut self, section: ElementSectionReader<'a>) -> Result<()> {
@@ -353,7 +354,7 @@ impl<'a> Admission<'a> {
             else {
                 return Err(AdmissionError::Invalid("unsupported kind of element segment".into()));
             };
-            in_bounds(offset_expr, items.count().into(), self.table_elements)?;
+            check_bounds(offset_expr, items.count().into(), self.table_elements)?;
         }
         Ok(())
     }
@@ -366,7 +367,7 @@ impl<'a> Admission<'a> {
             let DataKind::Active { offset_expr, .. } = &data.kind else {
                 return Err(AdmissionError::Invalid("unsupported kind of data segment".into()));
             };
-            in_bounds(offset_expr, data.data.len() as u64, self.memory_bytes)?;
+            check_bounds(offset_expr, data.data.len() as u64, self.memory_bytes)?;
         }
         Ok(())
     }
@@ -386,8 +387,8 @@ impl<'a> Admission<'a> {
         let mut operands = 0;
         let mut nesting = 0;
         while !operators.eof() {
-            let (operator, at) = operators.read_with_offset()?;
-            validator.op(at, &operator)?;
+            let (operator, offset) = operators.read_with_offset()?;
+            validator.op(offset, &operator)?;
             operands = operands.max(validator.operand_stack_height());
             if let Operator::BrTable { targets } = &operator {
                 at_most("targets of a branch", targets.len().into(), MAX_BRANCH_TARGETS.into())?;
@@ -409,7 +410,7 @@ impl<'a> Admission<'a> {
         at_most("merged values", self.merges, MAX_MERGES)?;
         let result = match self.types[type_index].results() {
             [] => BlockType::Empty,
-            [result, ..] => BlockType::Result(encoded(*result)?),
+            [result, ..] => BlockType::Result(encode_type(*result)?),
         };
         let frame = Frame { global: self.globals, bytes: frame_bytes(slots), result };
         self.code.raw(&meter(self.wasm, body, &frame)?);
@@ -438,7 +439,7 @@ impl<'a> Admission<'a> {
     }
 }
 
-fn encoded(value: ValType) -> Result<EncodedType> {
+fn encode_type(value: ValType) -> Result<EncodedType> {
     match value {
         ValType::I32 => Ok(EncodedType::I32),
         ValType::I64 => Ok(EncodedType::I64),
@@ -448,7 +449,7 @@ fn encoded(value: ValType) -> Result<EncodedType> {
 
 /// Checks that `len` items at a constant offset fit within `size`, so that instantiation cannot
 /// trap.
-fn in_bounds(offset: &ParsedConstExpr<'_>, len: u64, size: u64) -> Result<()> {
+fn check_bounds(offset: &ParsedConstExpr<'_>, len: u64, size: u64) -> Result<()> {
     let Operator::I32Const { value } = offset.get_operators_reader().read()? else {
         return Err(AdmissionError::Invalid("a segment's offset must be a constant".into()));
     };

@@ -1,4 +1,4 @@
-//! Compiled modules, in memory and in files.
+//! Caches compiled modules in memory and on disk.
 
 use std::{
     collections::BTreeMap,
@@ -85,8 +85,8 @@ impl ModuleCache {
         let module = Arc::new(module);
         let mut modules = self.modules.lock();
         if modules.len() >= MAX_CACHED_MODULES {
-            // The cache holds more versions than can be active at a time. Clear it; the files
-            // remain.
+            // Clear the in-memory cache, because it holds more versions than can be active at a
+            // time. The cache files remain.
             modules.clear();
         }
         modules.insert(code_hash, Arc::clone(&module));
@@ -112,8 +112,8 @@ impl ModuleCache {
     fn write(&self, module: &Module) -> io::Result<()> {
         let compiled = module.serialize().map_err(io::Error::other)?;
         let path = self.path(module.code_hash());
-        let unfinished = path.with_extension(format!("{}.tmp", std::process::id()));
-        fs::write(&unfinished, [&sha256(&[&compiled]).0[..], &compiled].concat())?;
-        fs::rename(unfinished, path)
+        let temp_path = path.with_extension(format!("{}.tmp", std::process::id()));
+        fs::write(&temp_path, [&sha256(&[&compiled]).0[..], &compiled].concat())?;
+        fs::rename(temp_path, path)
     }
 }

@@ -183,8 +183,8 @@ impl Engine {
         // The engine checks fuel at function entries and loops, not at every operator, and reports
         // an overdraft as zero. Grant one unit more than the limit, so that zero remaining fuel
         // means that the limit was exceeded.
-        let granted = fuel.saturating_add(1);
-        store.set_fuel(granted).map_err(fatal)?;
+        let granted_fuel = fuel.saturating_add(1);
+        store.set_fuel(granted_fuel).map_err(fatal)?;
         let mut run = Run { store, instance, exports: &module.exports };
         let output = match run.entry(entry, input) {
             Ok(result) => Ok(result),
@@ -192,7 +192,7 @@ impl Engine {
         };
         match run.store.get_fuel().map_err(fatal)? {
             0 => Ok(CallResult { fuel_used: fuel, output: Err(Failure::OutOfFuel) }),
-            left => Ok(CallResult { fuel_used: granted - left, output }),
+            remaining_fuel => Ok(CallResult { fuel_used: granted_fuel - remaining_fuel, output }),
         }
     }
 }
@@ -278,8 +278,8 @@ fn decode_output(output: Option<&[u8]>) -> Result<Vec<u8>, Failure> {
     }
 }
 
-/// Allows memory to grow up to the limit. If an allowed growth still fails, the machine is the
-/// cause, and the contract must not observe the failure.
+/// Allows memory to grow up to the limit. If growing within the limit fails, the cause is this
+/// machine. That error is fatal, so the contract never observes it.
 #[derive(Default)]
 pub(crate) struct MemoryLimit;
 
@@ -318,8 +318,8 @@ fn compile_error(error: wasmtime::Error) -> CompileError {
     CompileError(format!("{error:?}"))
 }
 
-/// Bytes of a free instance's memory that stay resident, and are zeroed instead of returned to the
-/// operating system. An ordinary call touches less than this.
+/// When an instance is freed, this many bytes of its memory are zeroed and stay resident, instead
+/// of being returned to the operating system. An ordinary call touches less than this.
 const KEEP_RESIDENT_BYTES: usize = 1024 * 1024;
 
 fn config(native_stack_bytes: usize) -> Config {
@@ -339,7 +339,8 @@ fn config(native_stack_bytes: usize) -> Config {
         .wasm_features(FEATURES, true)
         .consume_fuel(true)
         .operator_cost(fuel::operators())
-        // With copy-on-write, data segments cost fuel on some platforms and none on others.
+        // Disable copy-on-write: it makes data segments cost fuel on some platforms and none on
+        // others.
         .memory_init_cow(false)
         .max_wasm_stack(native_stack_bytes)
         .cranelift_opt_level(OptLevel::Speed)

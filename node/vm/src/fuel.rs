@@ -53,8 +53,9 @@ pub(crate) fn operators() -> OperatorCost {
         I64RemS: 16,
         I64RemU: 16,
         MemoryGrow: 200,
-        // A WASM page causes 16 native page faults, which cost more than the largest value that
-        // this field can hold. The memory limit of an instance bounds the undercharge.
+        // Charge the most that this field can hold. A WASM page really costs more, because it
+        // causes 16 native page faults, but the instance's memory limit bounds the total
+        // difference.
         variable: VariableOperatorCost {
             memory_grow_per_page: u8::MAX,
             ..VariableOperatorCost::new()

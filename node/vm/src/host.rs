@@ -1,5 +1,5 @@
-//! [`Host`], a contract's access to its state, context and events. Execution implements it over an
-//! overlay of the state.
+//! The [`Host`] trait, through which a contract accesses its state, reads its context and emits
+//! events. The execution layer implements the trait on an overlay of the state.
 
 use precinto_protocol::{
     call::CallContext,
@@ -48,8 +48,8 @@ pub trait Host {
         limit: u32,
     ) -> Result<Vec<StateItem>, HostError>;
 
-    /// Appends to a record log, adding height, index, time, transaction id and member; returns the
-    /// new number of entries.
+    /// Appends an entry to a record log, and returns the new number of entries. The host stores the
+    /// height, index, time, transaction id and member with the payload.
     fn log_append(&mut self, key: &[u8], payload: &[u8]) -> Result<u64, HostError>;
 
     /// The encoded `RecordLogEntry` with this index, if there is one.

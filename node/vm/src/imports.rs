@@ -138,7 +138,7 @@ fn per_byte(price: u64, lengths: &[u32]) -> u64 {
 }
 
 /// Borrows the module's memory and the host's state together.
-fn guest<'c>(caller: &'c mut Guest<'_>) -> (&'c mut [u8], &'c mut CallState) {
+fn memory_and_state<'c>(caller: &'c mut Guest<'_>) -> (&'c mut [u8], &'c mut CallState) {
     let memory = caller.data().memory.expect("set before any function of the module runs");
     memory.data_and_store_mut(caller)
 }
@@ -193,7 +193,7 @@ pub(crate) fn link(linker: &mut Linker<CallState>) -> wasmtime::Result<()> {
 
 fn state_get(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<i32> {
     charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let value = state.host().state_get(region(memory, key, key_len)?).map_err(Stop::from)?;
     buffer_result(&mut caller, value)
 }
@@ -206,14 +206,14 @@ fn state_set(
     value_len: u32,
 ) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len, value_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let (key, value) = checked_write_args(memory, state, [key, key_len], [value, value_len])?;
     Ok(state.host().state_set(key, value).map_err(Stop::from)?)
 }
 
 fn state_remove(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let (key, _) = checked_write_args(memory, state, [key, key_len], [0, 0])?;
     Ok(state.host().state_remove(key).map_err(Stop::from)?)
 }
@@ -226,7 +226,7 @@ fn log_append(
     payload_len: u32,
 ) -> wasmtime::Result<u64> {
     charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len, payload_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let (key, payload) = checked_write_args(memory, state, [key, key_len], [payload, payload_len])?;
     Ok(state.host().log_append(key, payload).map_err(Stop::from)?)
 }
@@ -255,9 +255,9 @@ fn state_scan(
     limit: u32,
 ) -> wasmtime::Result<i32> {
     let limit = limit.min(MAX_SCAN_ITEMS);
-    let bytes = per_byte(fuel::COPY_PER_BYTE, &[prefix_len, after_len]);
-    charge(&mut caller, fuel::READ + fuel::SCAN_ITEM * u64::from(limit) + bytes)?;
-    let (memory, state) = guest(&mut caller);
+    let copy_fuel = per_byte(fuel::COPY_PER_BYTE, &[prefix_len, after_len]);
+    charge(&mut caller, fuel::READ + fuel::SCAN_ITEM * u64::from(limit) + copy_fuel)?;
+    let (memory, state) = memory_and_state(&mut caller);
     let prefix = region(memory, prefix, prefix_len)?;
     let after = region(memory, after, after_len)?;
     let page = state.host().state_scan(prefix, after, limit).map_err(Stop::from)?;
@@ -266,14 +266,14 @@ fn state_scan(
 
 fn log_read(mut caller: Guest<'_>, key: u32, key_len: u32, index: u64) -> wasmtime::Result<i32> {
     charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let entry = state.host().log_read(region(memory, key, key_len)?, index).map_err(Stop::from)?;
     buffer_result(&mut caller, entry)
 }
 
 fn log_len(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<u64> {
     charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     Ok(state.host().log_len(region(memory, key, key_len)?).map_err(Stop::from)?)
 }
 
@@ -285,7 +285,7 @@ fn emit(
     payload_len: u32,
 ) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::EVENT + per_byte(fuel::WRITE_PER_BYTE, &[topic_len, payload_len]))?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let topic = region(memory, topic, topic_len)?;
     let payload = region(memory, payload, payload_len)?;
     state.check_write().map_err(Stop::from)?;
@@ -309,7 +309,7 @@ fn context(mut caller: Guest<'_>) -> wasmtime::Result<i32> {
 
 fn hash(mut caller: Guest<'_>, data: u32, data_len: u32, digest: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL + per_byte(fuel::HASH_PER_BYTE, &[data_len]))?;
-    let (memory, _) = guest(&mut caller);
+    let (memory, _) = memory_and_state(&mut caller);
     let hash = sha256(&[region(memory, data, data_len)?]);
     Ok(write_region(memory, digest, hash.as_bytes())?)
 }
@@ -324,7 +324,7 @@ fn verify_signature(
     signature: u32,
 ) -> wasmtime::Result<i32> {
     charge(&mut caller, fuel::VERIFY + per_byte(fuel::HASH_PER_BYTE, &[message_len]))?;
-    let (memory, _) = guest(&mut caller);
+    let (memory, _) = memory_and_state(&mut caller);
     let key = array(region(memory, key, 32)?);
     let signature = array(region(memory, signature, 64)?);
     let message = region(memory, message, message_len)?;
@@ -345,7 +345,7 @@ fn abort(
     message_len: u32,
 ) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL)?;
-    let (memory, _) = guest(&mut caller);
+    let (memory, _) = memory_and_state(&mut caller);
     let message_len = message_len.min(MAX_REJECTION_MESSAGE_BYTES as u32);
     let message = String::from_utf8_lossy(region(memory, message, message_len)?);
     let code = region(memory, code, code_len)?;
@@ -362,9 +362,9 @@ pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
     Failure::Rejected { code: String::from_utf8_lossy(code).into_owned(), message }
 }
 
-fn take(mut caller: Guest<'_>, into: u32) -> wasmtime::Result<()> {
+fn take(mut caller: Guest<'_>, destination: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL)?;
-    let (memory, state) = guest(&mut caller);
+    let (memory, state) = memory_and_state(&mut caller);
     let buffered = state.buffered.take().ok_or(Stop::Failed(Failure::NothingToTake))?;
-    Ok(write_region(memory, into, &buffered)?)
+    Ok(write_region(memory, destination, &buffered)?)
 }

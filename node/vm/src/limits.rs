@@ -1,8 +1,8 @@
 //! Limits of a contract's module and calls. The limits of admission and calls are part of the
 //! protocol: changing one requires a new protocol version.
 
-/// Maximum number of functions in a module: several times as many as a contract of a few thousand
-/// lines has.
+/// Maximum number of functions in a module. A contract of a few thousand lines needs only a
+/// fraction of this.
 pub const MAX_FUNCTIONS: u32 = 4_096;
 
 /// Maximum number of entries in the type section.
@@ -19,7 +19,7 @@ pub const MAX_FRAME_SLOTS: u32 = 2_048;
 /// linearly with the size.
 pub const MAX_FUNCTION_BYTES: usize = 128 * 1024;
 
-/// Maximum nesting depth of blocks, loops and conditions. Compile time is quadratic in the depth. A
+/// Maximum nesting depth of `block`, `loop` and `if`. Compile time is quadratic in the depth. A
 /// `match` compiles to about one level per arm.
 pub const MAX_NESTING: u32 = 512;
 
@@ -27,10 +27,10 @@ pub const MAX_NESTING: u32 = 512;
 /// keeps admitted modules below the compiler's own limit.
 pub const MAX_BRANCH_TARGETS: u32 = 4_096;
 
-/// Maximum number of merged values in a module. Each block, loop and condition counts once for
-/// every parameter and local of its function, because the compiler may track a value for each of
-/// them wherever control flow merges, at about ten microseconds per value. The limit is five times
-/// the count of our largest contract.
+/// Maximum number of values that the compiler may have to track where a module's control flow
+/// merges. Each block, loop and `if` adds the number of parameters and locals in its function.
+/// Compiling takes about ten microseconds per value. The limit is five times what our largest
+/// contract needs.
 pub const MAX_MERGES: u64 = 1 << 20;
 
 /// Maximum number of globals that a module defines.
@@ -55,8 +55,8 @@ pub const MAX_MEMORY_BYTES: usize = 16 * 1024 * 1024;
 /// Size of a call's metered stack, in bytes: about a thousand frames of ordinary functions.
 pub const STACK_BYTES: u32 = 512 * 1024;
 
-/// Metered bytes of a frame in addition to its slots: return address, frame pointer, saved
-/// registers and outgoing arguments.
+/// Fixed part of a frame's metered size, in bytes. It covers the return address, frame pointer,
+/// saved registers and outgoing arguments.
 pub const FRAME_BASE_BYTES: u32 = 256;
 
 /// Metered bytes per slot (parameter, local or operand). A slot is eight bytes; the compiler may

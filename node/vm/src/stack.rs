@@ -50,24 +50,24 @@ pub(crate) fn meter(
     let start = operators.original_position();
     let mut metered = wasm[range.start..start].to_vec();
     enter(&mut metered, frame);
-    let mut copied = start;
+    let mut copied_until = start;
     // Number of open blocks around the current operator, not counting the function's own.
     let mut depth = 0;
     while !operators.eof() {
-        let (operator, at) = operators.read_with_offset()?;
+        let (operator, offset) = operators.read_with_offset()?;
         match operator {
             Operator::Block { .. } | Operator::Loop { .. } | Operator::If { .. } => depth += 1,
-            // The last `end` used to close the function, and now closes the added block.
+            // The body's last `end` closes the added block instead of the function.
             Operator::End => depth = u32::saturating_sub(depth, 1),
             Operator::Return => {
-                metered.extend_from_slice(&wasm[copied..at]);
+                metered.extend_from_slice(&wasm[copied_until..offset]);
                 InstructionSink::new(&mut metered).br(depth);
-                copied = operators.original_position();
+                copied_until = operators.original_position();
             }
             _ => {}
         }
     }
-    metered.extend_from_slice(&wasm[copied..range.end]);
+    metered.extend_from_slice(&wasm[copied_until..range.end]);
     leave(&mut metered, frame);
     Ok(metered)
 }

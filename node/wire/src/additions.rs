@@ -69,10 +69,10 @@ pub struct Grant {
     pub share: Option<Share>,
 }
 
-/// A page of the audit trail. `Gap` is the API's type of that name.
+/// A page of the audit trail. The type parameter `Gap` stands for the API's `Gap` type.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct AuditPage<Gap> {
-    /// Number of the first line that the node still has.
+    /// Sequence number of the oldest line that the node still stores.
     pub first_seq: Option<u64>,
     /// The periods for which lines may be missing.
     #[serde(default = "Vec::new")]
@@ -93,14 +93,14 @@ pub struct Authorizations {
 pub struct Authorization {
     /// Authorization number.
     pub number: String,
-    /// The status that `issuer-left` replaces.
+    /// With the status `issuer-left`: the status that would apply if the issuer had not left.
     #[serde(flatten)]
     pub own: OwnStanding,
-    /// All parties' withholdings of the holder's benefits that are in force.
+    /// The withholdings in force against the holder, by any party.
     pub withheld_by: Vec<WithholdingAnswer>,
 }
 
-/// The operators that have an identifier.
+/// The operators that match an identifier.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FoundOperators {
@@ -141,7 +141,7 @@ pub struct Declaration<Fault> {
     pub operators: Vec<OperatorEligibility>,
     /// Up to five recent serious findings, if they were requested.
     pub findings: Option<Vec<MatchedFinding>>,
-    /// Number of all such findings.
+    /// Total number of recent serious findings, including those not listed.
     pub total_findings: Option<usize>,
     /// The invalid values that did not prevent the check.
     #[serde(default = "Vec::new")]
@@ -194,7 +194,7 @@ pub struct Record {
     pub state: Option<String>,
     /// The owner's reference, in a response without the document.
     pub reference: Option<String>,
-    /// The earlier version that the node holds instead of this correction.
+    /// If the node lacks this correction: the earlier version that it still holds.
     pub replaces_held: Option<u32>,
     /// The fields that the owner does not share.
     pub withheld: Vec<String>,

@@ -20,7 +20,7 @@ pub struct AuthorizationRow {
     pub standing: String,
     /// Time since which the authorization had this status, Unix time in milliseconds.
     pub since_ms: u64,
-    /// The status that `issuer-left` replaces.
+    /// With the status `issuer-left`: the status that would apply if the issuer had not left.
     #[serde(flatten)]
     pub own: OwnStanding,
     /// AEO types.
@@ -40,7 +40,7 @@ pub struct AuthorizationRow {
     pub identifier: Option<IdentifierAnswer>,
 }
 
-/// The status that `issuer-left` replaces.
+/// The status that an authorization would have if its issuer had not left.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct OwnStanding {
@@ -68,10 +68,11 @@ pub struct DecisionAnswer {
     pub eligible: bool,
     /// A reason code of `/v1/aeo/benefit`, such as `due`, `suspended` or `withheld`;
     /// `own-authorization` if this node's member is the issuer; `no-arrangement` if it has no
-    /// arrangement with the issuer. An entry that names no single operator has `similar`,
-    /// `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
-    /// If a part contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or
-    /// `country-differs`. A name beside an unreadable country has `country-unreadable`.
+    /// arrangement with the issuer. If the checked entry does not identify exactly one operator:
+    /// `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or
+    /// `too-long`. If one part of the entry contradicts the others: `identifier-differs`,
+    /// `number-differs`, `name-differs` or `country-differs`. If a name comes with a country that
+    /// the node does not recognize: `country-unreadable`.
     #[schema(example = "due")]
     pub reason: String,
     /// The result under each arrangement with the issuer, closest to eligibility first.
@@ -91,9 +92,10 @@ pub struct DecisionAnswer {
 pub struct ArrangementEligibility {
     /// Id of the arrangement.
     pub mra: String,
-    /// Whether at least one pair of the authorization's types and roles is eligible.
+    /// Whether the authorization is eligible for at least one combination of AEO type and role.
     pub due: bool,
-    /// Reason code, as in `/v1/aeo/benefit`, of the pair that comes closest to eligibility.
+    /// Reason code for the combination of type and role that comes closest to eligibility. The
+    /// codes are those of `/v1/aeo/benefit`.
     #[schema(example = "suspended")]
     pub reason: String,
     /// Time since which `reason` has applied, if known, Unix time in milliseconds.

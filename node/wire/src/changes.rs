@@ -20,11 +20,11 @@ pub struct ChangesAnswer {
     pub total: usize,
     /// Number of these changes that concern watched operators.
     pub watched: usize,
-    /// The arrangements that began or ended with a partner: ends first.
+    /// The arrangements with partners that began or ended. Ended arrangements come first.
     #[serde(default)]
     #[schema(required = false)]
     pub arrangements: Vec<ArrangementNotice>,
-    /// Partners' withholdings that concern this member's AEOs, followed by the liftings of the last
+    /// Partners' withholdings that concern this member's AEOs, followed by those lifted in the last
     /// 90 days.
     #[serde(default)]
     #[schema(required = false)]
@@ -56,7 +56,7 @@ pub struct ChangesAnswer {
     /// Number of results, including those beyond `limit`; absent while the node cannot list them.
     pub total_results: Option<usize>,
     /// A digest that changes whenever the complete list of results changes. Poll it with `limit=0`
-    /// to detect changes without causing a reported read.
+    /// to detect changes: no read is then reported to the results' owners.
     pub results_digest: Option<String>,
     /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
     /// importer is an eligible partner operator, newest first. An operator leaves this list when a
@@ -76,7 +76,7 @@ pub struct ChangesAnswer {
     pub findings: Vec<FindingNotice>,
     /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
     pub total_findings: Option<usize>,
-    /// The partners whose findings are missing.
+    /// The partners whose agreements do not permit using their control results as findings.
     #[serde(flatten)]
     pub unpermitted: Unpermitted,
     /// Whether names or findings are missing because the node is still indexing them.
@@ -129,8 +129,9 @@ pub struct StatusChange {
     /// between this time and `changed_ms` still found the authorization valid, so review those
     /// consignments.
     pub backdated_ms: Option<u64>,
-    /// Further past periods that lost their validity or benefits, and that the caller has not
-    /// dismissed: oldest first. Earlier checks granted more for them, so review those consignments.
+    /// Other past periods in which the authorization retroactively lost its validity or benefits,
+    /// oldest first. Dismissed periods are omitted. Review the consignments of these periods,
+    /// because earlier checks gave a more favourable result.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub past_losses: Vec<PastLossAnswer>,
@@ -140,7 +141,7 @@ pub struct StatusChange {
     pub valid_instead: Option<AuthorizationRow>,
 }
 
-/// A past period for which a check now grants less than it once did.
+/// A past period in which an authorization retroactively lost its validity or benefits.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct PastLossAnswer {
     /// `status`: the authorization is no longer valid in the period. `eligibility`: it is valid,

@@ -11,7 +11,7 @@ use crate::{
     withholdings::WithholdingAnswer,
 };
 
-/// The results of a list check.
+/// The results of checking a list of operators.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct CheckAnswer {
     /// One row for each entry, in the order of the request.
@@ -27,7 +27,7 @@ pub struct CheckAnswer {
     /// Number of authorizations on the ledger whose holder's name is not available to the caller at
     /// this node. An entry cannot match them by name.
     pub unnamed: usize,
-    /// The partners whose findings are missing.
+    /// The partners whose agreements do not permit using their control results as findings.
     #[serde(flatten)]
     pub unpermitted: Unpermitted,
     /// The ledger state and the times on which the response is based.
@@ -39,7 +39,8 @@ pub struct CheckAnswer {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct CheckRow {
-    /// The entry, as it was sent. For a row: its identifier, or else its number or its name.
+    /// The entry, as it was sent. If it was sent as a row of fields: its identifier, or else its
+    /// authorization number or its name.
     pub entry: String,
     /// The result of the check.
     #[serde(flatten)]
@@ -49,8 +50,8 @@ pub struct CheckRow {
     /// identifier, authorization number, legal name or confirmed name. Each counted finding is
     /// reported to its owner as a read.
     pub findings: Option<usize>,
-    /// Id of the spelling, if the entry is only a similar or ambiguous name.
-    /// `POST /v1/aeo/spellings` decides all rows with this id.
+    /// Id of the name's spelling; present if the name is ambiguous or only similar to an
+    /// operator's. A confirmation with `POST /v1/aeo/spellings` applies to all rows with this id.
     pub spelling: Option<String>,
     /// The officer's confirmation, if the entry matched through a confirmed spelling instead of a
     /// unique legal name.

@@ -15,7 +15,8 @@ pub struct FindingAnswer {
     pub member: String,
     /// Id of the record of type `control-result`.
     pub id: String,
-    /// Number of the version, which is the newest unless the finding is replaced.
+    /// Version number of the result. This is the newest version, unless the finding has been
+    /// replaced.
     pub version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     pub recorded_ms: u64,
@@ -42,8 +43,8 @@ pub struct MatchedFinding {
     /// The control result.
     #[serde(flatten)]
     pub result: FindingAnswer,
-    /// The parts of the declaration that the result has too: `exporter`, `importer`, `container`
-    /// and `subheading`.
+    /// The parts that the declaration and the result have in common: any of `exporter`, `importer`,
+    /// `container` and `subheading`.
     pub matched: Vec<String>,
 }
 
@@ -53,11 +54,11 @@ pub struct FindingNotice {
     /// The control result.
     #[serde(flatten)]
     pub result: FindingAnswer,
-    /// The authorizations whose holders the result names.
+    /// The authorizations of the operators that appear in the result.
     pub operators: Vec<NamedHolder>,
 }
 
-/// An authorization whose holder a finding names.
+/// An authorization of an operator that appears in a finding.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct NamedHolder {
     /// The holder's role in the consignment.
@@ -75,7 +76,8 @@ pub struct NamedHolder {
     pub measures: Measures,
 }
 
-/// The status of a firm, and the measures against it, after a finding on the firm was replaced.
+/// The consequences for a firm after a finding about it was replaced: whether the firm is still
+/// mentioned, and which measures against it remain in force.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Measures {
@@ -84,9 +86,9 @@ pub struct Measures {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub former: bool,
-    /// Present only with a replaced finding. Time at which this member suspended, revoked or
-    /// annulled the authorization, Unix time in milliseconds. The decision counts if it followed
-    /// the first recording of the result and is still in force.
+    /// Time at which this member suspended, revoked or annulled the authorization, Unix time in
+    /// milliseconds. Present only if the finding was replaced, and the decision was taken after the
+    /// result was first recorded and is still in force.
     pub suspended_ms: Option<u64>,
     /// Like `suspended_ms`, for this member's withholding of the holder's benefits.
     pub withheld_ms: Option<u64>,
@@ -100,7 +102,7 @@ pub struct ResultNotice {
     pub member: String,
     /// Id of the record of type `control-result`.
     pub id: String,
-    /// Number of its newest version.
+    /// The result's newest version number.
     pub version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     pub recorded_ms: u64,
@@ -122,10 +124,12 @@ pub struct ResultNotice {
     /// The earliest replaced version whose correction or withdrawal the account has not dismissed;
     /// absent for a new result.
     pub before: Option<NoticedFinding>,
-    /// The authorizations whose holders the result names or named.
+    /// The authorizations of the operators that appear in the result, or appeared in a replaced
+    /// version.
     pub operators: Vec<NamedHolder>,
-    /// Present if the node cannot read the firms of a replaced finding, for example after an
-    /// erasure, and this member has taken measures since.
+    /// This member's measures since the result was first recorded, if there are any. Present only
+    /// if the node cannot determine which firms a replaced finding mentioned, for example after an
+    /// erasure.
     pub unlinked_measures: Option<UnlinkedMeasures>,
 }
 
@@ -150,7 +154,7 @@ pub struct NoticedFinding {
 /// result named any of these firms.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct UnlinkedMeasures {
-    /// Number of the authorizations.
+    /// Total number of affected authorizations.
     pub total: usize,
     /// The first ten authorizations, in the order of the measures.
     pub authorizations: Vec<MeasuredAuthorization>,

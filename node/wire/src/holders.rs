@@ -30,8 +30,8 @@ pub struct HolderAnswer {
     /// The order to erase the record's replaced versions, with the node's declaration; absent
     /// without an order.
     pub replaced: Option<ReplacedErasure>,
-    /// Reads of the record at that node, from the access reports that the node notarized and
-    /// delivered, newest first.
+    /// Reads of the record at the receiving node, newest first. They come from the access reports
+    /// that the node notarized and delivered.
     pub readers: Vec<ReadByAnswer>,
 }
 
@@ -39,7 +39,7 @@ pub struct HolderAnswer {
 /// milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ReplacedErasure {
-    /// Number of the first version that is not erased.
+    /// The order covers all versions before this version.
     pub before: u32,
     /// Time of the order.
     pub ordered_ms: u64,
@@ -91,7 +91,8 @@ pub struct ToldAnswer {
     pub node: u64,
     /// End of the period in ledger time, Unix time in milliseconds.
     pub until_ms: u64,
-    /// Reads of the records of the caller's member that were not reported before.
+    /// Reads that were not reported before. Only records that the caller's member owns are
+    /// included.
     pub reads: Vec<ToldReadsAnswer>,
     /// The root hash that the transaction notarized.
     pub root: String,

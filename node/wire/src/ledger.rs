@@ -19,8 +19,8 @@ pub struct AsOf {
 }
 
 impl AsOf {
-    /// Returns the time that a query means by "now". This is the ledger's time, except on a node
-    /// that is cut off: the ledger's time stops there, so the time of [`CutOff`] applies.
+    /// Returns the time that a query means by "now". This is normally the ledger's time. On a node
+    /// that is cut off, the ledger's time stops, so [`CutOff::now_ms`] is used if it is later.
     pub fn now_ms(self) -> u64 {
         self.cut_off.map_or(self.time_ms, |cut_off| cut_off.now_ms.max(self.time_ms))
     }

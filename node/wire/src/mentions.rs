@@ -7,7 +7,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::holders::HolderAnswer;
 
-/// The person or firm. A document matches if it has all words of `text`, or any identifier.
+/// The person or firm to search for. A document matches if it contains all words of `text`, or any
+/// of the identifiers.
 #[derive(Clone, Debug, Serialize, Deserialize, IntoParams, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -18,11 +19,12 @@ pub struct MentionParams {
     /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and
     /// punctuation are ignored.
     pub text: Option<String>,
-    /// Identifiers of unrelated firms that only have a similar name, taken from the response's
-    /// `added` and written like `identifier`. The search omits these firms and their `aeo` records.
+    /// Identifiers of unrelated firms that only have a similar name. Take them from `added` in an
+    /// earlier response, and use the same format as for `identifier`. The search omits these firms
+    /// and their `aeo` records.
     pub exclude: Option<String>,
-    /// Ids of the partners, separated by commas, whose records the answer includes. By default, the
-    /// answer includes only this member's records.
+    /// Comma-separated ids of partners. Their records are included in the answer to the data
+    /// subject, which by default includes only this member's records.
     pub include_owners: Option<String>,
     /// Whether the answer includes the reasons for which consignments were selected, and the
     /// grounds of withholdings.
@@ -76,11 +78,11 @@ pub struct MentionAnswer {
     pub member: String,
     /// Id of the record.
     pub id: String,
-    /// `current`, `uncovered`, `withdrawn` or `replaced`, as for a record; `draft` for an own
-    /// document that awaits approval or never reached the ledger.
+    /// `current`, `uncovered`, `withdrawn` or `replaced`, as for a record; `draft` for one of this
+    /// member's documents that awaits approval or never reached the ledger.
     #[schema(example = "replaced")]
     pub state: String,
-    /// Number of the version that filed the document; absent for a draft.
+    /// The record version that contains this document; absent for a draft.
     pub version: Option<u32>,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     pub recorded_ms: Option<u64>,
@@ -93,12 +95,13 @@ pub struct MentionAnswer {
     /// The document, without the fields that an agreement withholds.
     #[schema(value_type = Object)]
     pub record: Box<RawValue>,
-    /// Terms of use of a partner's record; absent for own records.
+    /// Terms of use of a partner's record; absent for this member's records.
     pub sharing: Option<Sharing>,
-    /// For an own record: the nodes that may have received the matching fields of this version,
-    /// with their reads of the record. Only the owner knows the holders of a partner's record.
+    /// If this member owns the record: the nodes that may have received the matching fields of this
+    /// version, with their reads of the record. For a partner's record, only that partner knows the
+    /// holders.
     pub holders: Vec<HolderAnswer>,
-    /// The document's part of the answer to a request for access.
+    /// The rows that this document contributes to the answer to the data subject.
     pub answer: AnswerPart,
 }
 
@@ -135,13 +138,14 @@ pub struct LedgerMention {
     /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase
     /// those.
     pub erasable_grounds: bool,
-    /// Whether the ledger has grounds of the decisions, which release 0.5 put there.
+    /// Whether grounds of the decisions are stored on the ledger itself, as release 0.5 stored
+    /// them.
     pub permanent_grounds: bool,
-    /// The entries' part of the answer to a request for access.
+    /// The rows that these entries contribute to the answer to the data subject.
     pub answer: AnswerPart,
 }
 
-/// A saved mapping that mentions a person or a firm.
+/// A saved import mapping that mentions a person or a firm.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct MentioningMapping {
     /// The kind of import.
@@ -153,8 +157,8 @@ pub struct MentioningMapping {
 /// The part of the answer that one document contributes.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AnswerPart {
-    /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a
-    /// record: write them once.
+    /// The rows, each with one cell for each heading in `columns`. Rows about holders are repeated
+    /// for each version of a record, so remove the duplicates.
     pub rows: Vec<Vec<String>>,
     /// The data that the rows omit: `record` (a partner's whole record) or `selection` (the reasons
     /// for a control or a withholding).

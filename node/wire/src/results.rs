@@ -30,7 +30,7 @@ pub struct ResultOutline {
     /// Up to five irregularities, the most severe first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found: Vec<FoundIrregularity>,
-    /// Number of all irregularities.
+    /// Total number of irregularities, including those not listed in `found`.
     #[serde(default)]
     pub irregularities: usize,
 }
@@ -39,13 +39,13 @@ pub struct ResultOutline {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct FoundIrregularity {
-    /// Code of the list `irregularity-types`.
+    /// A code from the list `irregularity-types`.
     #[serde(rename = "type", default)]
     pub irregularity: Option<String>,
     /// `minor`, `major` or `serious`.
     #[serde(default)]
     pub severity: Option<String>,
-    /// Code of the list `drug-types`.
+    /// A code from the list `drug-types`.
     #[serde(default)]
     pub drug: Option<String>,
     /// The description of the goods that were found.
@@ -57,7 +57,7 @@ pub struct FoundIrregularity {
     /// The unit of that quantity (UN/ECE Recommendation 20).
     #[serde(default)]
     pub unit: Option<String>,
-    /// Code of the list `concealment-methods`.
+    /// A code from the list `concealment-methods`.
     #[serde(default)]
     pub concealment: Option<String>,
 }
@@ -70,30 +70,37 @@ impl ResultOutline {
     /// Summarizes a control result. `document` must contain only fields that the reader may see.
     pub fn of(document: &Value) -> ResultOutline {
         let route = &document["route"];
-        let mut all = Vec::from_iter(document["irregularities"].as_array().into_iter().flatten());
-        let rank = |it: &&Value| SEVERITIES.iter().position(|severity| it["severity"] == *severity);
-        all.sort_by_key(|it| rank(it).unwrap_or(SEVERITIES.len()));
+        let mut irregularities =
+            Vec::from_iter(document["irregularities"].as_array().into_iter().flatten());
+        let rank =
+            |entry: &&Value| SEVERITIES.iter().position(|severity| entry["severity"] == *severity);
+        irregularities.sort_by_key(|entry| rank(entry).unwrap_or(SEVERITIES.len()));
         ResultOutline {
             place: text(&document["place"]),
             departure: text(&route["departure"]),
             via: route["via"].as_array().into_iter().flatten().filter_map(text).collect(),
             destination: text(&route["destination"]),
-            found: all.iter().copied().take(MAX_FOUND).map(FoundIrregularity::of).collect(),
-            irregularities: all.len(),
+            found: irregularities
+                .iter()
+                .copied()
+                .take(MAX_FOUND)
+                .map(FoundIrregularity::of)
+                .collect(),
+            irregularities: irregularities.len(),
         }
     }
 }
 
 impl FoundIrregularity {
-    fn of(it: &Value) -> FoundIrregularity {
+    fn of(entry: &Value) -> FoundIrregularity {
         FoundIrregularity {
-            irregularity: text(&it["type"]),
-            severity: text(&it["severity"]),
-            drug: text(&it["drug"]["type"]),
-            goods: text(&it["goods"]),
-            amount: text(&it["quantity"]["amount"]),
-            unit: text(&it["quantity"]["unit"]),
-            concealment: text(&it["concealment"]),
+            irregularity: text(&entry["type"]),
+            severity: text(&entry["severity"]),
+            drug: text(&entry["drug"]["type"]),
+            goods: text(&entry["goods"]),
+            amount: text(&entry["quantity"]["amount"]),
+            unit: text(&entry["quantity"]["unit"]),
+            concealment: text(&entry["concealment"]),
         }
     }
 }
@@ -102,11 +109,11 @@ impl FoundIrregularity {
 /// are left out.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ControlSubject {
-    /// The operators, as the document has them.
+    /// The operators, as written in the document.
     pub operators: Vec<ControlledOperator>,
-    /// The declared HS codes, each once, in the order of the lines.
+    /// The distinct declared HS codes, in the order of the goods lines.
     pub hs: Vec<String>,
-    /// The declared countries of origin, each once, in the order of the lines.
+    /// The distinct declared countries of origin, in the order of the goods lines.
     pub origins: Vec<String>,
     /// The description of the goods of the first line.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,7 +123,7 @@ pub struct ControlSubject {
     pub outline: ResultOutline,
 }
 
-/// An operator that a control result names.
+/// An operator that appears in a control result.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ControlledOperator {
     /// Role in the consignment, such as `exporter`.
@@ -134,10 +141,10 @@ impl ControlSubject {
         let distinct = |field: &str| {
             let mut seen = std::collections::BTreeSet::new();
             let values = entries("lines").filter_map(|line| line[field].as_str());
-            values.filter(|it| seen.insert(*it)).map(str::to_owned).collect()
+            values.filter(|entry| seen.insert(*entry)).map(str::to_owned).collect()
         };
         let operators =
-            entries("operators").filter_map(|it| ControlledOperator::deserialize(it).ok());
+            entries("operators").filter_map(|entry| ControlledOperator::deserialize(entry).ok());
         let description = document["lines"][0]["description"].as_str().map(str::to_owned);
         ControlSubject {
             operators: operators.collect(),

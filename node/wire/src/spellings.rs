@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmSpellingForm {
-    /// The name, as the checked list has it.
+    /// The name, as spelled in the checked list.
     pub name: String,
     /// The country in the name's row, if the row has one.
     pub country: Option<String>,
@@ -28,23 +28,23 @@ pub struct ConfirmedSpelling {
     pub operator: String,
     /// Id of the member that granted the chosen authorization.
     pub member: String,
-    /// Number of the chosen authorization. The decision covers the operator's other authorizations
-    /// too.
+    /// The chosen authorization's number. The confirmation covers the operator's other
+    /// authorizations too.
     pub number: String,
-    /// The account that decided.
+    /// The account that confirmed the spelling.
     pub confirmed_by: String,
-    /// Time of the decision by the node's clock, Unix time in milliseconds.
+    /// Time of the confirmation by the node's clock, Unix time in milliseconds.
     pub confirmed_ms: u64,
 }
 
 /// The confirmed spellings that a node stores.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SpellingsAnswer {
-    /// The decisions, oldest first.
+    /// The confirmations, oldest first.
     pub spellings: Vec<ConfirmedSpelling>,
 }
 
-/// A decision to delete.
+/// A request to delete the confirmation of a spelling.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeleteSpellingForm {
@@ -55,7 +55,7 @@ pub struct DeleteSpellingForm {
 /// The result of a deletion.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeletedSpellingAnswer {
-    /// The deleted decision; absent if the spelling had none.
+    /// The deleted confirmation; absent if the spelling was not confirmed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleted: Option<ConfirmedSpelling>,
 }

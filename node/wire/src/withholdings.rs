@@ -58,9 +58,9 @@ pub struct WithholdingAnswer {
     /// begins with `not-published`. Absent if they are on the ledger, where release 0.5 put them.
     #[serde(default)]
     pub grounds: Option<String>,
-    /// Lookup tag of the linked operator on which a supervisor decided. Present if this entry
-    /// extends that operator's withholding, or ends the extension because that withholding was
-    /// lifted. Such an entry has no grounds of its own.
+    /// Lookup tag of the linked operator whose benefits a supervisor originally withheld. Present
+    /// if this entry extends that operator's withholding, or ends the extension because that
+    /// withholding was lifted. Such an entry has no grounds of its own.
     #[serde(default)]
     pub extends: Option<String>,
     /// Whether only this node knows the extension, because the ledger had no entry for it at the
@@ -70,7 +70,7 @@ pub struct WithholdingAnswer {
     pub unrecorded: bool,
 }
 
-/// The operator whose grounds to erase.
+/// A request to erase the grounds of this member's decisions on one operator.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GroundsForm {
@@ -87,8 +87,8 @@ pub struct GroundsForm {
 pub struct GroundsErased {
     /// Number of decisions whose grounds this node has erased.
     pub erased: usize,
-    /// Number of the member's decisions on the operator whose grounds stay, because release 0.5 put
-    /// them on the ledger.
+    /// Number of decisions whose grounds cannot be erased, because release 0.5 put them on the
+    /// ledger.
     pub permanent: usize,
 }
 
@@ -101,7 +101,7 @@ pub struct WithheldAuthorization {
     pub number: String,
     /// Lookup tag of the operator.
     pub operator: String,
-    /// The issuer's present status of the authorization.
+    /// The authorization's present status at its issuer.
     pub standing: String,
     /// Legal name, if this node holds a record that the caller may read.
     #[serde(skip_serializing_if = "Option::is_none")]

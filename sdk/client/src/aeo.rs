@@ -20,8 +20,8 @@ const OPERATORS: [&str; 3] = ["v1", "aeo", "operators"];
 const NUMBERS: [&str; 3] = ["v1", "aeo", "numbers"];
 const MRAS: [&str; 3] = ["v1", "aeo", "mras"];
 
-/// A request, with the option that admits an irregular RFC. Older nodes refuse the field, so it is
-/// omitted when false.
+/// Adds the field `accept_irregular_rfc` to a request (an RFC is a Mexican tax id). Older nodes
+/// refuse the field, so it is omitted when false.
 #[derive(Serialize)]
 struct WithRfcOption<'a, T> {
     #[serde(flatten)]
@@ -34,9 +34,8 @@ struct WithRfcOption<'a, T> {
 /// otherwise. With `wait`, a command that the contract refuses returns a [`ClientError::Problem`]
 /// that names its transaction.
 impl Client {
-    /// Returns a client whose [`Client::aeo_certify`] and [`Client::aeo_batch`] also certify a
-    /// Mexican RFC whose check digit does not fit. Such RFCs have been issued, but most are typing
-    /// errors.
+    /// Makes [`Client::aeo_certify`] and [`Client::aeo_batch`] accept a Mexican tax id (RFC) with a
+    /// wrong check digit. Some such RFCs have really been issued, but most are typing errors.
     #[must_use]
     pub fn accepting_irregular_rfc(mut self) -> Client {
         self.accept_irregular_rfc = true;
@@ -174,8 +173,8 @@ impl Client {
         self.aeo_batch_of(&rows.collect::<Vec<_>>(), mode, wait).await
     }
 
-    /// Like [`Client::aeo_batch`], with rows that serialize as the API's rows. They can have the
-    /// fields that [`BatchRow`] lacks, such as `follows`.
+    /// Like [`Client::aeo_batch`], but accepts any type that serializes to the API's row format.
+    /// Use it for fields that [`BatchRow`] lacks, such as `follows`.
     ///
     /// # Errors
     /// If the request as a whole was refused.
@@ -198,9 +197,9 @@ impl Client {
         &self,
         scheme: &str,
         identifier: &str,
-        asked: impl Into<Asked>,
+        options: impl Into<Asked>,
     ) -> Result<FoundAnswer, ClientError> {
-        self.get(&[&OPERATORS[..], &[scheme, identifier]].concat(), &asked.into()).await
+        self.get(&[&OPERATORS[..], &[scheme, identifier]].concat(), &options.into()).await
     }
 
     /// Returns the authorization that `member` granted under `number`.
@@ -211,9 +210,9 @@ impl Client {
         &self,
         member: &str,
         number: &str,
-        asked: impl Into<Asked>,
+        options: impl Into<Asked>,
     ) -> Result<NumberAnswer, ClientError> {
-        self.get(&[&NUMBERS[..], &[member, number]].concat(), &asked.into()).await
+        self.get(&[&NUMBERS[..], &[member, number]].concat(), &options.into()).await
     }
 
     /// Returns a page of the history of the authorization that `member` granted under `number`,
@@ -293,7 +292,7 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<PendingListAnswer, ClientError> {
-        self.get(&["v1", "aeo", "pending"], &page(cursor, limit)).await
+        self.get(&["v1", "aeo", "pending"], &page_query(cursor, limit)).await
     }
 
     /// Declares an identifier as an alias of an operator.
@@ -373,7 +372,7 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<MrasAnswer, ClientError> {
-        self.get(&MRAS, &page(cursor, limit)).await
+        self.get(&MRAS, &page_query(cursor, limit)).await
     }
 
     /// Returns the mutual recognition arrangement with this id.
@@ -385,7 +384,7 @@ impl Client {
     }
 }
 
-/// Parameters of a page.
-fn page(cursor: Option<&str>, limit: Option<u32>) -> [(&'static str, Option<String>); 2] {
+/// Builds the query parameters for pagination.
+fn page_query(cursor: Option<&str>, limit: Option<u32>) -> [(&'static str, Option<String>); 2] {
     [("cursor", cursor.map(str::to_owned)), ("limit", limit.map(|limit| limit.to_string()))]
 }

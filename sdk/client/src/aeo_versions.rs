@@ -28,11 +28,12 @@ impl Client {
         self.get(&["v1", "aeo", "numbers", member, number, "versions"], &query).await
     }
 
-    /// Amends an authorization or changes its status, if `guard` holds. A grant ignores the guard.
+    /// Amends an authorization or changes its status, if the conditions in `guard` are met. For
+    /// [`BatchRow::Certify`], the guard is ignored.
     ///
     /// # Errors
-    /// `not-newest` if the authorization has another version than the guard names; see
-    /// [`ClientError`].
+    /// `not-newest` if the authorization's newest version is not the one that the guard expects;
+    /// see [`ClientError`].
     pub async fn aeo_change(
         &self,
         change: &BatchRow,

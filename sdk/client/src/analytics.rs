@@ -107,7 +107,8 @@ impl Client {
             self.get(&["v1", "records", "model"], &query).await
         };
         match page(Some("true")).await {
-            // A node of an earlier release has no external models, and refuses the parameter.
+            // Retry without `external`: an older node has no external models, and refuses the
+            // parameter.
             Err(error) if error.code() == Some("invalid-parameter") => page(None).await,
             page => page,
         }

@@ -27,18 +27,19 @@ use crate::{
 /// Connection timeout. Short, because a node is either nearby or unreachable.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Longest pause within a response: longer than the node's own deadline (45 s), and than three
-/// keep-alive intervals of an event stream (15 s each).
+/// Timeout for each read of a response. It exceeds both the node's request deadline (45 s) and
+/// three keep-alive intervals of an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Maximum idle time of a pooled connection. A node closes an idle connection after ten seconds,
-/// and a busy caller may not notice the closure in time.
+/// Maximum idle time of a pooled connection. It is well below the ten seconds after which a node
+/// closes an idle connection, because a busy caller may not notice the closure in time.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum number of retries after `overloaded`.
 const OVERLOAD_RETRIES: usize = 5;
 
-/// Longest `Retry-After` for which the client waits; after a longer one the caller gets the error.
+/// The longest `Retry-After` that the client honours. If the node asks for a longer pause, the
+/// error is returned to the caller.
 const LONGEST_OVERLOAD_PAUSE: Duration = Duration::from_secs(5);
 
 /// The read consistency of a query: how fresh the result must be.
@@ -57,7 +58,7 @@ pub enum Consistency {
 pub struct Client {
     http: reqwest::Client,
     base: Url,
-    /// Absent for a client that is about to log in.
+    /// The `Authorization` header; `None` for a client without credentials.
     authorization: Option<HeaderValue>,
     /// See [`Client::accepting_irregular_rfc`].
     pub(crate) accept_irregular_rfc: bool,
@@ -107,8 +108,8 @@ impl Client {
         Ok(Client { http: http_client(&self.base, Some(pem))?, ..self })
     }
 
-    /// Submits a transaction. With `wait`, returns once the status is final or that time has
-    /// passed.
+    /// Submits a transaction. If `wait` is set, waits up to that long for the status to become
+    /// final.
     ///
     /// # Errors
     /// If the node did not accept the transaction. A rejection by the contract is a status, not an
@@ -134,12 +135,12 @@ impl Client {
         fetch_json(request.body(transaction)).await
     }
 
-    /// Submits a transaction like [`Client::submit`], after the node has collected the endorsements
-    /// of other members that the method's policy requires.
+    /// Like [`Client::submit`], but the node first collects endorsements from other members, as the
+    /// method's policy requires.
     ///
     /// # Errors
-    /// As [`Client::submit`]. `endorsement-failed` names the members that refused or did not reply,
-    /// and a call that already fails during endorsement returns its own error code. In both cases,
+    /// As [`Client::submit`]. `endorsement-failed` lists the members that refused or did not reply.
+    /// If the call itself fails during endorsement, its own error code is returned. In both cases,
     /// nothing was submitted.
     pub async fn endorse_and_submit(
         &self,
@@ -385,7 +386,7 @@ fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client
     tls::build(builder, ca)
 }
 
-/// Lets the node collect endorsements before it submits.
+/// The query parameter that makes the node collect endorsements before it submits a transaction.
 const ENDORSE: [(&str, &str); 1] = [("endorse", "collect")];
 
 /// Sends `request` with the encoded transactions as its body.
@@ -436,7 +437,8 @@ pub(crate) async fn fetch_json_with_retries<T: DeserializeOwned>(
 /// Returns a successful response unchanged, and converts any other into an error.
 pub(crate) async fn check_status(response: Response) -> Result<Response, ClientError> {
     let status = response.status();
-    // A client error such as `unknown-document` also depends on the ledger, and may be outdated.
+    // Look for the cut-off marker on 4xx responses too: an error such as `unknown-document` depends
+    // on the ledger, and may be outdated.
     if !status.is_server_error() {
         crate::condition::observe(response.headers());
     }
@@ -445,13 +447,13 @@ pub(crate) async fn check_status(response: Response) -> Result<Response, ClientE
     }
     let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
     let retry_after = retry_after.and_then(|seconds| seconds.parse().ok()).map(Duration::from_secs);
-    let through = proxy::through(Some(response.url()));
+    let proxy_note = proxy::through(Some(response.url()));
     let body = response.bytes().await?;
     match serde_json::from_slice::<Problem>(&body) {
         Ok(problem) => Err(Box::new(Problem { retry_after, ..problem }).into()),
         Err(error) => Err(ClientError::Unexpected {
             status: status.as_u16(),
-            reason: format!("the response{through} is not a problem document: {error}"),
+            reason: format!("the response{proxy_note} is not a problem document: {error}"),
         }),
     }
 }
@@ -461,7 +463,7 @@ pub(crate) async fn decode<T: DeserializeOwned>(response: Response) -> Result<T,
     let url = response.url().clone();
     let body = response.bytes().await?;
     json::observe(&body);
-    // The status 204 has no content, which a caller reads as `()`.
+    // A 204 response has no body. Parse `null` instead, which deserializes to `()`.
     serde_json::from_slice(if status == 204 { b"null" } else { &body }).map_err(|error| {
         let reason = format!("the response{} cannot be read: {error}", proxy::through(Some(&url)));
         ClientError::Unexpected { status, reason }

@@ -45,8 +45,8 @@ pub struct NodeProblem {
     pub commands: Vec<String>,
 }
 
-/// Awaits calls of a [`Client`], and calls `observer` for each response of a node that is cut off.
-/// Tasks that `calls` spawns are not observed.
+/// Runs the future `calls`. Whenever a [`Client`] inside it receives a response from a node that is
+/// cut off, `observer` is invoked. Tasks that the future spawns are not observed.
 pub async fn on_cut_off<F: Future>(
     observer: impl Fn(CutOff) + Send + 'static,
     calls: F,
@@ -66,8 +66,8 @@ pub(crate) fn observe(headers: &HeaderMap) {
 }
 
 impl Client {
-    /// Returns a client whose reads of records fail with `cut-off` once the node has been cut off
-    /// for `age`.
+    /// Makes this client's record reads fail with `cut-off` once the node has been cut off for the
+    /// duration `age`.
     pub fn with_max_age(mut self, age: Duration) -> Client {
         self.max_age = Some(age);
         self

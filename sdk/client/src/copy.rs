@@ -19,7 +19,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn genesis(&self) -> Result<Genesis, ClientError> {
-        let body = read(self.request(Method::GET, &["v1", "ledger", "genesis"])).await?;
+        let body = fetch_body(self.request(Method::GET, &["v1", "ledger", "genesis"])).await?;
         decode(&body)
     }
 
@@ -28,21 +28,21 @@ impl Client {
     /// # Errors
     /// `unknown-module` if the node does not have it.
     pub async fn module(&self, hash: &Hash) -> Result<Vec<u8>, ClientError> {
-        read(self.request(Method::GET, &["v1", "ledger", "modules", &hash.to_hex()])).await
+        fetch_body(self.request(Method::GET, &["v1", "ledger", "modules", &hash.to_hex()])).await
     }
 
-    /// Returns up to 4 MiB of complete blocks, starting at height `from` (at least 1). Continue
-    /// after the last block.
+    /// Returns up to 4 MiB of complete blocks, starting at height `from` (at least 1). To get more,
+    /// call again with the height after the last returned block.
     ///
     /// # Errors
     /// `history-not-held` if the node started from a snapshot and holds only newer blocks.
     pub async fn whole_blocks(&self, from: u64) -> Result<BlockRange, ClientError> {
         let request = self.request(Method::GET, &["v1", "ledger", "blocks"]);
-        decode(&read(request.query(&[("from", from)])).await?)
+        decode(&fetch_body(request.query(&[("from", from)])).await?)
     }
 }
 
-async fn read(request: RequestBuilder) -> Result<Vec<u8>, ClientError> {
+async fn fetch_body(request: RequestBuilder) -> Result<Vec<u8>, ClientError> {
     let mut response = check_status(request.send().await?).await?;
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {

@@ -126,8 +126,8 @@ impl Client {
         self.write(&["v1", "documents", &carnet.to_hex(), "movements"], wait, request).await
     }
 
-    /// Records a movement as [`Client::move_goods`] does, with the number on its voucher. A
-    /// crossing with the same kind, day and goods as an earlier one needs that number.
+    /// Like [`Client::move_goods`], but also records the carnet's voucher number. The number is
+    /// required if an earlier crossing has the same kind, day and goods.
     ///
     /// # Errors
     /// `movement-repeated` if the voucher is already recorded; `contract-outdated`.

@@ -28,7 +28,7 @@ pub struct Problem {
     /// Time to wait before a retry, if the node specified one (`Retry-After`).
     #[serde(skip)]
     pub retry_after: Option<Duration>,
-    /// The transaction that was executed and refused, or expired.
+    /// The transaction's id, if the problem is that a transaction was rejected or expired.
     #[serde(default, with = "as_optional_text", skip_serializing_if = "Option::is_none")]
     pub transaction: Option<TransactionId>,
 }

@@ -51,7 +51,7 @@ pub struct EventFilter {
 pub type EventStream = BoxStream<'static, Result<Event, ClientError>>;
 
 impl Client {
-    /// Follows the events that match `filter`, and reconnects and resumes automatically. If the
+    /// Streams the events that match `filter`, and reconnects and resumes automatically. If the
     /// node refuses the request or stays unreachable, the stream ends with an error.
     pub fn events(&self, filter: EventFilter) -> EventStream {
         let follower = Follower {
@@ -74,7 +74,7 @@ impl Client {
     }
 }
 
-/// Last message of a stream that the node ends.
+/// The message that the node sends before it closes a stream.
 #[derive(Deserialize)]
 struct Closed {
     resume: String,
@@ -83,7 +83,7 @@ struct Closed {
 struct Follower {
     client: Client,
     filter: EventFilter,
-    /// Id of the last message, with which to resume.
+    /// Id of the last message received. A new connection resumes after it.
     last_id: Option<String>,
     body: Option<BoxStream<'static, reqwest::Result<Vec<u8>>>>,
     parser: Parser,
@@ -106,13 +106,13 @@ impl Follower {
                 if !error.retryable() || self.failures > MAX_FAILURES {
                     return Err(error);
                 }
-                let doubled = FIRST_PAUSE.saturating_mul(1 << (self.failures - 1));
-                tokio::time::sleep(doubled.min(LONGEST_PAUSE)).await;
+                let backoff = FIRST_PAUSE.saturating_mul(1 << (self.failures - 1));
+                tokio::time::sleep(backoff.min(LONGEST_PAUSE)).await;
             }
         }
     }
 
-    /// Reads the next bytes, over a new connection if there is none.
+    /// Reads the next bytes of the stream, and connects first if necessary.
     async fn read(&mut self) -> Result<(), ClientError> {
         if self.body.is_none() {
             let response = check_status(self.request().send().await?).await?;

@@ -39,7 +39,7 @@ impl Client {
         fetch_json(request).await
     }
 
-    /// Lists the uploads that no record or table names. Needs the role `admin`.
+    /// Lists the uploads that no record or table refers to. Needs the role `admin`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -47,7 +47,7 @@ impl Client {
         self.get(&["v1", "uploads"], &[("cursor", cursor)]).await
     }
 
-    /// Erases an upload that no record or table names. Needs the role `admin`.
+    /// Erases an upload that no record or table refers to. Needs the role `admin`.
     ///
     /// # Errors
     /// `unknown-file` for any other file.
@@ -57,8 +57,8 @@ impl Client {
         check_status(response).await.map(drop)
     }
 
-    /// Downloads one chunk of a file that a record of `member` lists. Request the chunks in order,
-    /// and check the whole file against its digest.
+    /// Downloads one chunk of a file that is attached to a record. `member` is the record's owner.
+    /// Request the chunks in order, and check the whole file against its digest.
     ///
     /// # Errors
     /// `unknown-file`; `file-not-here` if the owner's node does not deliver the file, which may be

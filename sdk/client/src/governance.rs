@@ -53,7 +53,7 @@ struct ReplacementAnswer {
     warnings: Vec<ProposalWarning>,
 }
 
-/// The cautions in a response. Nodes of earlier releases omit the field.
+/// The cautions in a response: warnings that do not block a proposal. Older nodes omit the field.
 #[derive(Deserialize)]
 struct Cautions {
     #[serde(default)]
@@ -91,16 +91,17 @@ impl Client {
         self.get(&["v1", "governance"], &()).await
     }
 
-    /// Returns the channel's configuration, and the end of the log in the same state.
+    /// Returns the channel's configuration, and the checkpoint of the ledger state from which it
+    /// was read.
     ///
     /// # Errors
     /// See [`ClientError`].
     pub async fn configuration(&self) -> Result<(Configuration, Checkpoint), ClientError> {
         let genesis = self.status().await?.channel;
-        let read: ConfigurationAnswer =
+        let response: ConfigurationAnswer =
             self.get(&["v1", "governance", "configuration"], &()).await?;
-        let configuration = decoded("configuration", &read.configuration)?;
-        let LogEnd { epoch, size, root } = read.checkpoint;
+        let configuration = decode_base64_cbor("configuration", &response.configuration)?;
+        let LogEnd { epoch, size, root } = response.checkpoint;
         Ok((configuration, Checkpoint { genesis, epoch, size, root }))
     }
 
@@ -138,11 +139,11 @@ impl Client {
         self.post(&["v1", "proposals", "preview"], &proposal_body(terms, false)).await
     }
 
-    /// Opens a proposal, and waits for the commit. Proposing is not a ballot.
+    /// Opens a proposal, and waits for the commit. Proposing does not count as a vote.
     ///
     /// # Errors
-    /// As [`Client::preview_proposal`]. Without `force`, also the code of a warning, and
-    /// `unknown-module`.
+    /// As [`Client::preview_proposal`]. Unless `force` is set, also `unknown-module`, and any
+    /// warning is returned as an error.
     pub async fn propose(
         &self,
         terms: &Propose,
@@ -151,11 +152,11 @@ impl Client {
         self.write(&["v1", "proposals"], None, &proposal_body(terms, force)).await
     }
 
-    /// Casts the final ballot of the node's member, and waits for the commit.
+    /// Votes on behalf of the node's member, and waits for the commit. The vote cannot be changed.
     ///
     /// # Errors
-    /// `already-voted`, `proposal-closed` and `proposal-expired`. For a yes vote without `force`,
-    /// also the code of a warning.
+    /// `already-voted`, `proposal-closed` and `proposal-expired`. For a yes vote, any warning is
+    /// returned as an error unless `force` is set.
     pub async fn vote(
         &self,
         id: u64,
@@ -196,7 +197,7 @@ impl Client {
         &self,
         signed: &SignedStatement,
     ) -> Result<RootAnswer, ClientError> {
-        let body = json!({ "statement": encoded(signed) });
+        let body = json!({ "statement": encode_base64_cbor(signed) });
         self.write(&["v1", "governance", "root-statements"], None, &body).await
     }
 
@@ -205,7 +206,7 @@ impl Client {
     /// # Errors
     /// `bad-root-signature` and `no-possession`.
     pub async fn submit_root_call(&self, call: &RootCall) -> Result<RootAnswer, ClientError> {
-        let body = json!({ "call": encoded(call) });
+        let body = json!({ "call": encode_base64_cbor(call) });
         self.write(&["v1", "governance", "root-calls"], None, &body).await
     }
 
@@ -214,8 +215,8 @@ impl Client {
     /// # Errors
     /// `not-to-be-sealed`.
     pub async fn draft_seal(&self) -> Result<Seal, ClientError> {
-        let read: EncodedSeal = self.get(&["v1", "governance", "seal"], &()).await?;
-        decoded("seal", &read.seal)
+        let response: EncodedSeal = self.get(&["v1", "governance", "seal"], &()).await?;
+        decode_base64_cbor("seal", &response.seal)
     }
 
     /// Submits a seal that root keys have completed, and waits for the commit.
@@ -223,7 +224,12 @@ impl Client {
     /// # Errors
     /// `not-to-be-sealed` and `bad-seal`.
     pub async fn submit_seal(&self, seal: &Seal) -> Result<RootAnswer, ClientError> {
-        self.write(&["v1", "governance", "seal"], None, &json!({ "seal": encoded(seal) })).await
+        self.write(
+            &["v1", "governance", "seal"],
+            None,
+            &json!({ "seal": encode_base64_cbor(seal) }),
+        )
+        .await
     }
 
     /// Returns warnings about the problems that replacing `node` now would cause.
@@ -234,9 +240,9 @@ impl Client {
         &self,
         node: u64,
     ) -> Result<Vec<ProposalWarning>, ClientError> {
-        let read: ReplacementAnswer =
+        let response: ReplacementAnswer =
             self.get(&["v1", "nodes", &node.to_string(), "replacement"], &()).await?;
-        Ok(read.warnings)
+        Ok(response.warnings)
     }
 
     /// Returns the consequences of a pending proposal that do not block it, such as
@@ -245,8 +251,9 @@ impl Client {
     /// # Errors
     /// `unknown-proposal`.
     pub async fn proposal_cautions(&self, id: u64) -> Result<Vec<ProposalWarning>, ClientError> {
-        let read: ProposalCautions = self.get(&["v1", "proposals", &id.to_string()], &()).await?;
-        Ok(read.proposal.cautions)
+        let response: ProposalCautions =
+            self.get(&["v1", "proposals", &id.to_string()], &()).await?;
+        Ok(response.proposal.cautions)
     }
 
     /// Returns the cautions that a proposal with these terms would have.
@@ -257,9 +264,9 @@ impl Client {
         &self,
         terms: &Propose,
     ) -> Result<Vec<ProposalWarning>, ClientError> {
-        let read: Cautions =
+        let response: Cautions =
             self.post(&["v1", "proposals", "preview"], &proposal_body(terms, false)).await?;
-        Ok(read.cautions)
+        Ok(response.cautions)
     }
 
     /// Returns the cautions about the replacement of `node`.
@@ -270,13 +277,13 @@ impl Client {
         &self,
         node: u64,
     ) -> Result<Vec<ProposalWarning>, ClientError> {
-        let read: Cautions =
+        let response: Cautions =
             self.get(&["v1", "nodes", &node.to_string(), "replacement"], &()).await?;
-        Ok(read.cautions)
+        Ok(response.cautions)
     }
 
-    /// Returns the changes of a member's keys that `main` has and the node's additional channels
-    /// lack.
+    /// Returns the changes to a member's keys that were made in `main`, but not yet in the node's
+    /// additional channels.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -284,23 +291,23 @@ impl Client {
         &self,
         member: &str,
     ) -> Result<Vec<ChannelDifference>, ClientError> {
-        let read: Differences =
+        let response: Differences =
             self.get(&["v1", "channels", "differences"], &[("member", member)]).await?;
-        Ok(read.differences)
+        Ok(response.differences)
     }
 
-    /// Returns the height from which each node holds blocks, where that is known; 0 means the whole
-    /// history.
+    /// Maps each node's id to the height at which its stored blocks begin; 0 means the whole
+    /// history. A node is omitted if that height is unknown.
     ///
     /// # Errors
     /// See [`ClientError`].
     pub async fn history_holders(&self) -> Result<BTreeMap<u64, u64>, ClientError> {
-        let read: Histories = self.get(&["v1", "nodes"], &()).await?;
-        Ok(read.nodes.iter().filter_map(|it| Some((it.id, it.history_from?))).collect())
+        let response: Histories = self.get(&["v1", "nodes"], &()).await?;
+        Ok(response.nodes.iter().filter_map(|it| Some((it.id, it.history_from?))).collect())
     }
 }
 
-fn decoded<T>(name: &str, text: &str) -> Result<T, ClientError>
+fn decode_base64_cbor<T>(name: &str, text: &str) -> Result<T, ClientError>
 where
     T: for<'b> minicbor::Decode<'b, ()> + minicbor::Encode<()>,
 {
@@ -311,7 +318,7 @@ where
     })
 }
 
-fn encoded(value: &impl minicbor::Encode<()>) -> String {
+fn encode_base64_cbor(value: &impl minicbor::Encode<()>) -> String {
     Base64::encode_string(&cbor::encode(value))
 }
 
@@ -337,15 +344,15 @@ fn action_json(action: &Action) -> Value {
         Action::SetPolicy { contract, policy } => json!({
             "kind": "set-policy", "contract": contract, "method": policy.method, "policy": policy.policy,
         }),
-        Action::InstallContract(it) => {
-            let policies: Vec<Value> = it
+        Action::InstallContract(contract) => {
+            let policies: Vec<Value> = contract
                 .policies
                 .iter()
                 .map(|it| json!({ "method": it.method, "policy": it.policy }))
                 .collect();
             json!({
-                "kind": "install-contract", "name": it.name, "id": it.id,
-                "code_hash": it.code_hash.to_hex(), "policies": policies,
+                "kind": "install-contract", "name": contract.name, "id": contract.id,
+                "code_hash": contract.code_hash.to_hex(), "policies": policies,
             })
         }
         Action::ActivateProtocol(version) => {
@@ -356,6 +363,6 @@ fn action_json(action: &Action) -> Value {
         }
         // An action that adds a member or a node contains signatures, so it is sent as encoded
         // CBOR.
-        _ => json!({ "kind": "add", "action": encoded(action) }),
+        _ => json!({ "kind": "add", "action": encode_base64_cbor(action) }),
     }
 }

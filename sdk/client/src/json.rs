@@ -10,12 +10,12 @@ tokio::task_local! {
     static LAST_BODY: RefCell<Vec<u8>>;
 }
 
-/// Awaits a call of the [`Client`](crate::Client), and also returns the node's response as JSON,
-/// with all its fields. A call that makes several requests yields the last response, and a call
-/// without a JSON response yields `null`.
+/// Awaits a [`Client`](crate::Client) method, and returns its result together with the node's
+/// complete JSON response. If the method makes several requests, the JSON is the last response. If
+/// it receives no JSON, the value is `null`.
 ///
 /// # Errors
-/// Those of the call.
+/// Any error that `call` returns.
 pub async fn with_json<T>(
     call: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<(T, Value), ClientError> {

@@ -22,8 +22,8 @@ impl Client {
         self.get(&["v1", "library", "scans"], query).await
     }
 
-    /// Returns a scan of `member`, by default of the node's own, with the comparison of its
-    /// annotations.
+    /// Returns a scan, with a comparison of its annotations. `member` is the scan's owner (default:
+    /// the node's member).
     ///
     /// # Errors
     /// `unknown-record`.
@@ -31,9 +31,9 @@ impl Client {
         self.get(&["v1", "library", "scans", id], &[("member", member)]).await
     }
 
-    /// Replaces the caller's annotations of an own scan. `form` is the API's `AnnotationsForm`:
-    /// `version`, `annotations` and, for the first annotations, `taxonomy`. Needs the role
-    /// `annotator` or `officer`.
+    /// Replaces the caller's annotations on a scan that the node's member owns. `form` is the API's
+    /// `AnnotationsForm`: `version`, `annotations` and, for the first annotations, `taxonomy`.
+    /// Needs the role `annotator` or `officer`.
     ///
     /// # Errors
     /// `not-newest` if the scan has changed since `version`; `pending-exists`, `invalid-field`.
@@ -47,9 +47,9 @@ impl Client {
         self.send_write(request.query(&wait_params(wait)).json(form)).await
     }
 
-    /// Settles the disagreements between the annotators of an own scan. `form` is the API's
-    /// `AdjudicationForm`: `version`, `accept`, `reject` and optionally `reason`. The caller must
-    /// not be one of these annotators.
+    /// Settles the annotators' disagreements on a scan that the node's member owns. `form` is the
+    /// API's `AdjudicationForm`: `version`, `accept`, `reject` and optionally `reason`. The caller
+    /// must not be one of these annotators.
     ///
     /// # Errors
     /// As [`Client::annotate_scan`].

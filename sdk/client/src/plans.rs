@@ -1,4 +1,4 @@
-//! Plans of imports of authorizations.
+//! Import plans: previews of the changes that a bulk import would make to authorizations.
 
 use std::time::Duration;
 
@@ -78,8 +78,8 @@ impl Client {
         .await
     }
 
-    /// Sends one request of a plan on its own. Use this for suspensions, which an overloaded node
-    /// still accepts.
+    /// Sends one of a plan's requests individually, instead of in a batch. Use this for
+    /// suspensions, which an overloaded node still accepts.
     ///
     /// # Errors
     /// See [`ClientError`].

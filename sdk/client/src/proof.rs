@@ -57,11 +57,13 @@ pub enum ProofOf<'a> {
     },
 }
 
-/// Options of a proof: the query that the proof stores in addition to its subject.
+/// Options for creating a proof. They define the query that is stored in the proof along with its
+/// subject.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct ProofOptions {
-    /// The effective time, or a table's day; default: the present.
+    /// The effective time; for a reference table, the day on which it must be in force. Default:
+    /// now.
     pub effective: Option<String>,
     /// The recorded time; default: all recorded data. Not allowed for the proof of a document.
     pub known: Option<String>,
@@ -78,8 +80,8 @@ impl Client {
     /// # Errors
     /// As [`Client::proof_with`].
     #[deprecated(since = "0.5.0", note = "use `proof_with`")]
-    pub async fn proof(&self, of: ProofOf<'_>) -> Result<Vec<u8>, ClientError> {
-        self.proof_with(of, &ProofOptions::default()).await
+    pub async fn proof(&self, subject: ProofOf<'_>) -> Result<Vec<u8>, ClientError> {
+        self.proof_with(subject, &ProofOptions::default()).await
     }
 
     /// Returns a proof bundle for the query in `options`: the content of a `.precinto` file, which
@@ -90,11 +92,11 @@ impl Client {
     /// before release 0.4.
     pub async fn proof_with(
         &self,
-        of: ProofOf<'_>,
+        subject: ProofOf<'_>,
         options: &ProofOptions,
     ) -> Result<Vec<u8>, ClientError> {
         let get = |path: &[&str]| self.request(Method::GET, &[path, &["proof"]].concat());
-        let request = match of {
+        let request = match subject {
             ProofOf::Transaction(id) => get(&["v1", "transactions", id]),
             ProofOf::Operator { scheme, identifier } => {
                 get(&["v1", "aeo", "operators", scheme, identifier])
@@ -113,7 +115,7 @@ impl Client {
             ProofOf::Document(document) => get(&["v1", "documents", &document.to_hex()]),
             ProofOf::Table { owner, name } => get(&["v1", "tables", owner, name]),
         };
-        let (effective, is_of_operator) = match of {
+        let (time_param, supports_names) = match subject {
             ProofOf::Benefit(_) => ("date", true),
             ProofOf::Operator { .. } | ProofOf::Authorization { .. } => ("effective", true),
             ProofOf::Document(_) => ("at", false),
@@ -121,9 +123,9 @@ impl Client {
         };
         let query = [
             ("proof", options.bare.then_some("bare")),
-            (effective, options.effective.as_deref()),
+            (time_param, options.effective.as_deref()),
             ("known", options.known.as_deref()),
-            ("names", (options.names && is_of_operator).then_some("true")),
+            ("names", (options.names && supports_names).then_some("true")),
         ];
         let response = request.query(&query).send().await?;
         Ok(check_status(response).await.map_err(ClientError::or_outdated)?.bytes().await?.into())

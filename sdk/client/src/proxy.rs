@@ -1,12 +1,13 @@
-//! HTTP proxies that the environment names (`HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY`, `NO_PROXY`).
+//! HTTP proxies that are configured by environment variables (`HTTP_PROXY`, `HTTPS_PROXY`,
+//! `ALL_PROXY`, `NO_PROXY`).
 
 use std::net::IpAddr;
 
 use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::Url;
 
-/// Whether a URL names this machine. A proxy could not reach such a node, and would see the bearer
-/// token.
+/// Whether a URL points to this machine. Such requests skip the proxy, which could not reach the
+/// node and would see the bearer token.
 pub(crate) fn is_local(url: &Url) -> bool {
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']).trim_end_matches('.');
     match host.parse().map(|address: IpAddr| address.to_canonical()) {
@@ -20,7 +21,7 @@ pub(crate) fn is_local(url: &Url) -> bool {
 pub(crate) fn through(url: Option<&Url>) -> String {
     let remote = url.filter(|url| !is_local(url)).and_then(|url| url.as_str().parse().ok());
     let proxy = remote.and_then(|uri| Matcher::from_env().intercept(&uri));
-    // The matcher has removed user and password from the address.
+    // The address is safe to display, because the matcher has removed the user name and password.
     let address = proxy.as_ref().and_then(|it| it.uri().authority());
     address.map(|it| format!(" through the proxy {it}")).unwrap_or_default()
 }

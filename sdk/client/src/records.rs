@@ -25,10 +25,10 @@ struct FilingBody<'a> {
 
 /// `record_type` is a record type, such as `control-result` or `reference-data`.
 impl Client {
-    /// Files 1 to 1000 documents: stores them at the node and writes their commitments to the
-    /// ledger. A document with a known reference becomes a new version of that record. A document
-    /// that equals the newest version changes nothing, so the call can be repeated. A document that
-    /// repeats a replaced version is refused with `earlier-version`.
+    /// Stores 1 to 1000 documents at the node, and writes their commitments to the ledger. If a
+    /// record with the same reference exists, the document becomes its new version. A document that
+    /// equals the newest version changes nothing, so the call can be repeated. A document that
+    /// equals an older version is refused with `earlier-version`.
     ///
     /// # Errors
     /// Only if the request as a whole is refused. The errors of individual documents are in the
@@ -162,8 +162,9 @@ impl Client {
             return Ok(false);
         }
         let query = [("member", &record.member), ("version", &record.version.to_string())];
-        let marked: Marked = self.get(&["v1", "records", record_type, &record.id], &query).await?;
-        Ok(marked.lost)
+        let response: Marked =
+            self.get(&["v1", "records", record_type, &record.id], &query).await?;
+        Ok(response.lost)
     }
 
     /// Deprecated: use [`Client::find_records_with`].
@@ -181,9 +182,9 @@ impl Client {
         self.find_records_with(record_type, (filter, scope), None, cursor, limit).await
     }
 
-    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is
-    /// `next` of the previous page. `withdrawn` selects whether to list withdrawn records. By
-    /// default, they are listed unless the search has a `finding`, `irregularity`, `category` or
+    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is The
+    /// `next` value from the previous page. `withdrawn` selects whether to list withdrawn records.
+    /// By default, they are listed unless the search has a `finding`, `irregularity`, `category` or
     /// `purpose`.
     ///
     /// # Errors
@@ -229,8 +230,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id], &[("member", member)]).await
     }
 
-    /// Returns version `number` of a record of `member` (default: the node's member). Versions
-    /// start at 1.
+    /// Returns one version of a record that `member` owns (default: the node's member). `number`
+    /// selects the version, counted from 1.
     ///
     /// # Errors
     /// `unknown-record` if there is no such version.
@@ -290,12 +291,12 @@ impl Client {
         self.get(&["v1", "records", record_type, "pending"], &[("cursor", cursor)]).await
     }
 
-    /// Approves 1 to 1000 proposals of other people, each a pair of record id and proposal id.
-    /// Needs the role `supervisor`.
+    /// Approves 1 to 1000 proposals that other people made. Each entry of `proposals` is a record
+    /// id and a proposal id. Needs the role `supervisor`.
     ///
     /// # Errors
-    /// Only if the request as a whole is refused. The response has each outcome (`same-person`,
-    /// `unknown-proposal`).
+    /// Only if the request as a whole is refused. The errors of individual proposals
+    /// (`same-person`, `unknown-proposal`) are in the response.
     pub async fn approve_records(
         &self,
         record_type: &str,
@@ -321,8 +322,8 @@ impl Client {
         check_status(request.send().await?).await.map(drop)
     }
 
-    /// Records the member's agreement with the annotations of another member's images. Needs the
-    /// role `annotator`.
+    /// Confirms that the node's member agrees with the annotations on another member's images.
+    /// Needs the role `annotator`.
     ///
     /// # Errors
     /// `unknown-record` if the node has not received the record; `already-agreed`, `not-annotated`.

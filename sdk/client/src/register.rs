@@ -1,4 +1,4 @@
-//! List checks, the sorted register, status changes and watch lists.
+//! The AEO register: bulk checks of operators, sorted listings, status changes and watch lists.
 
 use std::time::Duration;
 
@@ -16,36 +16,38 @@ use crate::{
     },
 };
 
-/// Longest wait for a node that loads its register and its names after a start.
+/// Maximum time to wait while a restarted node indexes its register and the operators' names.
 const INDEXING_TIMEOUT: Duration = Duration::from_secs(300);
 
 const PAUSE: Duration = Duration::from_secs(1);
 
-fn dismissal_json(it: &StatusChange) -> Value {
-    let member = &it.authorization.member;
-    let number = &it.authorization.number;
-    let mut change = json!({ "member": member, "number": number, "changed_ms": it.changed_ms });
-    if let Some(cause) = &it.cause {
-        change["cause"] = cause.as_str().into();
+fn dismissal_json(change: &StatusChange) -> Value {
+    let member = &change.authorization.member;
+    let number = &change.authorization.number;
+    let mut body = json!({ "member": member, "number": number, "changed_ms": change.changed_ms });
+    if let Some(cause) = &change.cause {
+        body["cause"] = cause.as_str().into();
     }
-    change
+    body
 }
 
 /// These methods repeat a request for up to five minutes while the node responds with
-/// `index-incomplete`. A read of a name is reported to the owner of its record.
+/// `index-incomplete`. An operator's name comes from a private record, so reading it is reported to
+/// the record's owner.
 impl Client {
     /// Checks the status and the eligibility of up to 10,000 operators.
     ///
     /// # Errors
-    /// `too-many-items`. An unknown or invalid entry is no error: it has a row.
+    /// `too-many-items`. An unknown or invalid entry is reported in its result row, not as an
+    /// error.
     pub async fn aeo_check(&self, list: &ListCheck) -> Result<CheckedList, ClientError> {
         let findings = [("findings", list.findings.then_some(true))];
         json_when_indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list)).await
     }
 
-    /// Returns the file that proves a list, which
-    /// [`ListProof`](precinto_protocol::proof::list::ListProof) reads and verifies. Use
-    /// [`ListCheck::at`] to prove an earlier response. A `short` proof omits the seals.
+    /// Returns a proof file for the results of [`Client::aeo_check`]. Read and verify it with
+    /// [`ListProof`](precinto_protocol::proof::list::ListProof). Use [`ListCheck::at`] to prove an
+    /// earlier response. A `short` proof omits the seals.
     ///
     /// # Errors
     /// `too-many-items`, `proof-too-large`, the retryable `not-attested`, and `node-outdated`
@@ -116,8 +118,8 @@ impl Client {
         json_when_indexed(self.aeo_request(Method::GET, "register").query(query)).await
     }
 
-    /// Returns up to `limit` (at most 1000) changes of status or eligibility, and as many findings,
-    /// that the account has not dismissed.
+    /// Returns the findings and the changes of status or eligibility that the account has not
+    /// dismissed. `limit` (at most 1000) applies to each list separately.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -125,11 +127,11 @@ impl Client {
         json_when_indexed(self.aeo_request(Method::GET, "changes").query(&[("limit", limit)])).await
     }
 
-    /// Dismisses `changes` for the account and, with `until_ms`, every change up to that ledger
-    /// time.
+    /// Dismisses `changes` for the account. If `until_ms` is set, also dismisses every change up to
+    /// that ledger time.
     ///
     /// # Errors
-    /// `invalid-field` for a time after the ledger's.
+    /// `invalid-field` if a time is later than the current ledger time.
     pub async fn aeo_dismiss(
         &self,
         changes: &[StatusChange],
@@ -155,7 +157,8 @@ impl Client {
             "changes": Vec::from_iter(listed.changes.iter().map(dismissal_json)),
             "until_ms": is_complete.then_some(listed.as_of.time_ms),
         });
-        // A node before release 0.4 lists no findings or arrangements, and refuses these fields.
+        // Send these fields only if the response shows that the node supports them. A node before
+        // release 0.4 refuses them.
         if listed.total_findings.is_some() || !listed.arrangements.is_empty() {
             body["findings"] = findings.collect();
             body["arrangements"] = arrangements.collect();

@@ -27,7 +27,8 @@ impl Client {
         self.call(Request::Post(&body), &["v1", "mentions"], &()).await
     }
 
-    /// Erases the replaced versions of an own record at every holder. Needs the role `supervisor`.
+    /// Makes every holder erase the replaced versions of a record that the node's member owns.
+    /// Needs the role `supervisor`.
     ///
     /// # Errors
     /// `nothing-replaced`, `contract-outdated`; `not-newest` if `follows` is not the newest

@@ -1,5 +1,5 @@
-//! Requests whose types this crate does not define. A route that the CLI calls this way adds no
-//! public name.
+//! Generic requests, with types that the caller supplies. They let the CLI call a route without
+//! adding to this crate's public API.
 
 use reqwest::Method;
 use serde::{Serialize, de::DeserializeOwned};
@@ -25,7 +25,7 @@ pub enum Request<'a, B = ()> {
 }
 
 impl Client {
-    /// Sends a request to the path of these segments, and decodes the JSON response.
+    /// Sends a request and decodes the JSON response. `path` lists the segments of the URL's path.
     ///
     /// # Errors
     /// `node-outdated` if the node lacks the route; see [`ClientError`].
@@ -36,11 +36,13 @@ impl Client {
         path: &[&str],
         query: &(impl Serialize + ?Sized),
     ) -> Result<T, ClientError> {
-        let start = |method| self.request(method, path).query(query);
+        let build_request = |method| self.request(method, path).query(query);
         let response = match request {
             Request::Get => self.get(path, query).await,
-            Request::Post(body) => fetch_json_with_retries(start(Method::POST).json(body)).await,
-            Request::Signed(body) => self.send_write(start(Method::POST).json(body)).await,
+            Request::Post(body) => {
+                fetch_json_with_retries(build_request(Method::POST).json(body)).await
+            }
+            Request::Signed(body) => self.send_write(build_request(Method::POST).json(body)).await,
         };
         response.map_err(ClientError::or_outdated)
     }

@@ -11,8 +11,8 @@ use crate::{
     },
 };
 
-/// A read of a name is reported to the owner of its record. A node of an earlier release returns no
-/// names to the `*_with_names` methods.
+/// An operator's name comes from a private record, so reading it is reported to the record's owner.
+/// With an older node, the `*_with_names` methods return no names.
 impl Client {
     /// Searches operators, records, transactions, blocks and documents, for up to `limit` (at
     /// most 50) of each.
@@ -67,9 +67,9 @@ impl Client {
         &self,
         member: &str,
         number: &str,
-        asked: &Asked,
+        options: &Asked,
     ) -> Result<EligibilityAnswer, ClientError> {
-        let Asked { effective, known, consistency } = asked;
+        let Asked { effective, known, consistency } = options;
         let query = (("date", effective), ("known", known), ("consistency", consistency));
         self.get(&["v1", "aeo", "numbers", member, number, "eligibility"], &query).await
     }
@@ -82,9 +82,9 @@ impl Client {
         &self,
         scheme: &str,
         identifier: &str,
-        asked: &Asked,
+        options: &Asked,
     ) -> Result<DetailedFound, ClientError> {
-        self.with_names(&["v1", "aeo", "operators", scheme, identifier], asked).await
+        self.with_names(&["v1", "aeo", "operators", scheme, identifier], options).await
     }
 
     /// Like [`Client::aeo_number`], but also returns the operator's name.
@@ -95,9 +95,9 @@ impl Client {
         &self,
         member: &str,
         number: &str,
-        asked: &Asked,
+        options: &Asked,
     ) -> Result<DetailedNumber, ClientError> {
-        self.with_names(&["v1", "aeo", "numbers", member, number], asked).await
+        self.with_names(&["v1", "aeo", "numbers", member, number], options).await
     }
 
     /// Like [`Client::aeo_list`], but also returns the operators' names.

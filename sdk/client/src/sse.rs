@@ -2,8 +2,8 @@
 
 use crate::error::ClientError;
 
-/// Largest message accepted, in bytes: an event has at most 4 KiB of payload, doubled by hex, and
-/// its decoded form.
+/// Maximum size of a message, in bytes. A message carries an event's payload (at most 4 KiB, or 8
+/// KiB as hex) and the payload's decoded form.
 const MAX_MESSAGE_BYTES: usize = 256 * 1024;
 
 /// A complete message. A message without data only updates the last event id.
@@ -60,7 +60,7 @@ impl Message {
                 }
                 self.data.push_str(value);
             }
-            // Comments (an empty field) and fields we do not use.
+            // Ignore unused fields, and comments (which have an empty field name).
             _ => {}
         }
     }

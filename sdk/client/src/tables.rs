@@ -18,10 +18,10 @@ use crate::{
 
 /// `owner` is a member's id, or `common` for tables of all members.
 impl Client {
-    /// Publishes a version of a table of the node's member (role `officer`), or of a common one
-    /// (role `supervisor`, and the endorsements that the method's policy asks for). Upload the file
-    /// first ([`Client::add_chunk`]): the node then shares the file with
-    /// [`Client::table_receivers`].
+    /// Publishes a version of a table. The member's own tables need the role `officer`. Common
+    /// tables need the role `supervisor`, and the endorsements that the method's policy requires.
+    /// Upload the file first with [`Client::add_chunk`]. The node then shares it with the members
+    /// that [`Client::table_receivers`] returns.
     ///
     /// # Errors
     /// `already-published`; `kind-differs` if the kind differs from that of earlier versions.
@@ -33,8 +33,8 @@ impl Client {
         self.write(&["v1", "tables"], wait, request).await
     }
 
-    /// Returns the members that receive the file of a table that the node's member publishes, as
-    /// its own or as a `common` table.
+    /// Returns the members that receive this file when the node's member publishes it as a table.
+    /// Set `common` for a table that belongs to all members.
     ///
     /// # Errors
     /// `unknown-path` from a node of an earlier release.
@@ -96,10 +96,10 @@ impl Client {
         name: &str,
         digest: &Hash,
     ) -> Result<Vec<u8>, ClientError> {
-        let digest_text = digest.to_hex();
+        let digest_hex = digest.to_hex();
         let mut file = Vec::new();
         for index in 0_u32.. {
-            let path = ["v1", "tables", owner, name, "files", &digest_text, &index.to_string()];
+            let path = ["v1", "tables", owner, name, "files", &digest_hex, &index.to_string()];
             let request = self.request(Method::GET, &path);
             let chunk = check_status(request.send().await?).await?.bytes().await?;
             file.extend_from_slice(&chunk);

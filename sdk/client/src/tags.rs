@@ -34,8 +34,9 @@ struct Linked {
 }
 
 impl Client {
-    /// Returns a firm key for each of 1 to 1000 identifiers. Identifiers that declared aliases link
-    /// have the same key. The key is `None` if no alias concerns the identifier.
+    /// Groups 1 to 1000 identifiers by firm, and returns one key for each identifier. Identifiers
+    /// get the same key if they are linked by aliases. The key is `None` if the identifier is not
+    /// part of any alias declaration.
     ///
     /// # Errors
     /// An invalid identifier, and the retryable `index-incomplete`.

@@ -30,8 +30,9 @@ impl Client {
         self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[]).await
     }
 
-    /// Returns [`Client::receipts`] with the seals, so that the genesis suffices to verify them: an
-    /// encoded [`SealedStatement`](precinto_protocol::receipt::SealedStatement).
+    /// Like [`Client::receipts`], but also includes the seals, so that a verifier needs only the
+    /// genesis. Returns an encoded
+    /// [`SealedStatement`](precinto_protocol::receipt::SealedStatement).
     ///
     /// # Errors
     /// As [`Client::receipts`].

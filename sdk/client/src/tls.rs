@@ -20,8 +20,8 @@ pub(crate) fn build(
     // An error only means that a provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let Some(ca) = ca else {
-        // reqwest refuses to build a client on a system without CA certificates, although `http`
-        // needs none.
+        // On a system without CA certificates, reqwest refuses to build a client. Retry with an
+        // empty certificate list, so that plain `http` still works.
         return builder().build().or_else(|_| {
             NO_SYSTEM_CA.store(true, Ordering::Relaxed);
             builder().tls_certs_only(Vec::new()).build()
@@ -29,7 +29,7 @@ pub(crate) fn build(
     };
     let roots = match Certificate::from_pem_bundle(ca) {
         Ok(roots) if !roots.is_empty() => roots,
-        // Building fails unless the bytes are one DER certificate.
+        // Not PEM: treat the bytes as one DER certificate. If they are not, `build` fails below.
         _ => vec![Certificate::from_der(ca)?],
     };
     builder().tls_certs_only(roots).build()
@@ -59,8 +59,8 @@ pub(crate) fn failure(error: &reqwest::Error) -> Option<String> {
              RSA, P-256 or P-384"
                 .into()
         }
-        // `openssl req -x509` creates such a certificate by default. rustls has no variant for this
-        // case.
+        // `openssl req -x509` creates a CA certificate by default. Match on the error's text,
+        // because rustls has no variant for this case.
         other if other.to_string().contains("CaUsedAsEndEntity") => {
             "it is a CA certificate; a server's certificate needs basicConstraints=CA:FALSE".into()
         }
@@ -75,7 +75,7 @@ fn rustls_cause(error: &reqwest::Error) -> Option<&rustls::Error> {
         if let Some(found) = cause.downcast_ref::<rustls::Error>() {
             return Some(found);
         }
-        // `io::Error::source` skips the wrapped error itself.
+        // Unwrap an `io::Error` with `get_ref`, because its `source` skips the wrapped error.
         if let Some(wrapper) = cause.downcast_ref::<io::Error>() {
             cause = wrapper.get_ref()?;
         } else {

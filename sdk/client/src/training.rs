@@ -1,4 +1,4 @@
-//! Training at the node, and the reasons for activations.
+//! Training of risk models at the node, model activation with a recorded reason, and model history.
 
 use std::time::Duration;
 
@@ -59,7 +59,8 @@ impl Client {
         reason: &str,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        // A node without training jobs would activate the model and drop the reason.
+        // Probe the training route first. A node that is too old to have it would activate the
+        // model and drop the reason.
         self.training_job().await.map_err(|error| match error {
             ClientError::Problem(mut problem) if problem.code == "unknown-path" => {
                 problem.detail =
@@ -73,7 +74,8 @@ impl Client {
         self.write(&["v1", "records", "model", id, "activate"], wait, &body).await
     }
 
-    /// Returns a page of the changes of status of the member's model with this record id.
+    /// Returns a page of a model's status history. `id` is the record id of one of the member's
+    /// models.
     ///
     /// # Errors
     /// `unknown-record`.

@@ -367,7 +367,7 @@ pub struct Node {
 pub struct NodeStatus {
     /// Name of network and channel.
     pub network: String,
-    /// Genesis hash of the channel, for which transactions are signed.
+    /// Genesis hash of the channel. Every signed transaction includes it.
     #[serde(with = "as_text")]
     pub channel: Hash,
     /// Number of recoveries from a loss of quorum so far.
@@ -423,8 +423,8 @@ pub struct Integrity {
 /// The result of a node's readiness check.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Readiness {
-    /// Whether the node is ready: it knows a settled leader, keeps up, has not halted, and its disk
-    /// and clock are fine.
+    /// Whether the node is ready: it knows a leader that has committed in its term, is not lagging,
+    /// has not halted, and has no disk or clock problem.
     pub ready: bool,
     /// Whether a leader is known.
     pub leader_known: bool,
@@ -450,7 +450,7 @@ pub struct EventRecord {
     pub id: String,
     /// The member that owns the record.
     pub member: String,
-    /// Number of the version.
+    /// The record's version number.
     pub version: u32,
 }
 

@@ -121,8 +121,8 @@ impl Client {
     /// # Errors
     /// `unknown-user`, `last-admin-account`.
     pub async fn set_user_disabled(&self, name: &str, disabled: bool) -> Result<User, ClientError> {
-        let act = if disabled { "disable" } else { "enable" };
-        self.post(&["v1", "users", name, act], &()).await
+        let action = if disabled { "disable" } else { "enable" };
+        self.post(&["v1", "users", name, action], &()).await
     }
 
     /// Sets a new password for an account, which ends the account's sessions.

@@ -34,8 +34,8 @@ impl Client {
         self.post(&["v1", "webhooks"], &RequestBody { url, filter, from }).await
     }
 
-    /// Adds a webhook that posts the pages of the feed of current state to `url`. Empty `types`
-    /// means all types.
+    /// Adds a webhook that posts the feed to `url`, page by page. The feed holds the current state
+    /// of each authorization and record that changed. Empty `types` means all types.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -58,8 +58,8 @@ impl Client {
         self.get(&["v1", "webhooks"], &()).await
     }
 
-    /// Rotates the secret of a webhook. The replaced secret also signs for `overlap_hours`, by
-    /// default 24.
+    /// Rotates the secret of a webhook. For `overlap_hours` (default: 24), the node signs with both
+    /// the old and the new secret.
     ///
     /// # Errors
     /// `unknown-webhook`, `invalid-field`.

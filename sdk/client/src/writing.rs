@@ -31,8 +31,8 @@ impl Client {
         self.send_write(self.request(Method::POST, path).query(&wait_params(wait)).json(body)).await
     }
 
-    /// Sends a write that the node signs. If no retry determines the outcome, the error is
-    /// that of the first attempt.
+    /// Sends a write that the node signs, and retries if its outcome is unknown. If the outcome
+    /// stays unknown, returns the first attempt's error.
     pub(crate) async fn send_write<T: DeserializeOwned>(
         &self,
         request: RequestBuilder,
@@ -40,18 +40,20 @@ impl Client {
         let mut key = [0; 16];
         // If no random key is available, send none: a predictable key could collide with another
         // write's.
-        let (Ok(()), Some(copy)) = (getrandom::fill(&mut key), request.try_clone()) else {
+        let (Ok(()), Some(retry_request)) = (getrandom::fill(&mut key), request.try_clone()) else {
             return fetch_json_with_retries(request).await;
         };
-        let [request, copy] =
-            [request, copy].map(|it| it.header("idempotency-key", hex::encode(key)));
+        let [request, retry_request] =
+            [request, retry_request].map(|it| it.header("idempotency-key", hex::encode(key)));
         let started = Instant::now();
-        let first = match fetch_json_with_retries(request).await {
+        let first_error = match fetch_json_with_retries(request).await {
             Err(error) => error,
-            done => return done,
+            result => return result,
         };
-        let Some(pause) = pause_after(&first) else { return Err(first) };
-        for attempt in std::iter::repeat_with(|| copy.try_clone()).take(MAX_RETRIES).flatten() {
+        let Some(pause) = retry_pause(&first_error) else { return Err(first_error) };
+        for attempt in
+            std::iter::repeat_with(|| retry_request.try_clone()).take(MAX_RETRIES).flatten()
+        {
             tokio::time::sleep(pause.min(LONGEST_PAUSE)).await;
             match self.key_retention().await {
                 Ok(period) if period > started.elapsed() => {}
@@ -60,13 +62,13 @@ impl Client {
             }
             match fetch_json_with_retries(attempt).await {
                 Err(error) if error.retryable() => {}
-                // An authentication or permission error does not reveal the outcome of the first
-                // attempt.
+                // Stop and return the first error: an authentication or permission error does not
+                // reveal the outcome of the first attempt.
                 Err(ClientError::Problem(it)) if matches!(it.status, 401 | 403) => break,
-                done => return done,
+                result => return result,
             }
         }
-        Err(first)
+        Err(first_error)
     }
 
     /// Returns the period for which the node retains idempotency keys. Fails at a node of an
@@ -84,8 +86,9 @@ impl Client {
     }
 }
 
-/// Returns the pause before the retry of a write that may have taken effect.
-fn pause_after(error: &ClientError) -> Option<Duration> {
+/// Returns how long to wait before retrying a write whose outcome is unknown. Returns `None` for
+/// any other error.
+fn retry_pause(error: &ClientError) -> Option<Duration> {
     match (error, error.retry()) {
         (ClientError::Problem(problem), _) if !problem.retryable => None,
         (_, Retry::AskFirst(pause)) => Some(pause),

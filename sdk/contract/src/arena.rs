@@ -49,9 +49,9 @@ unsafe impl GlobalAlloc for Arena {
             *free = FIRST.0.get() as usize;
             *end = *free + ARENA_BYTES;
         }
-        let fitting = block(*free, layout, *end)
+        let block_start = block(*free, layout, *end)
             .or_else(|| grow(free, end, layout).then(|| block(*free, layout, *end)).flatten());
-        let Some(start) = fitting else {
+        let Some(start) = block_start else {
             return ptr::null_mut();
         };
         *free = start + layout.size();
@@ -70,15 +70,15 @@ unsafe impl GlobalAlloc for Arena {
         {
             // SAFETY: one thread, and no reference outlives this block.
             let (free, end) = unsafe { &mut *FREE.0.get() };
-            let newest = start as usize + layout.size() == *free;
-            if newest && new_size <= *end - start as usize {
+            let is_newest = start as usize + layout.size() == *free;
+            if is_newest && new_size <= *end - start as usize {
                 *free = start as usize + new_size;
                 return start;
             }
         }
-        // SAFETY: the caller's contract: `new_size` is valid for the layout's alignment.
+        // SAFETY: the caller guarantees that `new_size` is valid for the layout's alignment.
         let new_layout = unsafe { Layout::from_size_align_unchecked(new_size, layout.align()) };
-        // SAFETY: `GlobalAlloc::realloc`'s contract is that of `alloc` for the new layout.
+        // SAFETY: the caller guarantees that `new_size` is not zero, as `alloc` requires.
         let new = unsafe { self.alloc(new_layout) };
         if !new.is_null() {
             // SAFETY: both blocks are valid for the smaller size and disjoint.

@@ -41,63 +41,63 @@ pub fn check_member(field: &str, member: &str) -> Result<()> {
     }
 }
 
-/// Checks a user-chosen name or id: 1 to `most` lower-case letters, digits and hyphens.
+/// Checks a user-chosen name or id: 1 to `max_len` lower-case letters, digits and hyphens.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
-pub fn check_name(field: &str, name: &str, most: usize) -> Result<()> {
-    let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
-    match (1..=most).contains(&name.len()) && name.bytes().all(allowed) {
+pub fn check_name(field: &str, name: &str, max_len: usize) -> Result<()> {
+    let is_allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+    match (1..=max_len).contains(&name.len()) && name.bytes().all(is_allowed) {
         true => Ok(()),
         false => {
-            let rule = format!("must be 1 to {most} lower-case letters, digits and hyphens");
+            let rule = format!("must be 1 to {max_len} lower-case letters, digits and hyphens");
             Err(bad_argument(field, &rule))
         }
     }
 }
 
-/// Checks the number of an authorization: `[A-Z0-9-]{1,24}`.
+/// Checks that an authorization number matches `[A-Z0-9-]{1,24}`.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
 pub fn check_number(field: &str, number: &str) -> Result<()> {
-    let allowed = |b: u8| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'-';
-    match (1..=MAX_NUMBER_BYTES).contains(&number.len()) && number.bytes().all(allowed) {
+    let is_allowed = |b: u8| b.is_ascii_uppercase() || b.is_ascii_digit() || b == b'-';
+    match (1..=MAX_NUMBER_BYTES).contains(&number.len()) && number.bytes().all(is_allowed) {
         true => Ok(()),
         false => Err(bad_argument(field, "must be 1 to 24 capital letters, digits and hyphens")),
     }
 }
 
-/// Checks that a list represents a set: sorted, without duplicates, and with at least `least`
+/// Checks that a list represents a set: sorted, without duplicates, and with at least `min_len`
 /// items.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
-pub fn check_set<T: Ord>(field: &str, least: usize, items: &[T]) -> Result<()> {
-    match items.len() >= least && items.is_sorted_by(|a, b| a < b) {
+pub fn check_set<T: Ord>(field: &str, min_len: usize, items: &[T]) -> Result<()> {
+    match items.len() >= min_len && items.is_sorted_by(|a, b| a < b) {
         true => Ok(()),
-        false if least == 0 => Err(bad_argument(field, "must be sorted, without duplicates")),
+        false if min_len == 0 => Err(bad_argument(field, "must be sorted, without duplicates")),
         false => Err(bad_argument(
             field,
-            &format!("must list at least {least}, sorted, without duplicates"),
+            &format!("must list at least {min_len}, sorted, without duplicates"),
         )),
     }
 }
 
-/// Checks the fields `valid_from` and `valid_until`. `place` is their prefix in error messages,
+/// Checks the fields `valid_from` and `valid_until`. `prefix` is their prefix in error messages,
 /// such as `terms.`.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
-pub fn check_validity(place: &str, from: Date, until: Option<Date>) -> Result<()> {
+pub fn check_validity(prefix: &str, from: Date, until: Option<Date>) -> Result<()> {
     if from > Date::LAST {
-        return Err(bad_argument(&format!("{place}valid_from"), "must not be after 9999-12-31"));
+        return Err(bad_argument(&format!("{prefix}valid_from"), "must not be after 9999-12-31"));
     }
     match until.is_none_or(|last| (from..=Date::LAST).contains(&last)) {
         true => Ok(()),
         false => {
             let rule = "must not be before valid_from or after 9999-12-31";
-            Err(bad_argument(&format!("{place}valid_until"), rule))
+            Err(bad_argument(&format!("{prefix}valid_until"), rule))
         }
     }
 }

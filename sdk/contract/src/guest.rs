@@ -57,7 +57,7 @@ struct ImportedHost {
 impl Host for ImportedHost {
     fn context(&self) -> CallContext {
         // SAFETY: no pointers.
-        let fetch = || decoded(take_result(unsafe { context() }));
+        let fetch = || decode_host_value(take_result(unsafe { context() }));
         self.context.get_or_init(fetch).clone()
     }
 
@@ -86,7 +86,7 @@ impl Host for ImportedHost {
         let len = unsafe {
             state_scan(prefix.as_ptr(), prefix.len(), after.as_ptr(), after.len(), limit)
         };
-        let page: Vec<StateItem> = decoded(take_result(len));
+        let page: Vec<StateItem> = decode_host_value(take_result(len));
         page.into_iter().map(|item| (Key::from_encoded(item.key), item.value)).collect()
     }
 
@@ -100,7 +100,7 @@ impl Host for ImportedHost {
         let key = key.as_bytes();
         // SAFETY: the host reads exactly the slice.
         let entry = take_result(unsafe { log_read(key.as_ptr(), key.len(), index) })?;
-        Some(decoded(Some(entry)))
+        Some(decode_host_value(Some(entry)))
     }
 
     fn log_len(&self, key: &Key) -> u64 {
@@ -143,7 +143,7 @@ fn take_result(len: i32) -> Option<Vec<u8>> {
 
 /// Decodes a value from the host. To save the caller's fuel, the host's encoding is not checked for
 /// determinism.
-fn decoded<T: for<'b> minicbor::Decode<'b, ()>>(bytes: Option<Vec<u8>>) -> T {
+fn decode_host_value<T: for<'b> minicbor::Decode<'b, ()>>(bytes: Option<Vec<u8>>) -> T {
     let bytes = bytes.expect("the host always has this value");
     minicbor::decode(&bytes).expect("the host's encoding is of the interface's version")
 }

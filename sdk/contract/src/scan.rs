@@ -9,13 +9,13 @@ use precinto_protocol::{
 
 use crate::{Host, Key, RecordLogEntry, Result, bad_argument};
 
-/// Entries with their keys.
+/// The key-value pairs that a scan found.
 pub type Found = Vec<(Key, Vec<u8>)>;
 
 /// Returns every entry under `prefix`. Use it only if the contract bounds the number of those
 /// entries.
 pub fn all(host: &dyn Host, prefix: &Key) -> Found {
-    first(host, prefix, None, usize::MAX)
+    first_entries(host, prefix, None, usize::MAX)
 }
 
 /// Size of the first page requested from the host. Each requested item costs fuel, and most
@@ -24,15 +24,16 @@ const FIRST_PAGE: usize = 8;
 
 /// Returns the first `max` entries under `prefix` after the key `after`, reading as many host pages
 /// as needed.
-fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> Found {
+fn first_entries(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> Found {
     let mut found = Found::new();
     while found.len() < max {
-        let wanted = found.len().clamp(FIRST_PAGE, MAX_SCAN_ITEMS as usize).min(max - found.len());
-        let page = host.scan(prefix, after.as_ref(), wanted as u32);
+        let page_limit =
+            found.len().clamp(FIRST_PAGE, MAX_SCAN_ITEMS as usize).min(max - found.len());
+        let page = host.scan(prefix, after.as_ref(), page_limit as u32);
         let bytes: usize = page.iter().map(|(key, value)| key.as_bytes().len() + value.len()).sum();
         // The host also cuts a page at its size limit, so a short page marks the end only if it is
         // well below that limit.
-        let is_last = page.is_empty() || (page.len() < wanted && bytes < MAX_SCAN_BYTES / 2);
+        let is_last = page.is_empty() || (page.len() < page_limit && bytes < MAX_SCAN_BYTES / 2);
         after = page.last().map(|(last, _)| last.clone());
         found.extend(page);
         if is_last {
@@ -49,10 +50,10 @@ fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> F
 /// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is not a valid cursor for this prefix.
 pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(Found, Vec<u8>)> {
     // Read one extra entry to find out whether there is a next page.
-    let mut found = first(host, prefix, cursor(prefix, after)?, max + 1);
-    let more = found.len() > max;
+    let mut found = first_entries(host, prefix, decode_cursor(prefix, after)?, max + 1);
+    let has_more = found.len() > max;
     found.truncate(max);
-    let next = found.last().filter(|_| more).map(|(key, _)| key.as_bytes().to_vec());
+    let next = found.last().filter(|_| has_more).map(|(key, _)| key.as_bytes().to_vec());
     Ok((found, next.unwrap_or_default()))
 }
 
@@ -64,7 +65,7 @@ pub fn log_page(host: &dyn Host, key: &Key, from: u64, max: u32) -> Vec<RecordLo
 }
 
 /// Decodes a cursor to a key; `None` for the empty cursor.
-fn cursor(prefix: &Key, after: &[u8]) -> Result<Option<Key>> {
+fn decode_cursor(prefix: &Key, after: &[u8]) -> Result<Option<Key>> {
     if after.is_empty() {
         return Ok(None);
     }

@@ -31,12 +31,14 @@ impl<'a> Tag<'a> {
     /// Returns the values of several attributes.
     pub(super) fn all<const N: usize>(self, names: [&str; N]) -> [Option<Cow<'a, str>>; N] {
         let mut values = [const { None }; N];
-        for it in self.0.attributes().with_checks(false).flatten() {
-            let key = it.key.local_name();
-            if let Some(at) = names.iter().position(|name| *name == key.as_ref()) {
-                let unescaped =
-                    it.value.contains('&').then(|| it.normalized_value(XmlVersion::Implicit1_0));
-                values[at] = Some(unescaped.and_then(Result::ok).unwrap_or(it.value));
+        for attribute in self.0.attributes().with_checks(false).flatten() {
+            let key = attribute.key.local_name();
+            if let Some(index) = names.iter().position(|name| *name == key.as_ref()) {
+                let unescaped = attribute
+                    .value
+                    .contains('&')
+                    .then(|| attribute.normalized_value(XmlVersion::Implicit1_0));
+                values[index] = Some(unescaped.and_then(Result::ok).unwrap_or(attribute.value));
                 if values.iter().all(Option::is_some) {
                     break;
                 }
@@ -50,7 +52,7 @@ impl<'a> Tag<'a> {
         value
     }
 
-    /// Returns an attribute, or an empty text.
+    /// Returns an attribute's value, or an empty string if the attribute is missing.
     pub(super) fn text(self, name: &str) -> String {
         self.get(name).unwrap_or_default().into_owned()
     }
@@ -64,7 +66,8 @@ impl<'a> Tag<'a> {
     }
 }
 
-/// Passes the nodes of a part to `visit`, and returns whether the part exists.
+/// Parses the XML file at `path` in the archive and passes each node to `visit`. Returns `false` if
+/// there is no such file.
 pub(super) fn walk(
     zip: &mut ZipArchive<impl Read + Seek>,
     path: &str,

@@ -73,12 +73,12 @@ pub struct StandingAuthorization {
     #[serde(flatten)]
     pub authorization: Authorization,
     /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`,
-    /// `withdrawn` or `annulled`. After the issuer's removal, `issuer-left` replaces the first
-    /// three.
+    /// `withdrawn` or `annulled`. Once the issuer has been removed from the channel, `issuer-left`
+    /// is reported instead of `not-yet-valid`, `valid` or `suspended`.
     pub standing: String,
     /// Whether the authorization is in force, which means that `standing` is `valid`.
     pub in_force: bool,
-    /// Start of that status.
+    /// Time since which the status in `standing` has applied.
     pub since_ms: u64,
     /// Time since which the terms have applied.
     pub terms_since_ms: u64,
@@ -93,10 +93,10 @@ pub struct FoundAnswer {
     pub identifier: String,
     /// Lookup tag under the channel's lookup key.
     pub tag: String,
-    /// The operator with this identifier, then the operators to which aliases resolve for the
-    /// node's member. Empty if no member has granted an authorization.
+    /// The matching operators. A direct match comes first, followed by matches through the aliases
+    /// that apply to the node's member. Empty if no member has granted an authorization.
     pub operators: Vec<FoundOperator>,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -134,7 +134,7 @@ pub struct Via {
 pub struct NumberAnswer {
     /// The authorization with its status at the effective time.
     pub authorization: StandingAuthorization,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -181,7 +181,7 @@ pub struct Transition {
     /// The reason class; absent for `certify` and `amend`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
-    /// The member's reference of its decision; may be empty.
+    /// The member's reference for its decision; may be empty.
     pub reference: String,
     /// The proposer, if the change needed four-eyes approval.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -207,7 +207,8 @@ pub struct Person {
 pub struct ListAnswer {
     /// The authorizations, sorted by operator, member and number; with a member filter, by number.
     pub authorizations: Vec<StandingAuthorization>,
-    /// Cursor of the next page; absent on the last. Pages may be short, even empty, before that.
+    /// Cursor of the next page; absent on the last page. A short or empty page does not mark the
+    /// end.
     pub next: Option<String>,
     /// The state and times of the response. The times are the same on every page.
     #[serde(flatten)]
@@ -242,7 +243,7 @@ pub struct PendingAction {
     pub effective_ms: Option<u64>,
     /// The reason class.
     pub class: String,
-    /// The member's reference of its decision; may be empty.
+    /// The member's reference for its decision; may be empty.
     pub reference: String,
     /// The proposer, who may decline the proposal but not approve it.
     pub proposed_by: Person,
@@ -373,7 +374,7 @@ pub struct BenefitAnswer {
     /// The authorization that determined the result, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authorization: Option<StandingAuthorization>,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }

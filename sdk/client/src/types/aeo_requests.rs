@@ -80,7 +80,7 @@ pub struct ChangeRequest {
     pub number: String,
     /// The reason class, such as `examination`, `infringement` or `holder-request`.
     pub class: String,
-    /// The member's own reference of its decision; may be empty.
+    /// The member's own reference for its decision; may be empty.
     pub reference: String,
     /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds;
     /// default: now.
@@ -98,7 +98,7 @@ pub struct DecideRequest {
     pub proposal: TransactionId,
 }
 
-/// A row of a batch: an action with the request that it takes outside a batch.
+/// A row of a batch. Each action uses the same request type as when it is sent individually.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "kebab-case")]
 pub enum BatchRow {
@@ -263,7 +263,7 @@ pub struct ListFilter {
     pub asked: Asked,
 }
 
-/// A query whether a benefit is due to an operator under an arrangement.
+/// A query that checks whether an operator is entitled to a benefit under an arrangement.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct BenefitQuestion {
     /// Id of the arrangement.

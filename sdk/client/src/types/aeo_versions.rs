@@ -12,7 +12,8 @@ pub struct AuthorizationVersions {
     pub version: u32,
     /// One version for each entry of the history, oldest first.
     pub versions: Vec<AuthorizationVersion>,
-    /// The time spans that kept their old status after a change of the last day, in order.
+    /// The time spans that kept their old status when the last day of validity was changed, in
+    /// order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<KeptStatus>,
     /// The ledger state that was read.
@@ -25,20 +26,20 @@ pub struct AuthorizationVersions {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeptStatus {
-    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before
-    /// it.
+    /// The status during the span: `valid` or `suspended` if the span is after the new last day of
+    /// validity, and `expired` if it is before that day.
     pub standing: String,
     /// Start of the span, Unix time in milliseconds.
     pub from_ms: u64,
-    /// First time after the span, Unix time in milliseconds.
+    /// End of the span (exclusive), Unix time in milliseconds.
     pub until_ms: u64,
 }
 
-/// The grant of an authorization, or one change.
+/// One version of an authorization: the original grant, or a later change.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AuthorizationVersion {
-    /// Number of the version, starting at 1.
+    /// Version number, starting at 1.
     pub version: u32,
     /// `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
     pub action: String,
@@ -64,14 +65,14 @@ pub struct ChangedTerm {
     pub to: String,
 }
 
-/// The conditions of a change to an authorization.
+/// Preconditions and options for a change to an authorization.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct ChangeGuard {
     /// The version that the authorization must have.
     pub follows: Option<u32>,
-    /// The terms ([`ChangedTerm::term`]) in which an amendment may overwrite amendments that take
-    /// effect later.
+    /// The terms that this amendment may overwrite even if another amendment changes them at a
+    /// later effective time. See [`ChangedTerm::term`] for their names.
     pub overwrite: Vec<String>,
     /// The first day (UTC) of a new period that an amendment grants under the same number.
     pub renew_from: Option<String>,

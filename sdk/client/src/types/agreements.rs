@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub struct NewAgreement {
     /// A new id: 1 to 32 lower-case letters, digits and hyphens.
     pub id: String,
-    /// Two or more members, the node's own among them.
+    /// Ids of two or more members, including the node's member.
     pub parties: Vec<String>,
     /// The proposed terms.
     pub terms: SharingTerms,
@@ -28,19 +28,20 @@ pub struct SharingTerms {
     /// SHA-256 of the legal text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// Retention period at a receiver, in days after a record was recorded. Default: as long as the
-    /// owner allows.
+    /// Number of days that a receiver may keep a record, counted from when the ledger recorded it.
+    /// Default: as long as the owner allows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keep_days: Option<u32>,
-    /// Id of an agreement that this one replaces between the parties that sign this one.
+    /// Id of an earlier agreement to replace. The replacement applies only between the parties that
+    /// sign the new agreement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
     /// Permitted onward transfer: `with-consent` of the owner, or to `national-authorities`; none
     /// if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub onward: Option<String>,
-    /// Whether each party needs two supervisors: one initials the agreement, and another signs it
-    /// within seven days.
+    /// Whether each party needs two supervisors: the first gives preliminary approval (initials the
+    /// agreement), and the second signs within seven days.
     #[serde(default)]
     pub two_persons: bool,
 }

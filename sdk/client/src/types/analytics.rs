@@ -10,7 +10,7 @@ use super::Fault;
 pub struct ResultsQuery {
     /// Only the results of this member.
     pub member: Option<String>,
-    /// `next` of the previous page.
+    /// The `next` value from the previous page.
     pub cursor: Option<String>,
     /// Whether to leave out the documents. No read is then reported to the owners.
     pub outline: bool,
@@ -24,7 +24,7 @@ pub struct ResultsQuery {
 pub struct ResultsAnswer {
     /// The results, by owner and id.
     pub results: Vec<TrainingResult>,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     pub next: Option<String>,
 }
 
@@ -35,28 +35,28 @@ pub struct TrainingResult {
     pub member: String,
     /// Id of the record.
     pub id: String,
-    /// Number of the version.
+    /// Version number.
     pub version: u32,
     /// Commitment of the version.
     pub commitment: String,
     /// Ledger time of the version, Unix time in milliseconds.
     pub recorded_ms: u64,
-    /// The agreement that allows training; absent for own results.
+    /// The agreement that allows training; absent if the node's member owns the result.
     pub agreement: Option<String>,
     /// Whether the agreement shares findings only.
     pub findings_only: bool,
-    /// The document without withheld fields; absent in an outline.
+    /// The document without withheld fields; absent if [`ResultsQuery::outline`] was set.
     pub record: Option<Box<RawValue>>,
 }
 
-/// Options of scoring; the node's defaults apply where one is `None`.
+/// Scoring options. The node uses its default for each field that is `None`.
 #[derive(Clone, PartialEq, Debug, Default, Serialize)]
 pub struct ScoreOptions {
     /// Name of a registered model; default: the active model.
     pub model: Option<String>,
     /// Maximum number of reasons for each score; default 3.
     pub reasons: Option<usize>,
-    /// Share of the declarations to draw for a random control; default 0.05.
+    /// Fraction of the declarations to select for a random control; default 0.05.
     pub random_share: Option<f64>,
 }
 
@@ -83,7 +83,7 @@ pub struct Score {
     /// Score of the riskiest line, from 0 to 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub score: Option<f64>,
-    /// Number of the riskiest line.
+    /// Line number of the riskiest line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u16>,
     /// Whether the declaration is drawn for a random control.

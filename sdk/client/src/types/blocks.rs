@@ -55,7 +55,7 @@ pub struct BlockDetail {
     /// The block.
     #[serde(flatten)]
     pub block: Block,
-    /// The transactions in order, without void and repeated items.
+    /// The executed transactions, in order. Void items and duplicates are omitted.
     pub transactions: Vec<BlockItem>,
 }
 
@@ -120,8 +120,8 @@ pub struct Evidence {
     pub node: u64,
     /// The member that runs the accused node.
     pub member: String,
-    /// The misconduct that the evidence proves; `None` if only the responding node's ledger
-    /// contradicts the accused.
+    /// The kind of misconduct that the evidence proves. `None` if the evidence is no proof by
+    /// itself, and only conflicts with the responding node's own ledger.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub misconduct: Option<String>,
     /// Ledger time at which the responding node detected the misconduct, Unix time in milliseconds.

@@ -22,7 +22,7 @@ pub struct Channel {
     pub problem: Option<String>,
 }
 
-/// A change of `main` that an additional channel lacks.
+/// A change that was made in the channel `main`, but not in an additional channel.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ChannelDifference {

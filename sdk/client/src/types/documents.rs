@@ -47,7 +47,7 @@ pub struct TransferRequest {
     /// The next holder's Ed25519 public key; absent to surrender the title to the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// Number of this transfer: the title's current number plus one.
+    /// Sequence number of this transfer: [`Title::number`] plus one.
     pub number: u32,
     /// The present holder's signature over the
     /// [`HandOver`](precinto_protocol::documents::HandOver).
@@ -69,7 +69,7 @@ pub struct MovementRequest {
     pub goods: Vec<Goods>,
 }
 
-/// Pieces of one item of a carnet's list.
+/// A quantity of one item in a carnet's list of goods.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Goods {
     /// The item's number, from 1.
@@ -219,7 +219,7 @@ pub struct DocumentsAnswer {
     /// The documents, in order of issue. A `holder` filter sorts them by digest, and a `text`
     /// filter newest first.
     pub documents: Vec<DocumentAnswer>,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     pub next: Option<String>,
     /// The ledger state that was read.
     pub as_of: AsOf,
@@ -231,7 +231,7 @@ pub struct Title {
     /// The holder's Ed25519 public key; absent after the title was surrendered to the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder: Option<String>,
-    /// Number of the transfer by which the holder received the title.
+    /// Sequence number of the transfer by which the holder received the title.
     pub number: u32,
     /// Time of that transfer.
     pub since_ms: u64,

@@ -73,14 +73,15 @@ pub struct RootStatementSummary {
     pub action: String,
     /// The epoch in which the statement was signed.
     pub epoch: u64,
-    /// Size of the log that the statement names.
+    /// Size of the log to which the statement refers.
     pub size: u64,
     /// Root of that log.
     #[serde(with = "as_text")]
     pub root: Hash,
     /// The members that signed.
     pub members: Vec<String>,
-    /// Number of transactions that a recovery discarded from the drafting node's Raft log.
+    /// For a recovery: the number of transactions discarded from the Raft log of the node that
+    /// drafted the statement.
     pub cut_off: u64,
     /// Height of the block that recorded the statement.
     pub height: u64,
@@ -103,7 +104,8 @@ pub struct RootAnswer {
 pub struct ProposalsAnswer {
     /// The proposals, newest first.
     pub proposals: Vec<Proposal>,
-    /// The `before` of the next page. A filtered page can be empty and still have a next one.
+    /// Pass this as `before` to get the next page. With a filter, an empty page does not mark the
+    /// end.
     pub next: Option<u64>,
     /// The state that was read.
     #[serde(flatten)]
@@ -173,7 +175,7 @@ pub struct Proposal {
     pub electorate: Vec<String>,
     /// Number of yes votes needed.
     pub needed: u32,
-    /// The members that must vote yes, because it registers a node in their name.
+    /// The members that must vote yes, because the proposal registers a node in their name.
     pub required: Vec<String>,
     /// Number of yes votes.
     pub yes: u32,
@@ -181,7 +183,8 @@ pub struct Proposal {
     pub no: u32,
     /// The ballots, in the order in which they were cast.
     pub ballots: Vec<Ballot>,
-    /// The nodes' reports, if it installs a module or activates a protocol version.
+    /// The nodes' installation reports, if the proposal installs a module or activates a protocol
+    /// version.
     pub installs: Option<Installs>,
     /// The condition that an accepted proposal waits for: `installs`, `time`, `height` or
     /// `node-change`.
@@ -277,7 +280,7 @@ pub struct NodeInstall {
     pub time_ms: Option<u64>,
 }
 
-/// A finding of the pre-flight check.
+/// A problem that a proposal would cause if it took effect.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProposalWarning {
     /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`.
@@ -292,13 +295,14 @@ pub struct ProposalWarning {
 pub struct PendingSeal {
     /// Version of the next signer set.
     pub version: u64,
-    /// Number of the members of the set in force that must sign.
+    /// Number of members whose signatures the seal needs. They must belong to the current signer
+    /// set.
     pub needed: usize,
-    /// Members with a connected node in the set in force.
+    /// Members with a connected node in the current signer set.
     pub signing: Vec<String>,
-    /// Members whose nodes in that set are not connected.
+    /// Members whose nodes in the current signer set are not connected.
     pub offline: Vec<String>,
-    /// Members whose nodes in that set are all retired.
+    /// Members whose nodes in the current signer set are all retired.
     pub root_key_only: Vec<String>,
     /// Whether the seal is overdue.
     pub stuck: bool,

@@ -28,7 +28,7 @@ pub struct ScanQuery {
     /// Part of the reference, in upper or lower case.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// `next` of the previous page.
+    /// The `next` value from the previous page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cursor: Option<String>,
     /// Size of the page, 1 to 100; default 50.
@@ -43,7 +43,7 @@ pub struct ScanPage {
     pub scans: Vec<ScanOutline>,
     /// Number of matching scans on all pages.
     pub total: u64,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     /// Whether the node is still building its index, so that the result is incomplete.
@@ -57,7 +57,7 @@ pub struct ScanOutline {
     pub member: String,
     /// Id of the record.
     pub id: String,
-    /// Number of the newest version.
+    /// The newest version number.
     pub version: u32,
     /// The owner's reference; absent if withheld.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -80,7 +80,7 @@ pub struct ScanOutline {
     pub review: String,
     /// Whether a partner has agreed with the annotations on the ledger.
     pub agreed: bool,
-    /// Number of views.
+    /// Number of images (views) in the scan.
     pub images: u64,
     /// The view to show as a preview.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -132,7 +132,8 @@ pub struct ScanReview {
 /// Annotations by different authors that mark the same object.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ScanObject {
-    /// The view, as the annotations name it.
+    /// Identifies the image (view) that shows the object, with the same value as in the
+    /// annotations.
     pub image: u64,
     /// Ids of the annotations, at most one for each author.
     pub annotations: Vec<String>,
@@ -154,7 +155,8 @@ pub struct LibraryReport {
     pub indexing: bool,
     /// The node's member.
     pub member: String,
-    /// Threshold for [`LabelCount::gap`]: only a label with fewer own images can be a gap.
+    /// Threshold for [`LabelCount::gap`]. A label can be a gap only if the node's member has fewer
+    /// images of it than this.
     pub few: u64,
     /// Number of scans.
     pub scans: u64,
@@ -197,7 +199,8 @@ pub struct LibraryCount {
     pub synthetic: u64,
 }
 
-/// Agreement in a member's scans that have two or more annotators.
+/// Inter-annotator agreement for one member's scans. Only scans with two or more annotators are
+/// counted.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct AnnotatorAgreement {
     /// Owner of the scans.
@@ -227,7 +230,8 @@ pub struct LabelCount {
     pub objects: u64,
     /// Objects among these on which all annotators agree.
     pub unanimous: u64,
-    /// Whether the member has few images, and its partners together have more.
+    /// Whether the member has fewer images of this label than [`LibraryReport::few`], and fewer
+    /// than its partners have together.
     pub gap: bool,
 }
 

@@ -13,7 +13,8 @@ pub struct CoverageReport {
     /// The records that the node has or awaits.
     #[serde(flatten)]
     pub coverage: Coverage,
-    /// Number of further records that no node can deliver, by owner.
+    /// Number of lost records, by owner. No node can deliver them, and `coverage` does not count
+    /// them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub lost: BTreeMap<String, u64>,
 }
@@ -28,7 +29,7 @@ pub struct ExchangeReport {
     /// One entry for each owner that has lost a record.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<LostRecords>,
-    /// The own records with a file that is lost, or was never attached.
+    /// This member's records that refer to a file that is lost or was never attached.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_files: Option<LostRecords>,
     /// The progress of the recovery; present until all nodes that may hold the member's records
@@ -64,7 +65,7 @@ pub struct LostRecord {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RecordRecovery {
-    /// Number of own records that were still missing after the last pass.
+    /// Number of this member's records that were still missing after the last round of queries.
     pub missing: u64,
     /// The nodes that may hold copies, and have not replied.
     pub awaited: Vec<u64>,

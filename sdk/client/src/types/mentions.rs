@@ -30,7 +30,7 @@ pub struct Mention {
     pub id: String,
     /// `current`, `uncovered`, `withdrawn`, `replaced` or `draft`.
     pub state: String,
-    /// Number of the version that filed the document; `None` for a draft.
+    /// The record version that contains this document; `None` for a draft.
     pub version: Option<u32>,
     /// Ledger time of that version, Unix time in milliseconds.
     pub recorded_ms: Option<u64>,
@@ -40,6 +40,6 @@ pub struct Mention {
     pub places: Vec<String>,
     /// The document, without the fields that an agreement withholds.
     pub record: Value,
-    /// The nodes that received a version of an own record.
+    /// If the node's member owns the record: the nodes that received a version of it.
     pub holders: Vec<Holder>,
 }

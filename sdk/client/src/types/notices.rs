@@ -14,10 +14,10 @@ pub struct StatusChanges {
     pub total: usize,
     /// Number of these changes that concern watched operators.
     pub watched: usize,
-    /// The arrangements that began or ended with a partner.
+    /// The arrangements with partners that began or ended.
     #[serde(default)]
     pub arrangements: Vec<ArrangementNotice>,
-    /// Partners' recent findings on own AEOs and watched operators.
+    /// Partners' recent findings about this member's AEOs and watched operators.
     #[serde(default)]
     pub findings: Vec<FindingNotice>,
     /// Number of findings, including those beyond the limit; absent while the node cannot list
@@ -114,7 +114,7 @@ pub struct PartnerFinding {
     pub member: String,
     /// Id of the record.
     pub id: String,
-    /// Number of its newest version.
+    /// The newest version number.
     pub version: u32,
     /// Ledger time of that version, Unix time in milliseconds.
     pub recorded_ms: u64,
@@ -132,18 +132,18 @@ pub struct PartnerFinding {
     pub categories: Vec<String>,
 }
 
-/// A finding that names an own AEO or a watched operator.
+/// A finding about one of this member's AEOs or a watched operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FindingNotice {
     /// The finding.
     #[serde(flatten)]
     pub result: PartnerFinding,
-    /// The authorizations of the operators that the finding names.
+    /// The authorizations of the operators that appear in the finding.
     pub operators: Vec<NamedOperator>,
 }
 
-/// An authorization whose holder a finding names.
+/// An authorization of an operator that appears in a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NamedOperator {

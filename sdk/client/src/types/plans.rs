@@ -15,15 +15,16 @@ pub struct ImportOptions {
     /// Whether a row may return to the terms of an earlier version.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub restore: bool,
-    /// Whether differing terms and names are only reported.
+    /// If true, terms and names that differ from the stored ones are reported, but not amended.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub no_amend: bool,
-    /// `renew` or `correct`: the interpretation of a row that has a new first day but no later last
-    /// day.
+    /// `renew` or `correct`. Selects how to treat a row that changes the first day of validity
+    /// without extending the last day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_day: Option<String>,
-    /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates an
-    /// authorization that was suspended because an earlier import file omitted it.
+    /// The same reason class as in [`ListedNumbers::suspend_missing`]. If set, an authorization
+    /// that was suspended for being missing from an earlier import file is reinstated when it
+    /// appears again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend_missing: Option<String>,
     /// For [`Client::aeo_plan`](crate::Client::aeo_plan): the sender of the XML message that has
@@ -45,7 +46,8 @@ pub struct ListedNumbers {
     pub partial: bool,
     /// The reason class with which the missing authorizations are to be suspended.
     pub suspend_missing: Option<String>,
-    /// The number of suspensions that the user has confirmed after the problem `truncated-list`.
+    /// The expected number of suspensions. Set it to confirm them after the node has refused with
+    /// `truncated-list`.
     pub expect_missing: Option<usize>,
 }
 
@@ -87,7 +89,8 @@ pub struct PlannedRow {
     /// With `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other
     /// amendments.
     pub amendment: Option<String>,
-    /// With `amend`: the spans after the row's last day that keep their status.
+    /// With `amend`: the time spans that keep their old status, although they are after the row's
+    /// last day of validity.
     #[serde(default)]
     pub kept: Vec<super::KeptStatus>,
     /// With `new`: another member that has granted this number to this operator.
@@ -95,14 +98,14 @@ pub struct PlannedRow {
     /// The terms and the name that differ from the ledger.
     #[serde(default)]
     pub differences: Vec<PlannedChange>,
-    /// The row of [`Client::aeo_batch_of`](crate::Client::aeo_batch_of) that grants or amends the
-    /// authorization.
+    /// The request that grants or amends the authorization. Pass it as a row to
+    /// [`Client::aeo_batch_of`](crate::Client::aeo_batch_of).
     pub request: Option<Box<RawValue>>,
     /// The planned handling of a status that differs from the ledger.
     pub status_change: Option<PlannedStatus>,
     /// The status of the authorization after the import.
     pub standing: Option<String>,
-    /// The `aeo` record that stores the row's name.
+    /// The `aeo` record that stores the operator's name from this row.
     pub document: Option<Box<RawValue>>,
     /// The comparison of `document` with its record.
     pub comparison: Option<Comparison>,
@@ -120,7 +123,7 @@ pub struct PlannedRow {
 pub struct PlannedError {
     /// Heading of the column; empty if the error concerns the whole row.
     pub field: String,
-    /// The start of the value.
+    /// The first characters of the offending value.
     pub value: String,
     /// Human-readable description of the cause.
     pub reason: String,
@@ -167,7 +170,8 @@ pub struct PlannedStatus {
     pub detail: String,
     /// Start date of the earlier suspension or reinstatement that this change ends.
     pub undoes: Option<String>,
-    /// The row of the batch route that makes the change, after the row's own request is committed.
+    /// The batch row that changes the status. Send it after [`PlannedRow::request`] has been
+    /// committed.
     pub request: Option<Box<RawValue>>,
 }
 

@@ -29,7 +29,7 @@ pub struct Filing {
     /// Id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
-    /// Number of the record's version.
+    /// The record's version number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<u32>,
     /// The transaction that notarizes the version.
@@ -41,7 +41,7 @@ pub struct Filing {
     /// All validation errors of the document.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<Fault>,
-    /// The error that caused the refusal of a document that may be valid.
+    /// The reason for the refusal, if it was not a validation error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<Problem>,
 }
@@ -86,7 +86,7 @@ pub struct Comparison {
     /// `new`, `unchanged`, `correction`, `earlier` (the document may repeat a replaced version) or
     /// `withdrawn`.
     pub verdict: String,
-    /// Number of the newest version; 0 if the record is new.
+    /// The newest version number; 0 if the record is new.
     pub newest: u32,
     /// For `earlier`: the repeated version; `None` if the node cannot compare with all earlier
     /// versions.
@@ -104,8 +104,8 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Returns the entry of [`FilingOptions::follows`] for the compared document: the newest
-    /// version's number.
+    /// Returns the value to put in [`FilingOptions::follows`] when filing this document: the
+    /// record's newest version number.
     ///
     /// Returns `None` if the document repeats a replaced version and `restore` is false, so that
     /// the node refuses the document.
@@ -165,7 +165,8 @@ pub struct RecordFilter {
 /// Additional limits of a search for records, such as the purpose of use.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct RecordScope {
-    /// Only own records, and partners' records that are shared for this purpose.
+    /// Restricts partners' records to those shared for this purpose. This member's records are not
+    /// affected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
     /// Deprecated: use the feed. Only records that changed or arrived since a date, a time or an
@@ -179,8 +180,8 @@ pub struct RecordScope {
 pub struct Coverage {
     /// Usable records by owner and agreement.
     pub sources: Vec<CoveredRecords>,
-    /// Partners' records at the node that no agreement in force shares (for the purpose, if one was
-    /// requested).
+    /// Number of partners' records that the node holds, but that no agreement in force covers. If a
+    /// purpose was requested, only agreements for that purpose count.
     pub not_covered: u64,
 }
 
@@ -215,7 +216,7 @@ pub struct Sharing {
 pub struct RecordOpening {
     /// The member that owns the record.
     pub member: String,
-    /// Number of the version.
+    /// Version number.
     pub version: u32,
     /// SHA-256 of the schema under which the document is valid.
     pub schema: String,
@@ -230,7 +231,7 @@ pub struct RecordOpening {
 pub struct RecordsAnswer {
     /// The records, newest first; in no order with `changed_since`.
     pub records: Vec<KeptRecord>,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     pub next: Option<String>,
     /// Matching records that the page leaves out because they are not shared for the purpose.
     #[serde(default)]
@@ -247,7 +248,7 @@ pub struct KeptRecord {
     pub member: String,
     /// Id of the record.
     pub id: String,
-    /// Number of the version.
+    /// Version number.
     pub version: u32,
     /// Id of the transaction that notarized the version.
     pub transaction: String,
@@ -287,7 +288,7 @@ pub struct Delay {
 pub struct VersionsAnswer {
     /// The versions, oldest first.
     pub versions: Vec<RecordVersion>,
-    /// `from` of the next page; absent on the last.
+    /// Pass this as `from` to get the next page; absent on the last page.
     pub next: Option<u32>,
 }
 
@@ -327,7 +328,7 @@ pub struct Change {
 pub struct PendingRecords {
     /// The proposals, sorted by record id.
     pub pending: Vec<PendingRecord>,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     pub next: Option<String>,
 }
 
@@ -379,12 +380,12 @@ pub struct Partner {
     pub total: Deliveries,
     /// The counts for each agreement that covers records, by agreement id.
     pub agreements: BTreeMap<String, Deliveries>,
-    /// Time up to which all of the partner's nodes have delivered access reports; `None` if one has
-    /// not reported yet.
+    /// Time up to which all of the partner's nodes have delivered access reports; `None` if any of
+    /// them has not reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
-    /// Number of periods for which a partner's node notarized an access report, but delivered none
-    /// or a different one.
+    /// Number of access reports that the partner's nodes notarized, but then did not deliver, or
+    /// delivered with different content.
     pub untold: u64,
 }
 
@@ -480,7 +481,8 @@ pub struct ToldReading {
     pub node: u64,
     /// End of the period, ledger time.
     pub until_ms: u64,
-    /// The reads of records of the responding node's member that were not reported before.
+    /// Reads that were not reported before. Only records that the responding node's member owns are
+    /// included.
     pub reads: Vec<ToldReads>,
     /// The notarized root of the record's salted hash tree.
     pub root: String,

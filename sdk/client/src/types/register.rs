@@ -1,4 +1,4 @@
-//! List checks, the sorted register, status changes and watch lists.
+//! The AEO register: bulk checks of operators, sorted listings and watch lists.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{AsKnown, AsOf, Eligibility, Fault, Identifier, OperatorHit, SearchAnswer};
 
-/// A list to check. A time is a date (its last millisecond in UTC), an RFC 3339 time or Unix time
-/// in milliseconds.
+/// A request to check a list of operators. A time is a date (its last millisecond in UTC), an RFC
+/// 3339 time or Unix time in milliseconds.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ListCheck {
@@ -17,7 +17,7 @@ pub struct ListCheck {
     /// and `country`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rows: Vec<BTreeMap<String, String>>,
-    /// The only scheme in which the entries are read.
+    /// If set, identifiers are parsed with this scheme only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scheme: Option<String>,
     /// The operators' role in the consignments; any if absent.
@@ -39,13 +39,13 @@ pub struct ListCheck {
 }
 
 impl ListCheck {
-    /// Creates the check of these entries for the present, with any type and role.
+    /// Creates a request to check these entries at the current time, for any AEO type and role.
     pub fn new(entries: impl IntoIterator<Item = impl Into<String>>) -> ListCheck {
         ListCheck { entries: entries.into_iter().map(Into::into).collect(), ..ListCheck::default() }
     }
 
-    /// Returns the check with the times of a response, so that its proof has that response's
-    /// results.
+    /// Sets the effective and recorded times to those of an earlier response, so that a proof shows
+    /// the same results as that response.
     #[must_use]
     pub fn at(self, as_of: &AsKnown) -> ListCheck {
         ListCheck {
@@ -56,7 +56,7 @@ impl ListCheck {
     }
 }
 
-/// The results of a list.
+/// The results of checking a list of operators.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CheckedList {
@@ -67,10 +67,10 @@ pub struct CheckedList {
     /// Whether the account may read names. If not, no entry matches by name or by another
     /// identifier.
     pub names: bool,
-    /// Number of authorizations that no name can match, because the node has no name for them that
-    /// the account may read.
+    /// Number of authorizations that cannot be matched by name, because the holder's name is not
+    /// available to the account at this node.
     pub unnamed: usize,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -108,7 +108,8 @@ pub struct CheckedEntry {
     /// The identifier that the node parsed from the entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read_as: Option<Identifier>,
-    /// The deciding authorization; absent unless the entry names one operator.
+    /// The authorization on which the decision is based; absent unless the entry identifies exactly
+    /// one operator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authorization: Option<AuthorizationRow>,
     /// Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous
@@ -125,8 +126,8 @@ pub struct CheckedEntry {
 pub struct MraDecision {
     /// Whether benefits are due under at least one arrangement.
     pub eligible: bool,
-    /// A reason code of [`Eligibility`], `own-authorization`, `no-arrangement`, or why the entry
-    /// names no single operator.
+    /// A code as in [`Eligibility::reason`], or `own-authorization` or `no-arrangement`. If the
+    /// entry does not identify exactly one operator, the code says why.
     pub reason: String,
     /// The result under each arrangement with the issuer, closest to eligibility first.
     pub arrangements: Vec<Eligibility>,
@@ -146,8 +147,8 @@ pub struct AuthorizationRow {
     pub standing: String,
     /// Start of that status, Unix time in milliseconds.
     pub since_ms: u64,
-    /// With `issuer-left`: the status by the issuer's own decisions. The authorization is not in
-    /// force, whatever this value.
+    /// With `issuer-left`: the status that would apply if the issuer had not left. The
+    /// authorization is not in force, regardless of this value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub own_standing: Option<String>,
     /// AEO types.
@@ -162,7 +163,7 @@ pub struct AuthorizationRow {
     /// Legal name, if the node holds a record that the account may read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The published identifier, or else the first identifier in that record.
+    /// The published identifier, or else the first identifier in the operator's private record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<Identifier>,
 }
@@ -260,7 +261,8 @@ pub struct RegisterQuery {
     pub role: Option<String>,
     /// An arrangement that recognizes the authorization's kind.
     pub mra: Option<String>,
-    /// The last day of validity is the effective date, or at most this number of days later.
+    /// Only authorizations whose validity ends on the effective date, or at most this many days
+    /// later.
     pub ends_within_days: Option<u32>,
     /// Lookup tag of the operator, or of an alias.
     pub operator: Option<String>,
@@ -274,7 +276,7 @@ pub struct RegisterQuery {
     pub sort: Option<String>,
     /// Whether the greatest value comes first.
     pub descending: bool,
-    /// [`RegisterPage::next`] of the previous page. Keep the other fields.
+    /// The previous page's [`RegisterPage::next`]. Leave the other fields unchanged between pages.
     pub cursor: Option<String>,
     /// Page size: up to 1000, default 50.
     pub limit: Option<u32>,
@@ -295,7 +297,7 @@ pub struct RegisterPage {
     /// The next time at which any authorization changes without a transaction, Unix time in
     /// milliseconds.
     pub changes_ms: Option<u64>,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }

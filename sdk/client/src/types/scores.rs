@@ -35,7 +35,7 @@ pub struct DetailedScore {
     /// Score of the riskiest line, from 0 to 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub score: Option<f64>,
-    /// Number of the riskiest line.
+    /// Line number of the riskiest line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u16>,
     /// Whether the declaration is drawn for a random control.
@@ -54,7 +54,7 @@ pub struct DetailedScore {
     /// Fields that are stated, but cannot be compared with earlier results.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchecked: Vec<String>,
-    /// Whether the score uses controls of a later day than the declaration.
+    /// Whether the score is based on controls that took place after the day of the declaration.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub later_results: bool,
     /// Validation errors of a refused declaration.
@@ -82,11 +82,12 @@ pub struct ThreatScore {
     pub threat: String,
     /// Score of the riskiest line for this threat, from 0 to 1.
     pub score: f64,
-    /// Number of that line.
+    /// Line number of the riskiest line.
     pub line: u16,
     /// The features that moved this score most, the strongest first.
     pub reasons: Vec<DetailedReason>,
-    /// For revenue, the HS codes that controls found under the line's declared code.
+    /// For the threat `revenue`: the actual HS codes that controls found when goods were declared
+    /// under this line's code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found_codes: Vec<String>,
 }
@@ -114,7 +115,8 @@ pub struct ModelHealth {
     pub records: u64,
     /// Number of these records that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
-    /// Members whose results are in the rates, but were not in the training data.
+    /// Members whose control results now contribute to the rates of findings, but were not in the
+    /// training data.
     pub new_members: Vec<String>,
     /// Warnings for the approvers and users of the model.
     pub warnings: Vec<ModelWarning>,
@@ -123,7 +125,8 @@ pub struct ModelHealth {
     pub since_training: Option<ModelStanding>,
 }
 
-/// The node's own test of a model on the controls since its training.
+/// The result of the node's test of a model. The test uses the controls carried out since the model
+/// was trained.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ModelStanding {

@@ -37,7 +37,7 @@ pub struct DetailedFound {
     pub tag: String,
     /// The operator with this identifier, then the operators to which aliases resolve.
     pub operators: Vec<DetailedOperator>,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -58,7 +58,7 @@ pub struct DetailedOperator {
 pub struct DetailedNumber {
     /// The authorization.
     pub authorization: Detailed,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -70,7 +70,7 @@ pub struct DetailedList {
     pub authorizations: Vec<Detailed>,
     /// Cursor of the next page; absent on the last page.
     pub next: Option<String>,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -118,7 +118,7 @@ pub struct OperatorHit {
     /// Legal name, if the node holds a record that the account may read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The published identifier, or else the first identifier in that record.
+    /// The published identifier, or else the first identifier in the operator's private record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<Identifier>,
 }
@@ -143,7 +143,7 @@ pub struct RecordHit {
 pub struct EligibilityAnswer {
     /// One entry for each arrangement between the node's member and the issuer.
     pub arrangements: Vec<Eligibility>,
-    /// The state and times of the response.
+    /// The ledger state, effective time and recorded time to which the response refers.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -153,7 +153,7 @@ pub struct EligibilityAnswer {
 pub struct Eligibility {
     /// Id of the arrangement.
     pub mra: String,
-    /// Whether at least one pair of the authorization's types and roles is eligible.
+    /// Whether the authorization is eligible for at least one combination of AEO type and role.
     pub due: bool,
     /// Reason code, as [`super::BenefitAnswer::reason`].
     pub reason: String,

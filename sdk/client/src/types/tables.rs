@@ -31,7 +31,7 @@ pub struct PublishRequest {
 /// A published version of a table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TableVersion {
-    /// Number of the version within the table.
+    /// Version number within the table.
     pub number: u64,
     /// The name that the table's maintainer uses for this version.
     pub label: String,
@@ -56,7 +56,7 @@ pub struct TableVersion {
 pub struct TableVersionsAnswer {
     /// The versions, including withdrawn ones, the latest `effective` day first.
     pub versions: Vec<TableVersion>,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     pub next: Option<String>,
 }
 
@@ -65,7 +65,7 @@ pub struct TableVersionsAnswer {
 pub struct TablesAnswer {
     /// The tables, sorted by owner and name, with the common tables first.
     pub tables: Vec<Table>,
-    /// `cursor` of the next page; absent on the last.
+    /// Pass this as `cursor` to get the next page; absent on the last page.
     pub next: Option<String>,
 }
 

@@ -15,7 +15,7 @@ pub(crate) mod hex {
     }
 }
 
-/// Values of the protocol as their text form.
+/// Serializes a value as a string, using its `Display` and `FromStr` implementations.
 pub(crate) mod as_text {
     use std::{fmt::Display, str::FromStr};
 
@@ -37,7 +37,7 @@ pub(crate) mod as_text {
     }
 }
 
-/// Optional values of the protocol as their text form.
+/// Like [`as_text`], for an `Option`.
 pub(crate) mod as_optional_text {
     use std::{fmt::Display, str::FromStr};
 

@@ -77,7 +77,7 @@ pub struct TrainingError {
 pub struct ModelHistory {
     /// The versions of the model's record, oldest first.
     pub versions: Vec<ModelVersion>,
-    /// `from` of the next page; absent on the last page.
+    /// Pass this as `from` to get the next page; absent on the last page.
     pub next: Option<u32>,
 }
 
@@ -90,7 +90,8 @@ pub struct ModelVersion {
     pub version: KeptRecord,
     /// The supervisor's reason, if this version is an activation that has one.
     pub reason: Option<String>,
-    /// Whether the activation has a reason that the member's keys do not decrypt.
+    /// Whether a reason was recorded for the activation, but cannot be decrypted with the member's
+    /// keys.
     #[serde(default)]
     pub reason_unreadable: bool,
 }

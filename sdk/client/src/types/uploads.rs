@@ -1,8 +1,8 @@
-//! Uploaded files that no record or table names.
+//! Uploaded files that no record or table refers to.
 
 use serde::{Deserialize, Serialize};
 
-/// A page of unfiled uploads.
+/// A page of uploads that no record or table refers to.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UploadsAnswer {
@@ -12,7 +12,7 @@ pub struct UploadsAnswer {
     pub next: Option<String>,
 }
 
-/// A file that no record, proposed record or published table names.
+/// An uploaded file that no record, proposed record or published table refers to.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnfiledUpload {

@@ -72,7 +72,7 @@ pub struct NewTokenAnswer {
     pub kept: UserToken,
 }
 
-/// The filter and the page of a query of the audit trail.
+/// Filter and pagination options for reading the audit trail.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize)]
 pub struct AuditFilter {
     /// Only entries of this account.
@@ -81,7 +81,7 @@ pub struct AuditFilter {
     pub from_ms: Option<u64>,
     /// Only entries before this time.
     pub to_ms: Option<u64>,
-    /// `next` of the previous page.
+    /// The `next` value from the previous page.
     pub after: Option<String>,
     /// Page size, up to 100.
     pub limit: Option<u32>,
@@ -92,7 +92,7 @@ pub struct AuditFilter {
 pub struct AuditAnswer {
     /// The entries, oldest first. A short page does not mark the end.
     pub entries: Vec<AuditEntry>,
-    /// `after` of the next page; absent at the end.
+    /// Pass this as `after` to get the next page; absent on the last page.
     pub next: Option<String>,
     /// Sequence number of the newest entry.
     pub head_seq: u64,

@@ -30,7 +30,7 @@ pub struct NewWebhook {
 pub struct WebhookSecret {
     /// The secret, which the node returns only once.
     pub secret: String,
-    /// Time at which the replaced secret stops signing, Unix time in milliseconds.
+    /// Time at which the node stops signing with the old secret, Unix time in milliseconds.
     pub previous_until_ms: u64,
 }
 
@@ -55,8 +55,8 @@ pub struct Webhook {
     pub received: bool,
     /// Time of creation, Unix time in milliseconds.
     pub created_ms: u64,
-    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook
-    /// of the feed.
+    /// Delivery position: every earlier event was delivered or filtered out. The value is `feed` if
+    /// the webhook delivers the feed instead of events.
     pub cursor: String,
     /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -26,12 +26,12 @@ enum Entry {
     Log(Vec<Vec<u8>>),
 }
 
-/// State, context and events of a call, with the limits and checks of a node.
+/// The state, context and events of one call, with the same limits and checks as on a node.
 ///
-/// A contract uses this type as a [`Host`]. Through that trait, a refusal is recorded, the function
-/// returns as if the key were absent, and the call fails when the contract returns. The methods
-/// named after the module's imports ([`MockHost::state_get`] and so on) return refusals directly,
-/// for use by an adapter for a WASM engine.
+/// A contract uses this type through the [`Host`] trait, whose methods cannot return errors. A
+/// refused operation therefore returns a default value, and the call fails once the contract
+/// returns. Adapters for a WASM engine use the methods that are named after the module's imports,
+/// such as [`MockHost::state_get`]. These methods return refusals directly.
 #[derive(Clone)]
 pub struct MockHost {
     context: CallContext,
@@ -97,7 +97,7 @@ impl MockHost {
     /// # Errors
     /// A [`Refusal`] if the host refuses the operation. The same applies to the other imports.
     pub fn state_get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
-        match self.entries.get(self.checked(key)?) {
+        match self.entries.get(self.check_key(key)?) {
             None => Ok(None),
             Some(Entry::Plain(value)) => Ok(Some(value.clone())),
             Some(Entry::Log(_)) => Err(Refusal::KindMismatch),
@@ -129,7 +129,7 @@ impl MockHost {
     ) -> Result<Vec<StateItem>, Refusal> {
         for key in [prefix, after] {
             if !key.is_empty() {
-                self.checked(key)?;
+                self.check_key(key)?;
             }
         }
         let from = match after.is_empty() || after < prefix {
@@ -147,9 +147,9 @@ impl MockHost {
             })
             .take(limit.min(MAX_SCAN_ITEMS) as usize)
             .take_while(|item| {
-                let first = bytes == 0;
+                let is_first = bytes == 0;
                 bytes += item.key.len() + item.value.len();
-                first || bytes <= MAX_SCAN_BYTES
+                is_first || bytes <= MAX_SCAN_BYTES
             });
         Ok(page.collect())
     }
@@ -197,7 +197,7 @@ impl MockHost {
     }
 
     fn log(&self, key: &[u8]) -> Result<&[Vec<u8>], Refusal> {
-        match self.entries.get(self.checked(key)?) {
+        match self.entries.get(self.check_key(key)?) {
             None => Ok(&[]),
             Some(Entry::Log(entries)) => Ok(entries),
             Some(Entry::Plain(_)) => Err(Refusal::KindMismatch),
@@ -216,7 +216,7 @@ impl MockHost {
         }
     }
 
-    fn checked<'k>(&self, key: &'k [u8]) -> Result<&'k [u8], Refusal> {
+    fn check_key<'k>(&self, key: &'k [u8]) -> Result<&'k [u8], Refusal> {
         if key.is_empty() {
             return Err(Refusal::KeyInvalid);
         }

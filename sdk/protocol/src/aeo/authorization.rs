@@ -221,8 +221,8 @@ pub struct Amend {
     #[n(1)]
     pub number: String,
     /// Effective time of the new terms, Unix time in milliseconds. Defaults to the time of
-    /// recording, but not before the first day of validity. If the old or the new last day has
-    /// passed, that day's end is the default.
+    /// recording, but not before the first day of validity. If the last day of validity in either
+    /// the old or the new terms is already past, the default is the end of that day.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The complete new terms, including the unchanged ones.
@@ -240,9 +240,9 @@ pub struct ChangeStatus {
     /// The authorization's number.
     #[n(1)]
     pub number: String,
-    /// Effective time of the change, Unix time in milliseconds. Defaults to the time of recording
-    /// (for a revocation, of approval), but not before the first day of validity. `annul` ignores
-    /// this field and takes effect at the start of the validity period.
+    /// Effective time of the change, Unix time in milliseconds. Defaults to the time of recording,
+    /// or to the time of approval for a revocation. The default is never before the first day of
+    /// validity. `annul` ignores this field and takes effect at the start of the validity period.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The reason for the change.
@@ -265,8 +265,8 @@ pub struct Transition {
     /// Effective time of the change, Unix time in milliseconds.
     #[n(1)]
     pub effective_ms: u64,
-    /// The reason for the change. Absent for `certify`, and for `amend` unless it corrects a first
-    /// day.
+    /// The reason for the change. Absent for `certify`. For `amend`, present only if the amendment
+    /// corrects the first day of validity.
     #[n(2)]
     pub class: Option<ReasonClass>,
     /// The member's reference for its decision; may be empty.
@@ -283,15 +283,16 @@ pub struct Transition {
     pub authorization: Authorization,
 }
 
-/// The marker that a transition carries as the eighth element of its CBOR array if it corrects a
-/// first day.
+/// Marks a transition that corrects the first day of validity. It is encoded as the eighth element
+/// of the transition's CBOR array.
 const CORRECTS_FIRST_DAY: u8 = 1;
 
 impl Transition {
-    /// Whether a payload is a transition that corrects a first day.
+    /// Whether `payload` encodes a transition that corrects the first day of validity.
     pub(crate) fn is_correction(payload: &[u8]) -> bool {
-        let has_eight = minicbor::Decoder::new(payload).array().is_ok_and(|it| it == Some(8));
-        has_eight && crate::cbor::decode::<Transition>(payload).is_ok()
+        let has_eight_elements =
+            minicbor::Decoder::new(payload).array().is_ok_and(|it| it == Some(8));
+        has_eight_elements && crate::cbor::decode::<Transition>(payload).is_ok()
     }
 }
 
@@ -306,10 +307,13 @@ impl<C> Encode<C> for Transition {
     ) -> Result<(), encode::Error<W::Error>> {
         let Transition { action, effective_ms, class, reference, proposed_by, by, authorization } =
             self;
-        let corrects = *action == Action::Amend && *class == Some(ReasonClass::Correction);
-        e.array(7 + u64::from(corrects))?.encode(action)?.encode(effective_ms)?.encode(class)?;
+        let is_correction = *action == Action::Amend && *class == Some(ReasonClass::Correction);
+        e.array(7 + u64::from(is_correction))?
+            .encode(action)?
+            .encode(effective_ms)?
+            .encode(class)?;
         e.encode(reference)?.encode(proposed_by)?.encode(by)?.encode(authorization)?;
-        if corrects {
+        if is_correction {
             e.u8(CORRECTS_FIRST_DAY)?;
         }
         Ok(())

@@ -122,7 +122,8 @@ impl BenefitAnswer {
             && self.authorization.as_ref().is_some_and(|it| it.standing == Standing::Valid)
     }
 
-    /// Returns the name of the reason, or `withheld`, for which [`BenefitReason`] has no variant.
+    /// Returns the reason's name. If the member withholds the benefit, returns `withheld`, which
+    /// has no [`BenefitReason`] variant.
     #[doc(hidden)]
     pub fn reason_name(&self) -> &'static str {
         if self.is_withheld() { "withheld" } else { self.reason.name() }
@@ -133,21 +134,21 @@ impl BenefitAnswer {
         (self.reason, self.is_withheld())
     }
 
-    /// Applies the member's withholdings to a benefit that is otherwise due. A withholding counts
-    /// if it concerns the authorization's operator, the queried tag, or one of the `reached`
-    /// operators.
+    /// Applies the member's withholdings to a benefit that is otherwise due. A withholding applies
+    /// if it concerns the authorization's operator, the queried tag, or any operator to which that
+    /// tag resolved (`resolved_operators`).
     fn after_withholdings(
         self,
         query: &BenefitQuery,
-        reached: impl Iterator<Item = Hash>,
-        all: &Withholdings,
+        resolved_operators: impl Iterator<Item = Hash>,
+        withholdings: &Withholdings,
     ) -> BenefitAnswer {
-        let due = self.authorization.as_ref().filter(|_| self.is_due());
-        let governing = due.and_then(|it| {
-            all.governing(
+        let due_authorization = self.authorization.as_ref().filter(|_| self.is_due());
+        let governing = due_authorization.and_then(|it| {
+            withholdings.governing(
                 it.authorization.operator,
                 &[query.tag],
-                reached,
+                resolved_operators,
                 &query.member,
                 self.as_of,
             )
@@ -160,9 +161,9 @@ impl BenefitAnswer {
         }
     }
 
-    /// Returns this result adjusted so that a removed member has left the arrangement at its
-    /// removal. The contract cannot read the registry, so nodes apply this function to the
-    /// contract's results.
+    /// Adjusts the result for members that were removed from the network: a removal counts as
+    /// leaving the arrangement. The contract cannot read the member registry, so nodes apply this
+    /// function to the contract's results.
     #[must_use]
     pub fn after_removals(self, query: &BenefitQuery, former: &[FormerMember]) -> BenefitAnswer {
         let is_party =
@@ -212,7 +213,7 @@ pub fn benefit_with(
         authorization,
         as_of,
     };
-    let in_force_ms = match arrangement(query, as_of, mra) {
+    let in_force_ms = match in_force_since(query, as_of, mra) {
         Ok(since_ms) => since_ms,
         Err(refused) => return answer(refused, None),
     };
@@ -225,17 +226,22 @@ pub fn benefit_with(
         .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
 }
 
-/// Returns the time since which the arrangement is in force between the two members, or the reason
-/// why it is not. An arrangement is effective from its agreed day, and known from its acceptance.
-fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u64, ReasonSince> {
+/// Returns the time since which the arrangement has been in force between the two members, or the
+/// reason why it does not apply. The agreed start day is compared with the effective time, and the
+/// acceptances with the recorded time.
+fn in_force_since(
+    query: &BenefitQuery,
+    as_of: AsOf,
+    mra: Option<&Mra>,
+) -> Result<u64, ReasonSince> {
     use BenefitReason::{
         MemberNotParty, MraEnded, MraNotAccepted, MraNotYetInForce, PartnerNotParty,
         RoleNotRecognized, TypeNotRecognized, UnknownMra,
     };
-    let accepted = |member: &str| mra?.accepted_ms(member, as_of);
+    let accepted_ms = |member: &str| mra?.accepted_ms(member, as_of);
     // Proposing counts as the first acceptance, so the arrangement did not exist before that
     // acceptance.
-    let mra = mra.filter(|mra| accepted(&mra.proposed_by).is_some());
+    let mra = mra.filter(|mra| accepted_ms(&mra.proposed_by).is_some());
     let mra = mra.ok_or((UnknownMra, None))?;
     let terms = &mra.terms;
     for (party, reason) in [(&query.member, MemberNotParty), (&query.partner, PartnerNotParty)] {
@@ -243,24 +249,24 @@ fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u
             return Err((reason, None));
         }
     }
-    let both = accepted(&query.member).zip(accepted(&query.partner));
-    let (one_ms, other_ms) = both.ok_or((MraNotAccepted, None))?;
-    let since_ms = applied_ms(query, mra);
+    let acceptances = accepted_ms(&query.member).zip(accepted_ms(&query.partner));
+    let (member_accepted_ms, partner_accepted_ms) = acceptances.ok_or((MraNotAccepted, None))?;
+    let since_ms = agreed_start_ms(query, mra);
     if as_of.effective_ms < since_ms {
         return Err((MraNotYetInForce, None));
     }
-    let departed = mra.departures.iter().filter(|it| {
+    let departures = mra.departures.iter().filter(|it| {
         (it.member == query.member || it.member == query.partner)
             && it.recorded_ms <= as_of.recorded_ms
     });
-    let left_ms = departed.map(|it| it.effective_ms).min();
+    let left_ms = departures.map(|it| it.effective_ms).min();
     let ends = left_ms.into_iter().chain(terms.valid_until.map(|it| it.end_ms()));
     if let Some(ended_ms) = ends.min().filter(|&end| end <= as_of.effective_ms) {
         return Err((MraEnded, Some(ended_ms)));
     }
     // A party that left before the other accepted has withdrawn its offer, so the arrangement never
     // applied between them.
-    if left_ms.is_some_and(|left_ms| left_ms <= one_ms.max(other_ms)) {
+    if left_ms.is_some_and(|left_ms| left_ms <= member_accepted_ms.max(partner_accepted_ms)) {
         return Err((MraNotAccepted, None));
     }
     if !terms.types.contains(&query.aeo_type) {
@@ -272,13 +278,13 @@ fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u
     Ok(since_ms)
 }
 
-/// Returns the time at which the terms start the arrangement between the two members.
-fn applied_ms(query: &BenefitQuery, mra: &Mra) -> u64 {
+/// Returns the agreed start time of the arrangement between the two members.
+fn agreed_start_ms(query: &BenefitQuery, mra: &Mra) -> u64 {
     let mut pair = [&query.member, &query.partner];
     pair.sort();
     let activations = &mra.terms.activations;
-    let own = activations.iter().find(|it| [&it.a, &it.b] == pair).map(|it| it.from);
-    own.unwrap_or(mra.terms.valid_from).max(mra.terms.valid_from).start_ms()
+    let pair_start = activations.iter().find(|it| [&it.a, &it.b] == pair).map(|it| it.from);
+    pair_start.unwrap_or(mra.terms.valid_from).max(mra.terms.valid_from).start_ms()
 }
 
 /// Evaluates one authorization under an arrangement that has been in force since `in_force_ms`.
@@ -314,7 +320,8 @@ pub fn explain(query: &BenefitQuery, answer: &BenefitAnswer) -> String {
     let BenefitQuery { mra, member, partner, role, aeo_type, .. } = query;
     let number = answer.authorization.as_ref().map(|it| it.authorization.number.as_str());
     let number = number.unwrap_or_default();
-    let since = answer.since_ms.map(|since| format!(" since {}", day(since))).unwrap_or_default();
+    let since =
+        answer.since_ms.map(|since| format!(" since {}", format_time(since))).unwrap_or_default();
     let reason = match answer.reason {
         BenefitReason::Due => {
             return format!(
@@ -373,20 +380,20 @@ pub fn explain(query: &BenefitQuery, answer: &BenefitAnswer) -> String {
     format!("Not eligible for MRA benefits: {reason}.")
 }
 
-/// Returns [`explain`], followed by a sentence for each of the two members that is known to have
-/// left the network.
+/// Like [`explain`], but appends a sentence if the member or the partner is known to have left the
+/// network.
 pub fn explain_with(query: &BenefitQuery, answer: &BenefitAnswer, removals: &Removals) -> String {
     let mut text = explain(query, answer);
     for member in BTreeSet::from([&query.member, &query.partner]) {
         if let Some(removed_ms) = removals.removed_ms(member, answer.as_of.recorded_ms) {
-            text += &format!(" {member} left the network on {}.", day(removed_ms));
+            text += &format!(" {member} left the network on {}.", format_time(removed_ms));
         }
     }
     text
 }
 
 /// Formats a time for display, in UTC.
-fn day(time_ms: u64) -> String {
+fn format_time(time_ms: u64) -> String {
     let minutes = time_ms / 60_000 % (24 * 60);
     match minutes {
         0 => Date::of_ms(time_ms).to_string(),

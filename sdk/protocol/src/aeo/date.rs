@@ -34,13 +34,14 @@ impl Date {
         if year < 1970 || !(1..=12).contains(&month) || day < 1 || day > days_in(year, month) {
             return None;
         }
-        let months: u32 = (1..month).map(|m| days_in(year, m)).sum();
-        Some(Date(days_before_year(year) + months + day - 1))
+        let days_before_month: u32 = (1..month).map(|m| days_in(year, m)).sum();
+        Some(Date(days_before_year(year) + days_before_month + day - 1))
     }
 
     /// Returns the year, the month (1 to 12) and the day (1 to 31).
     pub fn civil(self) -> (u32, u32, u32) {
-        // The estimate is never too high and at most one year too low.
+        // Estimate the year from the average length of a Gregorian year. The loops correct the
+        // estimate.
         let mut year = 1970 + (u64::from(self.0) * 400 / 146_097) as u32;
         while days_before_year(year + 1) <= self.0 {
             year += 1;
@@ -65,13 +66,13 @@ impl fmt::Display for Date {
     }
 }
 
-fn leap(year: u32) -> bool {
+fn is_leap_year(year: u32) -> bool {
     year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400))
 }
 
 fn days_in(year: u32, month: u32) -> u32 {
     match month {
-        2 if leap(year) => 29,
+        2 if is_leap_year(year) => 29,
         2 => 28,
         4 | 6 | 9 | 11 => 30,
         _ => 31,
@@ -80,9 +81,9 @@ fn days_in(year: u32, month: u32) -> u32 {
 
 /// Days from 1970-01-01 to 1 January of `year`.
 fn days_before_year(year: u32) -> u32 {
-    let before = year - 1;
+    let previous_year = year - 1;
     let leaps = |y: u32| y / 4 - y / 100 + y / 400;
-    (year - 1970) * 365 + leaps(before) - leaps(1969)
+    (year - 1970) * 365 + leaps(previous_year) - leaps(1969)
 }
 
 impl Date {

@@ -49,8 +49,9 @@ impl Question {
         Question { tag, as_of, party: None, issuer: None, aeo_type: None, role: None }
     }
 
-    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`. Returns `None` if
-    /// the arrangement was not yet proposed at the recorded time.
+    /// Evaluates whether `party` owes benefits for an authorization that `issuer` granted. Pass
+    /// `None` if there is no such authorization. Returns `None` if the arrangement was not yet
+    /// proposed at the recorded time.
     #[deprecated(
         note = "ignores withholdings; use `ProvenOperators::decide` or `Inquiry::verdict`"
     )]
@@ -64,8 +65,9 @@ impl Question {
         self.evaluate_with(mra, (party, issuer), authorization, &Removals::new(former.to_vec()))
     }
 
-    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`, after removals and
-    /// withholdings. Returns `None` if the arrangement was not yet proposed at the recorded time.
+    /// Evaluates whether `party` owes benefits for an authorization that `issuer` granted, taking
+    /// removed members and withholdings into account. Pass `None` if there is no such
+    /// authorization. Returns `None` if the arrangement was not yet proposed at the recorded time.
     #[doc(hidden)]
     pub fn evaluate_with(
         &self,
@@ -91,14 +93,15 @@ impl Question {
                     aeo_type,
                     as_of: Some(self.as_of),
                 };
-                let found = authorization.as_slice();
+                let authorizations = authorization.as_slice();
                 let withholdings = removals.withholdings();
-                let answer = benefit_with(&query, self.as_of, Some(mra), found, withholdings);
+                let answer =
+                    benefit_with(&query, self.as_of, Some(mra), authorizations, withholdings);
                 answers.push((answer.after_removals(&query, removals.former()), query));
             }
         }
-        let due = answers.iter().filter(|(answer, _)| answer.is_due());
-        let (types, roles) = due.map(|(_, query)| (query.aeo_type, query.role)).unzip();
+        let due_answers = answers.iter().filter(|(answer, _)| answer.is_due());
+        let (types, roles) = due_answers.map(|(_, query)| (query.aeo_type, query.role)).unzip();
         let (answer, query) = answers.into_iter().max_by_key(|(answer, _)| answer.rank())?;
         let since_ms = self.since_ms(&answer, authorization.as_ref());
         let answer = BenefitAnswer { since_ms, ..answer };
@@ -107,16 +110,25 @@ impl Question {
 
     /// Returns the time since which a result has applied.
     ///
-    /// If the query omits the type or role, the authorization's terms supply it. A refusal of that
-    /// type or role then starts no earlier than those terms, because earlier terms may have been
-    /// eligible.
-    fn since_ms(&self, answer: &BenefitAnswer, of: Option<&StandingAuthorization>) -> Option<u64> {
+    /// If the query omits the type or role, it is taken from the authorization's terms. A result of
+    /// "not recognized" then cannot start before those terms took effect, because earlier terms may
+    /// have been eligible.
+    fn since_ms(
+        &self,
+        answer: &BenefitAnswer,
+        authorization: Option<&StandingAuthorization>,
+    ) -> Option<u64> {
         let depends_on_terms = match answer.reason {
             BenefitReason::TypeNotRecognized => self.aeo_type.is_none(),
             BenefitReason::RoleNotRecognized => self.role.is_none(),
             _ => false,
         };
-        let Some(of) = of.filter(|_| depends_on_terms) else { return answer.since_ms };
-        answer.since_ms.max(Some(of.terms_ms)).filter(|it| *it <= self.as_of.effective_ms)
+        let Some(authorization) = authorization.filter(|_| depends_on_terms) else {
+            return answer.since_ms;
+        };
+        answer
+            .since_ms
+            .max(Some(authorization.terms_ms))
+            .filter(|it| *it <= self.as_of.effective_ms)
     }
 }

@@ -77,8 +77,9 @@ impl Alias {
         self.periods.iter().find(covers).map(|period| period.mode)
     }
 
-    /// Whether the alias, as recorded at `known_ms`, resolves for `viewer` to `issuer`'s
-    /// authorizations of `operator`. An absent viewer matches any member.
+    /// Whether this alias lets `viewer` find the authorizations that `issuer` granted to
+    /// `operator`. The alias must have been in force at the ledger time `known_ms`. A `viewer` of
+    /// `None` stands for any member.
     pub fn reaches(
         &self,
         operator: Hash,
@@ -95,12 +96,12 @@ impl Alias {
         self.periods.last().is_some_and(|period| period.until_ms.is_none())
     }
 
-    /// Whether the alias, if declared in `mode`, resolves for `viewer` to the authorizations that
-    /// `granting` issued.
-    pub fn leads(&self, mode: AliasMode, viewer: Option<&str>, granting: &str) -> bool {
+    /// Whether this alias, if declared in `mode`, lets `viewer` find the authorizations that
+    /// `issuer` granted.
+    pub fn leads(&self, mode: AliasMode, viewer: Option<&str>, issuer: &str) -> bool {
         match mode {
             AliasMode::Receiver => viewer == Some(self.member.as_str()),
-            AliasMode::Sender | AliasMode::Adopted | AliasMode::Common => self.member == granting,
+            AliasMode::Sender | AliasMode::Adopted | AliasMode::Common => self.member == issuer,
         }
     }
 }

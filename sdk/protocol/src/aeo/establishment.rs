@@ -1,8 +1,8 @@
-//! Establishments that share their company's authorization.
+//! Branches (establishments) that share their company's authorization.
 //!
-//! Brazil grants a certificate to the CNPJ of the head office, and its benefits extend to all
-//! establishments, whose CNPJs begin with the same eight characters. A certificate that is granted
-//! to the CNPJ of a branch covers only that branch.
+//! In Brazil, each establishment has its own tax id (CNPJ), and all CNPJs of one company begin with
+//! the same eight characters. A certificate that is granted to the head office covers all
+//! establishments. A certificate that is granted to a branch covers only that branch.
 
 use alloc::{format, string::String};
 
@@ -11,10 +11,10 @@ use super::{Scheme, Standing, StandingAuthorization};
 /// Number of leading characters of a CNPJ that identify the company.
 pub const CNPJ_ROOT_CHARS: usize = 8;
 
-/// The number of the head office among a company's establishments.
+/// The establishment number that marks a head office in a CNPJ.
 const HEAD_OFFICE: &str = "0001";
 
-/// Returns the CNPJ of the head office of the company with this root.
+/// Builds the head office's CNPJ from `root`, the eight characters that identify the company.
 pub fn of_root(root: &str) -> Option<String> {
     let mut cnpj = format!("{root}{HEAD_OFFICE}");
     for _ in 0..2 {
@@ -23,8 +23,8 @@ pub fn of_root(root: &str) -> Option<String> {
     Scheme::BrCnpj.normalize_stored(&cnpj).ok().filter(|_| root.len() == CNPJ_ROOT_CHARS)
 }
 
-/// Returns the identifier of the head office, in the same scheme, if a normalized identifier is
-/// that of a branch.
+/// Converts a branch's normalized identifier to its head office's identifier in the same scheme.
+/// Returns `None` for any other identifier.
 pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
     let (country, cnpj) = match scheme {
         Scheme::BrCnpj => ("", identifier),
@@ -36,10 +36,14 @@ pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
     of_root(&cnpj[..CNPJ_ROOT_CHARS]).map(|it| format!("{country}{it}"))
 }
 
-/// Whether a branch's `own` authorizations take precedence over its head office's: true if one is
-/// valid or suspended.
-pub fn decides_alone<'a>(own: impl IntoIterator<Item = &'a StandingAuthorization>) -> bool {
-    own.into_iter().any(|it| matches!(it.standing, Standing::Valid | Standing::Suspended))
+/// Whether a branch's authorizations take precedence over its head office's. They do if any of them
+/// is valid or suspended.
+pub fn decides_alone<'a>(
+    authorizations: impl IntoIterator<Item = &'a StandingAuthorization>,
+) -> bool {
+    authorizations
+        .into_iter()
+        .any(|it| matches!(it.standing, Standing::Valid | Standing::Suspended))
 }
 
 #[cfg(test)]

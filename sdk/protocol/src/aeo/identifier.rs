@@ -1,4 +1,4 @@
-//! Operator identifiers: the format and the check digits of each register.
+//! Operator identifiers: the format and the check digits of each scheme.
 //!
 //! An identifier is text, never a number: some contain letters (the CNPJ from July 2026 on), and
 //! some begin with zeros, which spreadsheets drop. Normalization maps all spellings to one text, so
@@ -18,7 +18,7 @@ use crate::{hash::Hash, names::named};
 pub const MAX_IDENTIFIER_CHARS: usize = 35;
 
 named! {
-    /// A register of identifiers.
+    /// An identifier scheme, such as a country's tax id.
     #[derive(PartialOrd, Ord)]
     pub enum Scheme {
         /// European Union: EORI or TCUIN, a country and up to 15 characters.
@@ -119,8 +119,8 @@ impl Scheme {
         Ok(identifier)
     }
 
-    /// Like [`Scheme::normalize`], but also accepts an RFC with a wrong check digit, because Mexico
-    /// has issued such RFCs. Use this method for lookups, changes and records.
+    /// Like [`Scheme::normalize`], but also accepts a Mexican tax id (RFC) with a wrong check
+    /// digit, because Mexico has issued such ids. Use this method for lookups, changes and records.
     ///
     /// # Errors
     /// See [`Scheme::normalize`].
@@ -133,21 +133,22 @@ impl Scheme {
         }
     }
 
-    /// Like [`Scheme::normalize_lenient`], but does not examine the spelling. Use this method for
-    /// notarized data only: earlier releases accepted damaged spellings, and their records stay
-    /// valid.
+    /// Like [`Scheme::normalize_lenient`], but does not look for signs of damage, such as
+    /// reformatting by a spreadsheet. Use this method for notarized data only: earlier releases
+    /// accepted damaged identifiers, and their records stay valid.
     ///
     /// # Errors
     /// If the shape or the check digit is wrong.
     pub fn normalize_stored(self, text: &str) -> Result<String, IdentifierError> {
-        let shape = || IdentifierError::Shape {
+        let shape_error = || IdentifierError::Shape {
             text: text.into(),
             scheme: self.name(),
             expected: self.expected(),
         };
-        let identifier = self.with_zeros(&self.significant(text).ok_or_else(shape)?);
+        let identifier =
+            self.normalize_zeros(&self.strip_separators(text).ok_or_else(shape_error)?);
         if !self.has_shape(&identifier) {
-            return Err(shape());
+            return Err(shape_error());
         }
         if self != Scheme::MxRfc && !self.has_valid_check_digit(&identifier) {
             return Err(IdentifierError::CheckDigit { text: text.into(), scheme: self.name() });
@@ -157,40 +158,40 @@ impl Scheme {
 
     /// Returns the text in upper case without separators; `None` if it has an invalid character or
     /// is too long.
-    fn significant(self, text: &str) -> Option<String> {
-        let mut written = String::with_capacity(text.len().min(MAX_IDENTIFIER_CHARS + 1));
+    fn strip_separators(self, text: &str) -> Option<String> {
+        let mut cleaned = String::with_capacity(text.len().min(MAX_IDENTIFIER_CHARS + 1));
         for character in text.chars().filter_map(plain) {
             match character {
                 ' ' | '-' | '.' | '/' => continue,
-                c if c.is_ascii_alphanumeric() => written.push(c.to_ascii_uppercase()),
-                '&' if self == Scheme::MxRfc => written.push('&'),
-                'ñ' | 'Ñ' if self == Scheme::MxRfc => written.push('Ñ'),
+                c if c.is_ascii_alphanumeric() => cleaned.push(c.to_ascii_uppercase()),
+                '&' if self == Scheme::MxRfc => cleaned.push('&'),
+                'ñ' | 'Ñ' if self == Scheme::MxRfc => cleaned.push('Ñ'),
                 _ => return None,
             }
-            if written.len() > MAX_IDENTIFIER_CHARS
-                && written.chars().count() > MAX_IDENTIFIER_CHARS
+            if cleaned.len() > MAX_IDENTIFIER_CHARS
+                && cleaned.chars().count() > MAX_IDENTIFIER_CHARS
             {
                 return None;
             }
         }
-        Some(written)
+        Some(cleaned)
     }
 
-    /// Restores the leading zeros in a fixed-length register, and removes them in a variable-length
-    /// register.
-    fn with_zeros(self, written: &str) -> String {
+    /// Restores leading zeros for a fixed-length scheme, and removes them for a variable-length
+    /// scheme.
+    fn normalize_zeros(self, text: &str) -> String {
         match self {
             // Padding is safe: the check digits show whether only leading zeros were missing.
-            Scheme::BrCnpj if is_digits(written) && written.len() > 2 => format!("{written:0>14}"),
-            Scheme::CoNit if is_digits(written) && written.len() > 6 => {
-                format!("{:0>10}", written.trim_start_matches('0'))
+            Scheme::BrCnpj if is_digits(text) && text.len() > 2 => format!("{text:0>14}"),
+            Scheme::CoNit if is_digits(text) && text.len() > 6 => {
+                format!("{:0>10}", text.trim_start_matches('0'))
             }
             Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc | Scheme::BoNit => {
-                written.trim_start_matches('0').into()
+                text.trim_start_matches('0').into()
             }
-            // Provinces 01 to 09.
-            Scheme::EcRuc if is_digits(written) && written.len() == 12 => format!("0{written}"),
-            _ => written.into(),
+            // Restore the leading zero of the province codes 01 to 09.
+            Scheme::EcRuc if is_digits(text) && text.len() == 12 => format!("0{text}"),
+            _ => text.into(),
         }
     }
 
@@ -225,8 +226,8 @@ impl Scheme {
         }
     }
 
-    /// Whether the check characters of a well-formed identifier are correct. True if the register
-    /// publishes no rule, or no longer follows it (Ecuador).
+    /// Whether the check characters of a well-formed identifier are correct. Always true if the
+    /// scheme has no published rule, or no longer obeys its rule (Ecuador).
     fn has_valid_check_digit(self, identifier: &str) -> bool {
         let rule = match self {
             Scheme::ArCuit => Mod11Rule { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789-0" },
@@ -258,7 +259,7 @@ const TWO_TO_NINE: [u32; 8] = [2, 3, 4, 5, 6, 7, 8, 9];
 
 const CNPJ: Mod11Rule = Mod11Rule { weights: &TWO_TO_NINE, characters: "12345678900" };
 
-/// Returns the check digit that follows the start of a CNPJ.
+/// Computes the next check digit of a CNPJ from the characters before it.
 pub(super) fn cnpj_check_digit(start: &str) -> Option<char> {
     CNPJ.character(start.bytes().map(|it| u32::from(it.saturating_sub(b'0')))).map(char::from)
 }
@@ -291,11 +292,11 @@ impl Mod11Rule {
     }
 }
 
-/// Verifies the check character of an RFC (SAT, annex of the rules of operation). A company's RFC
-/// is padded with a leading space.
+/// Verifies the check character of a Mexican RFC, as the tax authority (SAT) specifies in the annex
+/// to its rules of operation. A company's RFC is padded with a leading space.
 fn rfc_check(identifier: &str) -> bool {
     const ALPHABET: &str = "0123456789ABCDEFGHIJKLMN&OPQRSTUVWXYZ Ñ";
-    let value = |c: char| ALPHABET.chars().position(|known| known == c).map(|at| at as u32);
+    let value = |c: char| ALPHABET.chars().position(|known| known == c).map(|index| index as u32);
     let values: Option<Vec<u32>> = identifier.chars().map(value).collect();
     let Some(mut values) = values else { return false };
     if values.len() == 12 {
@@ -312,17 +313,21 @@ fn rfc_check(identifier: &str) -> bool {
 /// letters or digits.
 fn is_rfc(identifier: &str) -> bool {
     let characters: Vec<char> = identifier.chars().collect();
-    let Some(name) = characters.len().checked_sub(9).filter(|name| (3..=4).contains(name)) else {
+    let Some(name_len) =
+        characters.len().checked_sub(9).filter(|name_len| (3..=4).contains(name_len))
+    else {
         return false;
     };
-    let number = |at: usize| -> Option<u32> {
-        Some(characters[at].to_digit(10)? * 10 + characters[at + 1].to_digit(10)?)
+    let two_digits_at = |index: usize| -> Option<u32> {
+        Some(characters[index].to_digit(10)? * 10 + characters[index + 1].to_digit(10)?)
     };
-    let dated = |month, day| (1..=12).contains(&month) && (1..=31).contains(&day);
-    characters[..name].iter().all(|c| c.is_ascii_uppercase() || matches!(c, '&' | 'Ñ'))
-        && number(name).is_some()
-        && number(name + 2).zip(number(name + 4)).is_some_and(|(month, day)| dated(month, day))
-        && characters[name + 6..].iter().all(char::is_ascii_alphanumeric)
+    let is_date = |month, day| (1..=12).contains(&month) && (1..=31).contains(&day);
+    characters[..name_len].iter().all(|c| c.is_ascii_uppercase() || matches!(c, '&' | 'Ñ'))
+        && two_digits_at(name_len).is_some()
+        && two_digits_at(name_len + 2)
+            .zip(two_digits_at(name_len + 4))
+            .is_some_and(|(month, day)| is_date(month, day))
+        && characters[name_len + 6..].iter().all(char::is_ascii_alphanumeric)
 }
 
 /// Whether a RUC has a valid province (01 to 24, or 30 if registered abroad) and a branch other
@@ -366,7 +371,7 @@ mod tests {
     fn different_spellings_have_one_normal_form() {
         good(Scheme::BrCnpj, "11.222.333/0001-81", "11222333000181");
         good(Scheme::BrCnpj, "12abc34501de35", "12ABC34501DE35");
-        // A spreadsheet dropped the zeros: Banco do Brasil.
+        // Banco do Brasil's CNPJ, after a spreadsheet dropped its leading zeros.
         good(Scheme::BrCnpj, "191", "00000000000191");
         good(Scheme::ArCuit, "30-71024269-7", "30710242697");
         good(Scheme::UyRut, "21 403302 0011", "214033020011");
@@ -395,9 +400,9 @@ mod tests {
             (Scheme::CoNit, "8001972684"),
             (Scheme::PyRuc, "800097351"),
         ] {
-            for at in 2..identifier.len() {
+            for index in 2..identifier.len() {
                 let mut wrong = String::from(identifier).into_bytes();
-                wrong[at] = if wrong[at] == b'9' { b'0' } else { wrong[at] + 1 };
+                wrong[index] = if wrong[index] == b'9' { b'0' } else { wrong[index] + 1 };
                 let wrong = String::from_utf8(wrong).unwrap();
                 let refused = scheme.normalize(&wrong);
                 assert!(

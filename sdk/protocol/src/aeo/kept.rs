@@ -2,8 +2,9 @@
 //! changed.
 //!
 //! An amendment changes no status before its effective time, and can be backdated by at most 366
-//! days. If the last day is moved further back, the days between it and the effective time stay
-//! valid. Likewise, the gap before a late extension stays expired.
+//! days. If the new last day is before the effective time, the authorization stays valid in
+//! between. Likewise, if an extension takes effect after the old last day, the authorization stays
+//! expired in between.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -12,19 +13,19 @@ use super::{
     standing::{Recorded, standing_in},
 };
 
-/// A span of time that keeps the status which it had under an earlier last day.
+/// A time span whose status stayed the same when the last day of validity was changed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeptStatus {
     /// The status during the span.
     pub standing: Standing,
     /// The start of the span, Unix time in milliseconds.
     pub from_ms: u64,
-    /// The first time after the span, Unix time in milliseconds.
+    /// The end of the span (exclusive), Unix time in milliseconds.
     pub until_ms: u64,
 }
 
-/// Returns the spans that would have another status if each period had always had its final last
-/// day, in order.
+/// Returns the spans that kept their old status, in order. In these spans, the actual status
+/// differs from the status that the period's latest `valid_until` would imply.
 pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let version = |index: usize| &history[index].transition.authorization;
@@ -33,16 +34,16 @@ pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
         change_times.insert(it.valid_from.start_ms());
         change_times.extend(it.terms.valid_until.map(Date::end_ms));
     }
-    let stand = |effective_ms: u64| {
+    let status_at = |effective_ms: u64| {
         let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
         Some((effective_ms, standing_in(&moments, version, as_of)?))
     };
-    let time_line: Vec<_> = change_times.into_iter().filter_map(stand).collect();
+    let time_line: Vec<_> = change_times.into_iter().filter_map(status_at).collect();
 
-    let mut kept: Vec<KeptStatus> = Vec::new();
+    let mut spans: Vec<KeptStatus> = Vec::new();
     for ((from_ms, status), (until_ms, _)) in time_line.iter().zip(time_line.iter().skip(1)) {
-        // A backdated renewal can override the version with the final last day, so the history
-        // supplies that day.
+        // Look up the period's latest `valid_until` in the full history, because a backdated
+        // renewal can override the version that set it.
         let mut amended = status.authorization.clone();
         let newest =
             (0..history.len()).map(version).rfind(|it| it.valid_from == amended.valid_from);
@@ -51,12 +52,12 @@ pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
             continue;
         }
         let span = KeptStatus { standing: status.standing, from_ms: *from_ms, until_ms: *until_ms };
-        match kept.last_mut() {
+        match spans.last_mut() {
             Some(last) if last.until_ms == span.from_ms && last.standing == span.standing => {
                 last.until_ms = span.until_ms;
             }
-            _ => kept.push(span),
+            _ => spans.push(span),
         }
     }
-    kept
+    spans
 }

@@ -19,9 +19,9 @@
 //! * ([`MRA`], id): [`Mra`].
 //! * ([`HISTORY`], tag, party, `withheld`): record log of a party's decisions to withhold the
 //!   operator's benefits.
-//! * ([`HISTORY`], tag, `-`, `joined`): record log that marks an operator whom an alias joins with
-//!   a withheld one.
-//! * (`w`): record log of all those decisions.
+//! * ([`HISTORY`], tag, `-`, `joined`): record log that marks an operator as linked by an alias to
+//!   an operator whose benefits are withheld.
+//! * (`w`): record log of all withholding decisions.
 //! * (`x`, source tag, party, tag): empty; index of the extensions of an open withholding.
 //!
 //! # Effective time and recorded time

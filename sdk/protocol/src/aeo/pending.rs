@@ -72,7 +72,7 @@ pub struct PendingAction {
     /// The proposer, who may decline the action but not approve it.
     #[n(7)]
     pub proposed_by: Person,
-    /// Id of the proposing transaction, which a call to approve or decline must name.
+    /// Id of the proposing transaction. It must be passed to `approve` or `decline`.
     #[n(8)]
     pub proposal: TransactionId,
     /// Ledger time of the proposal.

@@ -1,5 +1,5 @@
-//! Eligibility for MRA benefits, decided from the listings of a verified proof
-//! (docs/assurance/FORMATS.md).
+//! Decides eligibility for MRA benefits from a verified proof. The inputs are the proof's listings,
+//! each of which holds all state entries under one key prefix (docs/assurance/FORMATS.md).
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -28,7 +28,7 @@ pub struct ProvenOperators {
     histories: BTreeMap<Hash, Vec<Vec<Recorded>>>,
     aliases: BTreeMap<Hash, Vec<Alias>>,
     removals: Removals,
-    /// Whether an alias joins a listed operator with a withheld one.
+    /// Whether an alias links an operator in the proof to an operator whose benefits are withheld.
     is_joined: bool,
 }
 
@@ -50,7 +50,7 @@ impl Decision {
         self.results.iter().max_by_key(|it| it.answer.rank())
     }
 
-    /// Returns the name of the reason, or `withheld`.
+    /// Returns the reason's name, or `withheld` if a party withholds the benefit.
     #[doc(hidden)]
     pub fn reason_name(&self) -> &'static str {
         self.closest().map_or(self.reason.name(), |it| it.answer.reason_name())
@@ -58,9 +58,10 @@ impl Decision {
 }
 
 impl ProvenOperators {
-    /// Reads the listings of a verified bundle, in which the `aeo` contract has the id `contract`.
-    /// A listing that cannot be decoded counts as omitted.
-    /// Call [`ProvenOperators::with_removals`] to detect the omitted listing of a former member.
+    /// Reads the listings of a verified bundle. `contract` is the id of the `aeo` contract. A
+    /// listing that cannot be decoded is treated as omitted. Call
+    /// [`ProvenOperators::with_removals`] afterwards to detect a proof that omits a member's
+    /// removal.
     pub fn read(bundle: &ProofBundle, contract: u32) -> ProvenOperators {
         let listings = || bundle.listings().filter(|it| it.prefix.contract() == contract);
         let decisions = listings().flat_map(Listing::records).filter_map(read_log).flatten();
@@ -73,15 +74,15 @@ impl ProvenOperators {
         proven
     }
 
-    /// Sets the removals that decisions use: [`Removals::proven`] of the same bundle. The listed
-    /// withholdings stay.
+    /// Sets the member removals to take into account. Pass the result of [`Removals::proven`] for
+    /// the same bundle. The withholdings that were read from the bundle are kept.
     #[must_use]
     pub fn with_removals(self, removals: Removals) -> ProvenOperators {
         let removals = removals.with_withholdings(self.removals.withholdings().clone());
         ProvenOperators { removals, ..self }
     }
 
-    /// Returns the removals that decisions use.
+    /// Returns the member removals that are taken into account.
     pub fn removals(&self) -> &Removals {
         &self.removals
     }
@@ -104,8 +105,8 @@ impl ProvenOperators {
         Some(())
     }
 
-    /// Returns the identifiers that the proof is about: those whose aliases it lists, or, if it
-    /// lists none, those whose histories it lists.
+    /// Returns the lookup tags that the proof is about. These are the tags with an alias listing
+    /// or, if there are none, the tags with a history listing.
     pub fn identifiers(&self) -> Vec<Hash> {
         match self.aliases.is_empty() {
             true => self.histories.keys().copied().collect(),
@@ -126,8 +127,8 @@ impl ProvenOperators {
     }
 
     /// Returns the authorizations to which an identifier resolves for `viewer` (for any member if
-    /// `None`), sorted by operator, issuer and number. [`Removals::authorization`] returns the
-    /// status to report.
+    /// `None`), sorted by operator, issuer and number. Their statuses ignore member removals: use
+    /// [`Removals::authorization`] to get the status to report.
     pub fn authorizations(
         &self,
         tag: Hash,
@@ -155,28 +156,30 @@ impl ProvenOperators {
             return Decision { reason: BenefitReason::UnknownMra, complete: true, results };
         };
         let parties = &mra.terms.parties;
-        let all = self.authorizations(tag, None, as_of);
+        let authorizations = self.authorizations(tag, None, as_of);
         let is_exact = question.party.is_some() && question.issuer.is_some();
         let issuers: BTreeSet<_> = match &question.issuer {
             Some(issuer) => [issuer].into(),
-            None if all.is_empty() => parties.iter().collect(),
-            None => all.iter().map(|it| &it.authorization.member).collect(),
+            None if authorizations.is_empty() => parties.iter().collect(),
+            None => authorizations.iter().map(|it| &it.authorization.member).collect(),
         };
         for party in question.party.as_ref().map_or(&parties[..], core::slice::from_ref) {
-            let reached = self.authorizations(tag, Some(party), as_of);
+            let visible_to_party = self.authorizations(tag, Some(party), as_of);
             for &issuer in issuers.iter().filter(|it| is_exact || **it != party) {
-                let issued = reached.iter().filter(|it| it.authorization.member == *issuer);
+                let issued =
+                    visible_to_party.iter().filter(|it| it.authorization.member == *issuer);
                 let tags = issued.clone().map(|it| it.authorization.operator);
                 let mut issued: Vec<_> = issued.cloned().map(Some).collect();
                 if issued.is_empty() {
                     issued.push(None);
                 }
-                let evaluate = |it: Option<StandingAuthorization>| {
+                let evaluate = |authorization: Option<StandingAuthorization>| {
                     // `evaluate_with` sees only one authorization, so pass it the tag of the
                     // operator whose withholding applies.
-                    let own = it.as_ref().map_or(tag, |it| it.authorization.operator);
+                    let operator =
+                        authorization.as_ref().map_or(tag, |it| it.authorization.operator);
                     let governing = self.removals.withholdings().governing(
-                        own,
+                        operator,
                         &[tag],
                         tags.clone(),
                         party,
@@ -186,7 +189,7 @@ impl ProvenOperators {
                     Question { tag, ..question.clone() }.evaluate_with(
                         mra,
                         (party, issuer),
-                        it,
+                        authorization,
                         &self.removals,
                     )
                 };
@@ -194,26 +197,26 @@ impl ProvenOperators {
             }
         }
         results.iter_mut().for_each(|it| it.query.tag = tag);
-        let evaluated = results.len();
-        let is_listed = self.aliases.get(&tag).is_some_and(|aliases| {
+        let evaluated_count = results.len();
+        let has_all_listings = self.aliases.get(&tag).is_some_and(|aliases| {
             let targets = aliases.iter().filter(|it| parties.contains(&it.member));
             targets.map(|it| it.operator).chain([tag]).all(|it| self.histories.contains_key(&it))
         });
         // An incomplete proof cannot show eligibility if an alias links the operator to a withheld
         // one: the withholding may be in an omitted listing.
-        results.retain(|it| !it.answer.is_due() || is_listed || !self.is_joined);
+        results.retain(|it| !it.answer.is_due() || has_all_listings || !self.is_joined);
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded
                 || ![&query.member, &query.partner].iter().any(|it| self.removals.is_unproven(it))
         });
-        let complete = is_listed && results.len() == evaluated;
+        let complete = has_all_listings && results.len() == evaluated_count;
         let reason = results.iter().map(|it| it.answer.reason).max();
         Decision { reason: reason.unwrap_or(BenefitReason::UnknownOperator), complete, results }
     }
 }
 
-/// Returns all arrangements by id, if a verified bundle lists them. The `aeo` contract has the id
-/// `contract`.
+/// Returns all arrangements, sorted by id, or `None` if the verified bundle does not list them.
+/// `contract` is the id of the `aeo` contract.
 pub fn read_arrangements(bundle: &ProofBundle, contract: u32) -> Option<Vec<Mra>> {
     let prefix = StateKey::new(contract).component(MRA).ok()?;
     let listing = bundle.listings().find(|it| it.prefix == prefix)?;
@@ -227,11 +230,11 @@ pub fn read_arrangements(bundle: &ProofBundle, contract: u32) -> Option<Vec<Mra>
 /// Decodes the record log of an authorization.
 pub fn read_history(value: &RecordValue) -> Option<Vec<Recorded>> {
     let RecordValue::Log(entries) = value else { return None };
-    let recorded = |entry: &RecordLogEntry| {
+    let decode_entry = |entry: &RecordLogEntry| {
         Some(Recorded {
             recorded_ms: entry.time_ms,
             transition: cbor::decode(&entry.payload).ok()?,
         })
     };
-    entries.iter().map(recorded).collect()
+    entries.iter().map(decode_entry).collect()
 }

@@ -1,8 +1,9 @@
 //! Scheduled and concurrent changes of an authorization.
 //!
-//! A transition overrides all earlier transitions of its kind (status or terms) from its effective
-//! time on, also those that take effect later. The functions here find what a new transition would
-//! override. The *version* of an authorization is the number of its transitions.
+//! A transition changes either the status or the terms. From its effective time on, it overrides
+//! all previously recorded transitions of the same kind, even those scheduled for a later time. The
+//! functions here find what a new transition would override. The *version* of an authorization is
+//! the count of its transitions.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -14,12 +15,12 @@ use super::{
 };
 use crate::names::named;
 
-/// Lowest result of the query `revision` at which the contract accepts [`Guarded`]. Earlier modules
-/// lack that query.
+/// First contract revision that accepts [`Guarded`] arguments. The query `revision` returns a
+/// contract's revision; older modules lack that query.
 pub const GUARDED_REVISION: u32 = 2;
 
-/// Lowest result of the query `revision` at which the contract renews authorizations, corrects
-/// first days, and accepts changes to an authorization that has expired or ended.
+/// First contract revision that can renew an authorization, correct its first day of validity, and
+/// change it after it has expired or ended.
 pub const RENEWING_REVISION: u32 = 3;
 
 /// Maximum distance between ledger time and a change's effective time: one year. More is treated as
@@ -81,24 +82,26 @@ pub type Guarded<T> = (T, Guard);
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct Guard {
-    /// The version that the author saw. The change is refused if the authorization has another
-    /// version, except that a status change may name the first of several versions that the last
-    /// amendment recorded.
+    /// The version that the author saw. The change is refused if this is not the current version.
+    /// There is one exception: if the last amendment recorded several versions, a status change may
+    /// specify the first of them.
     #[n(0)]
     pub follows: Option<u32>,
-    /// The terms in which an amendment may override amendments that take effect later.
+    /// The terms that this amendment may overwrite even if another amendment changes them at a
+    /// later effective time.
     #[n(1)]
     pub overwrite: Vec<Term>,
-    /// Whether the change cancels the one that is scheduled for the same time. The contract then
-    /// records the change with the effective time of the status or terms that continue, so that
-    /// their start time stays correct.
+    /// Whether this change cancels the change that is scheduled for the same time. The previous
+    /// status or terms then continue. The contract records the cancellation with their original
+    /// effective time, so that their start time stays correct.
     #[n(2)]
     pub cancels: bool,
     /// The first day of a new period that an amendment grants under the same number. Earlier days
     /// keep their terms.
     #[n(3)]
     pub renews_from: Option<Date>,
-    /// The corrected first day of the last period, with which an amendment replaces a mistyped one.
+    /// The corrected first day of the latest validity period. Set it to make an amendment fix a
+    /// mistyped date.
     #[n(4)]
     pub corrected_from: Option<Date>,
     /// Whether the proposal of a revocation also suspends the authorization, from the revocation's
@@ -121,8 +124,8 @@ impl Guard {
         }
     }
 
-    /// Checks that amending `before` to `amended` loses nothing of `later`, which takes effect at
-    /// `later_ms`.
+    /// Checks that changing the terms from `before` to `amended` does not undo a later amendment.
+    /// That amendment sets the terms `later` at the time `later_ms`.
     ///
     /// # Errors
     /// Returns the message for the code `later-amendment` if a term would be lost.
@@ -155,8 +158,8 @@ pub fn first_day(moments: &[Moment]) -> Date {
     Date::of_ms(moments.iter().map(|it| it.effective_ms).min().unwrap_or(0))
 }
 
-/// Returns the transitions that determine the status and the terms at an effective time, whenever
-/// they were recorded.
+/// Returns the transitions that determine the status and the terms at an effective time, regardless
+/// of when they were recorded.
 pub fn deciding_at(moments: &[Moment], effective_ms: u64) -> Deciding {
     Deciding::of(moments, AsOf { effective_ms, recorded_ms: u64::MAX })
         .unwrap_or(Deciding { status: 0, terms: 0 })
@@ -165,26 +168,26 @@ pub fn deciding_at(moments: &[Moment], effective_ms: u64) -> Deciding {
 /// Returns the indexes of the amendments that take effect after a time and are not overridden, in
 /// order.
 pub fn amendments_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
-    after(moments, time_ms, false)
+    changes_after(moments, time_ms, false)
 }
 
 /// Returns the indexes of the changes of status that take effect after a time and are not
 /// overridden, in order.
 pub fn statuses_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
-    after(moments, time_ms, true)
+    changes_after(moments, time_ms, true)
 }
 
-fn after(moments: &[Moment], time_ms: u64, of_status: bool) -> Vec<usize> {
-    let mut found: Vec<usize> = Vec::new();
+fn changes_after(moments: &[Moment], time_ms: u64, wants_status_changes: bool) -> Vec<usize> {
+    let mut indexes: Vec<usize> = Vec::new();
     for (index, moment) in moments.iter().enumerate().skip(1) {
-        if moment.status.is_some() == of_status {
-            found.truncate(
-                found.partition_point(|it| moments[*it].effective_ms < moment.effective_ms),
+        if moment.status.is_some() == wants_status_changes {
+            indexes.truncate(
+                indexes.partition_point(|it| moments[*it].effective_ms < moment.effective_ms),
             );
-            found.extend((moment.effective_ms > time_ms).then_some(index));
+            indexes.extend((moment.effective_ms > time_ms).then_some(index));
         }
     }
-    found
+    indexes
 }
 
 named! {
@@ -206,8 +209,8 @@ named! {
 pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let terms = |index: usize| {
-        let it = &history[index].transition.authorization;
-        (it.valid_from, &it.terms)
+        let authorization = &history[index].transition.authorization;
+        (authorization.valid_from, &authorization.terms)
     };
     let mut phases: Vec<Phase> = Vec::with_capacity(moments.len());
     for (index, &Moment { recorded_ms, effective_ms, status }) in moments.iter().enumerate() {
