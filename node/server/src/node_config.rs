@@ -30,20 +30,20 @@ pub use channel::{layered, node_of};
 /// Name of the configuration file in a node's directory.
 pub const NODE_FILE: &str = "node.toml";
 
-/// File with the accounts in a node's directory; the running node owns it.
+/// The accounts file, in a node's directory. The running node manages this file.
 pub const USERS_FILE: &str = "users.json";
 
 /// Directory of the audit trail in a node's directory.
 pub const AUDIT_DIRECTORY: &str = "audit";
-/// Directory of the items that accounts save, in the directory of a node or a channel; the running
-/// node owns it.
+/// Subdirectory of a node or a channel that holds watch lists and saved import mappings. The
+/// running node manages it.
 pub const SAVED_DIRECTORY: &str = "saved";
 
-/// File with the webhooks in a node's directory; the running node owns it.
+/// The webhooks file, in a node's directory. The running node manages this file.
 pub const WEBHOOKS_FILE: &str = "webhooks.json";
 
-/// File in a node's directory with the key from which the pseudonyms of single sign-on accounts are
-/// derived.
+/// Key file in a node's directory. The pseudonyms of single sign-on accounts are derived from this
+/// key.
 pub const SSO_KEY_FILE: &str = "sso.key";
 
 /// Directory of the private records in a node's directory.
@@ -53,24 +53,25 @@ pub const VAULT_DIRECTORY: &str = "vault";
 /// need not exist.
 pub const CHANNELS_DIRECTORY: &str = "channels";
 
-/// Marker file in an additional channel's directory, which means that the node leaves the channel.
+/// Marker file in an additional channel's directory. If the file exists, the node is leaving that
+/// channel.
 pub const LEAVING_FILE: &str = "LEAVING";
 
 /// File with the newest note that outside witnesses cosigned, in a node's directory.
 pub const WITNESSED_FILE: &str = "witnessed.note";
 
-/// File in a node's directory with the list of nodes that the node received in order to join.
+/// File in a node's directory that lists the peers to contact when joining the channel.
 pub const CONTACTS_FILE: &str = "nodes.cbor";
 
-/// File in a node's directory with the epoch that the channel had when the node joined, as a
-/// decimal number; absent for 0.
+/// File in a node's directory that holds the epoch in which the node joined, as a decimal number. A
+/// missing file means epoch 0.
 pub const EPOCH_FILE: &str = "epoch";
 
 /// File in a node's directory with the last recovery statement that its administrator applied.
 pub const RECOVERY_FILE: &str = "recovery.cbor";
 
-/// File in a node's data directory with the channel's configuration, which the running node keeps
-/// current.
+/// File in a node's data directory that holds the channel's configuration. The running node keeps
+/// it up to date.
 pub const CONFIGURATION_FILE: &str = "configuration.cbor";
 /// File in a node's data directory with the admin identities of the node's member, including
 /// revoked ones.
@@ -110,7 +111,7 @@ pub struct NodeConfig {
     pub public_url: Option<String>,
     /// Certificate and key of the API; `None` for plain HTTP.
     pub tls: Option<TlsFiles>,
-    /// Additional CA certificates for the node's own requests.
+    /// Additional CA certificates that the node trusts for outbound requests.
     pub outbound_ca: Option<PathBuf>,
     /// The identity provider, if single sign-on is configured.
     pub sso: Option<SsoSettings>,
@@ -140,7 +141,8 @@ pub struct NodeConfig {
     pub log_format: LogFormat,
     /// The log filter.
     pub log_level: LogLevel,
-    /// Time after the loss of the quorum during which responses are not yet marked as stale.
+    /// Grace period after the node loses its quorum. After this period, responses are marked as
+    /// stale.
     pub cut_off_max_age: Duration,
     /// The age at which a backup is overdue.
     pub backup_max_age: Option<Duration>,
@@ -158,7 +160,7 @@ pub struct NodeConfig {
     pub endorsement: Rules,
     /// Record types whose changes need four-eyes approval within the member.
     pub approval: BTreeSet<RecordType>,
-    /// For an additional channel, its settings that are weaker than its node's.
+    /// Names of the settings in which an additional channel is less strict than the main channel.
     pub weaker: Vec<&'static str>,
 }
 
@@ -174,7 +176,7 @@ const KEY_FILES: [&str; 8] = [
     "record-ids.key",
 ];
 
-/// Bytes in the unit of `disk.reserve_mib`.
+/// Bytes per MiB.
 const MIB: u64 = 1024 * 1024;
 
 /// Minimum reserve, in MiB: the amount that the databases buffer in memory and may have to flush at
@@ -214,14 +216,14 @@ impl NodeConfig {
         Ok(SigningKey::from_seed(&*self.key(name)?))
     }
 
-    /// Returns the existing files with this channel's secrets. The TLS key and the client secret
-    /// for single sign-on are included only if they are inside the node's directory, because other
-    /// applications may share a file elsewhere.
+    /// Returns this channel's secret files, omitting any that do not exist. The TLS key and the
+    /// client secret for single sign-on are included only if they are inside the node's directory.
+    /// A file elsewhere may be shared with other applications.
     pub fn secret_files(&self) -> Vec<PathBuf> {
         let keys = KEY_FILES.iter().map(|it| self.keys.join(it));
-        let others = [self.webhooks.clone(), self.users.with_file_name(SSO_KEY_FILE)];
+        let other_files = [self.webhooks.clone(), self.users.with_file_name(SSO_KEY_FILE)];
         let dir = self.users.with_file_name(".").canonicalize();
-        let is_own = |file: &PathBuf| match (&dir, file.canonicalize()) {
+        let is_in_node_dir = |file: &PathBuf| match (&dir, file.canonicalize()) {
             (Ok(dir), Ok(real)) => real.starts_with(dir) && !file.is_symlink(),
             _ => false,
         };
@@ -231,7 +233,10 @@ impl NodeConfig {
             .map(|it| it.key.clone())
             .filter(|key| self.tls.as_ref().is_some_and(|it| it.certificate != *key));
         let sso = self.sso.iter().filter_map(|it| it.client_secret_file.clone());
-        keys.chain(others).filter(|it| it.exists()).chain(tls.chain(sso).filter(is_own)).collect()
+        keys.chain(other_files)
+            .filter(|it| it.exists())
+            .chain(tls.chain(sso).filter(is_in_node_dir))
+            .collect()
     }
 
     /// Returns the secrets in the node's directory that are not encrypted, although `key_source` is
@@ -382,21 +387,24 @@ fn timing(mut fields: Fields<'_>) -> Option<Timing> {
     let values = fields.number("heartbeat_ms", 1).zip(fields.number("election_timeout_ms", 1));
     let timing = values.and_then(|(heartbeat, election)| {
         let timing = Timing::from_millis(heartbeat, election);
-        let wrong = match heartbeat.is_multiple_of(precinto_consensus::settings::TICK_MS) {
+        let invalid_field = match heartbeat.is_multiple_of(precinto_consensus::settings::TICK_MS) {
             true => "election_timeout_ms",
             false => "heartbeat_ms",
         };
-        timing.map_err(|error| fields.problem(wrong, error)).ok()
+        timing.map_err(|error| fields.problem(invalid_field, error)).ok()
     });
     fields.finish();
     timing
 }
 
-/// Reads the record types that need approval. Only types that are filed at a node are valid.
+/// Reads the record types that need four-eyes approval. Each type must be listed in `FILED`.
 fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     let types: Vec<RecordType> = fields.parsed_list("approval");
-    for other in types.iter().filter(|it| !FILED.contains(it)) {
-        fields.problem("approval", format_args!("records of type {other} are not filed at a node"));
+    for unsupported_type in types.iter().filter(|it| !FILED.contains(it)) {
+        fields.problem(
+            "approval",
+            format_args!("records of type {unsupported_type} are not filed at a node"),
+        );
     }
     fields.finish();
     types.into_iter().collect()
@@ -505,8 +513,8 @@ mod tests {
     fn what_the_file_does_not_say_has_its_default() {
         let config = NodeConfig::parse(GOOD, Path::new("")).unwrap();
         assert_eq!((config.log_format, config.disk_reserve), (LogFormat::Text, 256 * MIB));
-        let said = GOOD.to_owned() + "[disk]\nreserve_mib = 64\n[log]\nformat = \"json\"\n";
-        let config = NodeConfig::parse(&said, Path::new("")).unwrap();
+        let text = GOOD.to_owned() + "[disk]\nreserve_mib = 64\n[log]\nformat = \"json\"\n";
+        let config = NodeConfig::parse(&text, Path::new("")).unwrap();
         assert_eq!((config.log_format, config.disk_reserve), (LogFormat::Json, 64 * MIB));
     }
 
@@ -515,16 +523,16 @@ mod tests {
         let bad = "[log]\nformat = \"xml\"\nlevel = \"loud=very\"\nlevle = 1\n[disk]\nreserve_mib = 1\n\
                    [metrics]\nopen_on_loopback = \"yes\"\n";
         let problems = NodeConfig::parse(&(GOOD.to_owned() + bad), Path::new("")).unwrap_err();
-        let begins = [
+        let prefixes = [
             "log.format: \"xml\"",
             "log.level: \"loud=very\"",
             "log.levle: unknown field; did you mean `level`?",
             "disk.reserve_mib: expected a number of at least 64",
             "metrics.open_on_loopback: expected true or false",
         ];
-        assert_eq!(problems.len(), begins.len(), "{problems:?}");
-        for (problem, begin) in problems.iter().zip(begins) {
-            assert!(problem.starts_with(begin), "{problem}");
+        assert_eq!(problems.len(), prefixes.len(), "{problems:?}");
+        for (problem, prefix) in problems.iter().zip(prefixes) {
+            assert!(problem.starts_with(prefix), "{problem}");
         }
     }
 

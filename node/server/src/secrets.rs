@@ -14,17 +14,19 @@ use zeroize::Zeroizing;
 
 use crate::{files, key_source::KeySource, keyfile, temporary::Temporary};
 
-/// Maximum size of an unknown file that is inspected as a possible key, in bytes.
+/// When searching for plaintext keys, skip unknown files that are larger than this many bytes.
 const MAX_KEY_BYTES: u64 = 16 * 1024;
 
-/// Maximum number of entries in a node's directory that are searched for keys.
+/// The search for plaintext keys stops after this many directory entries.
 const MAX_DIRECTORY_ENTRIES: usize = 500;
 
-/// Directories that are not searched, because only the node writes to them. Each channel searches
-/// its own directory.
-const UNSEARCHED: [&str; 7] = ["audit", "channels", "code", "data", "saved", "tokens", "vault"];
+/// Directories that the search for plaintext keys skips, because only the node writes to them. Each
+/// channel's directory is searched separately.
+const SKIPPED_DIRECTORIES: [&str; 7] =
+    ["audit", "channels", "code", "data", "saved", "tokens", "vault"];
 
-/// The storage of a node's secrets. Clones share the encryption key, which is fetched on first use.
+/// Reads and writes a node's secret files. Clones share the encryption key, which is fetched on
+/// first use.
 #[derive(Clone)]
 pub struct Secrets {
     source: KeySource,
@@ -50,9 +52,9 @@ impl Secrets {
         Secrets { source, key: Arc::default() }
     }
 
-    /// Creates the storage for files that do not exist yet. First checks that the source supplies
-    /// the same key each time, and that a program's arguments contain neither the key nor a
-    /// relative file path.
+    /// Like [`Secrets::new`], but validates the source before any file is encrypted with it. The
+    /// source must supply the same key each time. If the source is a program, its arguments must
+    /// contain neither the key nor a relative file path.
     pub fn checked(source: &KeySource) -> anyhow::Result<Secrets> {
         let key = source.fetch()?;
         ensure!(
@@ -60,9 +62,9 @@ impl Secrets {
             "{source} supplies another key each time, so the node could never read its keys again"
         );
         if let (KeySource::Program(words), Some(key)) = (source, key) {
-            let digits = Zeroizing::new(hex::encode(key));
+            let key_hex = Zeroizing::new(hex::encode(key));
             ensure!(
-                !words.concat().to_lowercase().contains(&*digits),
+                !words.concat().to_lowercase().contains(&*key_hex),
                 "the key is an argument of {source}, so node.toml and every backup would contain it"
             );
             let is_relative = |it: &&String| Path::new(it).is_relative() && Path::new(it).is_file();
@@ -92,12 +94,12 @@ impl Secrets {
         Ok(self.key.get_or_init(|| secret.map(|it| FileKey::new(&it))).as_ref())
     }
 
-    /// Returns the stored form of a secret text.
+    /// Encrypts `text` for storage, or returns it unchanged if encryption is off.
     pub fn encode(&self, text: &str) -> anyhow::Result<Zeroizing<String>> {
         Ok(Zeroizing::new(self.key()?.map_or_else(|| text.to_owned(), |it| it.encrypt(text))))
     }
 
-    /// Returns the text that a file stores, whether that is encrypted or not.
+    /// Returns the plaintext of a secret file's content, decrypting it if necessary.
     pub fn decode(&self, stored: &str) -> anyhow::Result<Zeroizing<String>> {
         let key = if FileKey::is_encrypted(stored) { self.key()? } else { None };
         FileKey::read(key, stored).map_err(anyhow::Error::msg)
@@ -126,40 +128,44 @@ impl Secrets {
         self.read(file)
     }
 
-    /// Returns the plaintext secret files of a node that should encrypt them: those among its `own`
-    /// files, and any other key below `dir`.
-    pub(crate) fn exposed(&self, dir: &Path, own: &[PathBuf]) -> Vec<PathBuf> {
+    /// Returns the secret files that are in plaintext although encryption is on. Checks the files
+    /// in `known_secrets`, and also searches `dir` for other files that look like keys.
+    pub(crate) fn exposed(&self, dir: &Path, known_secrets: &[PathBuf]) -> Vec<PathBuf> {
         if !self.encrypts() {
             return Vec::new();
         }
-        let mut all = vec![dir.to_owned()];
-        for at in 0..MAX_DIRECTORY_ENTRIES {
-            let Some(path) = all.get(at) else { break };
-            let is_searched = at == 0
-                || !(path.is_symlink() || UNSEARCHED.iter().any(|it| *path == dir.join(it)));
-            let entries = is_searched.then(|| path.read_dir().ok()).flatten().into_iter().flatten();
-            all.extend(
+        let mut paths = vec![dir.to_owned()];
+        for index in 0..MAX_DIRECTORY_ENTRIES {
+            let Some(path) = paths.get(index) else { break };
+            let should_search = index == 0
+                || !(path.is_symlink()
+                    || SKIPPED_DIRECTORIES.iter().any(|it| *path == dir.join(it)));
+            let entries =
+                should_search.then(|| path.read_dir().ok()).flatten().into_iter().flatten();
+            paths.extend(
                 entries
                     .flatten()
                     .map(|it| it.path())
-                    .take(MAX_DIRECTORY_ENTRIES.saturating_sub(all.len())),
+                    .take(MAX_DIRECTORY_ENTRIES.saturating_sub(paths.len())),
             );
         }
         let is_exposed = |file: &PathBuf| {
-            let is_own = own.contains(file);
-            let is_read = file
+            let is_known_secret = known_secrets.contains(file);
+            let should_read = file
                 .metadata()
-                .is_ok_and(|it| it.is_file() && (is_own || it.len() <= MAX_KEY_BYTES));
-            let text =
-                is_read.then(|| files::read_small_text(file).ok()).flatten().map(Zeroizing::new);
-            let is_named = file.extension().is_some_and(|it| it == "key");
-            text.is_some_and(|it| match is_own || is_named {
-                true => !FileKey::is_encrypted(&it),
-                false => keyfile::parse(&it).is_ok() || it.contains("PRIVATE KEY-----"),
+                .is_ok_and(|it| it.is_file() && (is_known_secret || it.len() <= MAX_KEY_BYTES));
+            let text = should_read
+                .then(|| files::read_small_text(file).ok())
+                .flatten()
+                .map(Zeroizing::new);
+            let has_key_extension = file.extension().is_some_and(|it| it == "key");
+            text.is_some_and(|content| match is_known_secret || has_key_extension {
+                true => !FileKey::is_encrypted(&content),
+                false => keyfile::parse(&content).is_ok() || content.contains("PRIVATE KEY-----"),
             })
         };
-        let all = BTreeSet::from_iter(all.into_iter().chain(own.iter().cloned()));
-        all.into_iter().filter(is_exposed).collect()
+        let paths = BTreeSet::from_iter(paths.into_iter().chain(known_secrets.iter().cloned()));
+        paths.into_iter().filter(is_exposed).collect()
     }
 }
 
@@ -184,8 +190,8 @@ mod tests {
     #[test]
     fn a_key_beside_the_encrypted_ones_is_exposed() {
         let directory = tempfile::tempdir().unwrap();
-        let at = |name: &str| directory.path().join(name);
-        std::fs::create_dir(at("c")).unwrap();
+        let path_of = |name: &str| directory.path().join(name);
+        std::fs::create_dir(path_of("c")).unwrap();
         for (name, text) in [
             ("a.key", FileKey::new(&[1; 32]).encrypt("text")),
             ("b.json", "[]".into()),
@@ -194,14 +200,14 @@ mod tests {
             ("d.pem.old", "-----BEGIN EC PRIVATE KEY-----".into()),
             ("e.pem", "-----BEGIN CERTIFICATE-----".into()),
         ] {
-            std::fs::write(at(name), text).unwrap();
+            std::fs::write(path_of(name), text).unwrap();
         }
-        let own = ["a.key", "b.json"].map(at);
+        let known_secrets = ["a.key", "b.json"].map(path_of);
         let secrets = Secrets::new(KeySource::Variable("KEY".into()));
         assert_eq!(
-            secrets.exposed(directory.path(), &own),
-            ["b.json", "c/old.bak", "c/plain.key", "d.pem.old"].map(at)
+            secrets.exposed(directory.path(), &known_secrets),
+            ["b.json", "c/old.bak", "c/plain.key", "d.pem.old"].map(path_of)
         );
-        assert!(Secrets::default().exposed(directory.path(), &own).is_empty());
+        assert!(Secrets::default().exposed(directory.path(), &known_secrets).is_empty());
     }
 }

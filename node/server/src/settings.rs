@@ -78,7 +78,8 @@ pub const SETTINGS: &[Setting] = &[
 const PER_CHANNEL: [&str; 7] =
     ["node", "genesis", "data", "keys", "p2p", "tlog.open", "tlog.witnesses"];
 
-/// The settings and tables of the node's process, which an additional channel cannot override.
+/// The settings and tables that apply to the whole process. An additional channel cannot override
+/// them.
 pub const PROCESS_WIDE: [&str; 12] = [
     "api",
     "code",
@@ -97,9 +98,9 @@ pub const PROCESS_WIDE: [&str; 12] = [
 /// The origin of a setting's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
-    /// The file.
+    /// The value is set in the file itself.
     File,
-    /// The file of the node, for an additional channel.
+    /// An additional channel inherits the value from its node's file.
     Node,
     /// [`Setting::default`].
     Default,
@@ -114,9 +115,9 @@ pub struct Layered {
 }
 
 impl Layered {
-    /// Fills in the settings that `file` omits: from the file of its `node` for an additional
-    /// channel, and otherwise from the defaults. A value that should be a table but is not stays
-    /// unchanged, so that the parser rejects it.
+    /// Fills in the settings that `file` omits. An additional channel inherits them from `node`,
+    /// and the rest take their defaults. If a section is not a TOML table, it is left unchanged so
+    /// that the parser rejects it.
     pub fn new(mut file: Table, node: Option<&Table>) -> Layered {
         file.retain(|name, _| node.is_none() || !PROCESS_WIDE.contains(&name));
         let mut layered = Layered { table: file, origins: BTreeMap::new() };
@@ -166,12 +167,12 @@ impl Layered {
     pub fn explain(&self, file: &str) -> String {
         render(|setting| {
             let value = get(&self.table, setting.name)?;
-            let from = match self.origins.get(setting.name)? {
+            let origin = match self.origins.get(setting.name)? {
                 Origin::File => file,
                 Origin::Node => "the node's file",
                 Origin::Default => "default",
             };
-            Some(format!("{} = {value}  # {from}\n", split(setting.name).1))
+            Some(format!("{} = {value}  # {origin}\n", split(setting.name).1))
         })
     }
 }

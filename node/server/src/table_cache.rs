@@ -96,8 +96,8 @@ impl From<Error> for Refusal {
     }
 }
 
-/// The latest results of a job, including refusals. Their total size is at most the job's message
-/// size limit.
+/// A cache of the recent results of one kind of decoding job, including errors. The results
+/// together take at most `J::LIMITS.message_mib` MiB.
 pub(crate) struct Cache<J, T> {
     /// The cached results, oldest first.
     entries: Mutex<VecDeque<Cached<J, T>>>,
@@ -117,8 +117,8 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         Cache { entries: Mutex::new(VecDeque::new()), load_lock: tokio::sync::Mutex::const_new(()) }
     }
 
-    /// Returns the result of a job for the file with this digest. Awaits `file` only if the result
-    /// is not cached.
+    /// Returns the result for `key`, which holds a file's digest and the job to run on that file.
+    /// Awaits `file` only if the result is not cached.
     pub(crate) async fn get(
         &'static self,
         key: (Hash, J),

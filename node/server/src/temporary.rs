@@ -17,7 +17,8 @@ use crate::{files, keyfile};
 /// The temporary paths of this process, in the order of their creation.
 static PATHS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
-/// Maximum number of attempts at a step that another thread or process can undo.
+/// Maximum number of attempts to create or remove a directory. An attempt can fail because of a
+/// race with another thread or process.
 const ATTEMPTS: usize = 100;
 
 /// A path that is removed, with all its content, unless it is published.
@@ -46,14 +47,14 @@ impl Temporary {
     pub fn directory_in(parent: &Path) -> io::Result<Temporary> {
         for _ in 0..ATTEMPTS {
             let name = format!("precinto-{}.unfinished", hex::encode(keyfile::random::<8>()));
-            let mut new = Temporary::adopt(parent.join(name));
-            uninterrupted(|| DirBuilder::new().mode(0o700).create(&new.path))?;
+            let mut directory = Temporary::adopt(parent.join(name));
+            uninterrupted(|| DirBuilder::new().mode(0o700).create(&directory.path))?;
             // Until the lock is held, another command may remove the directory as abandoned. On a
             // file system without locks, no command removes it.
-            new._lock = File::open(&new.path).ok().filter(|it| it.lock().is_ok());
-            if let Ok(own) = fs::metadata(&new.path) {
-                remove_abandoned(parent, &new.path, own.uid());
-                return Ok(new);
+            directory._lock = File::open(&directory.path).ok().filter(|it| it.lock().is_ok());
+            if let Ok(metadata) = fs::metadata(&directory.path) {
+                remove_abandoned(parent, &directory.path, metadata.uid());
+                return Ok(directory);
             }
         }
         Err(io::Error::other("another process keeps removing the temporary directory"))
@@ -89,11 +90,11 @@ impl Drop for Temporary {
 /// Whether a file name is that of a temporary directory.
 pub fn is_temporary(name: &str) -> bool {
     let id = name.strip_prefix("precinto-").and_then(|it| it.strip_suffix(".unfinished"));
-    id.is_some_and(|it| it.len() == 16 && it.bytes().all(|it| it.is_ascii_hexdigit()))
+    id.is_some_and(|digits| digits.len() == 16 && digits.bytes().all(|it| it.is_ascii_hexdigit()))
 }
 
-/// Runs a short step that must not run after [`remove_all`], because the step would publish a
-/// directory or create it again.
+/// Runs a short step under the lock that [`remove_all`] holds until the process exits. This
+/// prevents the step from publishing or recreating a directory after the cleanup.
 pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
     let _guard = PATHS.lock();
     step()
@@ -104,18 +105,18 @@ pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
 pub fn remove_all(exit: impl FnOnce()) {
     let paths = PATHS.lock();
     for path in paths.iter() {
-        // Another thread may still be adding files.
+        // Retry, because another thread may still be adding files.
         let _ = (0..ATTEMPTS).any(|_| remove(path).is_ok() && !path.exists());
     }
     exit();
 }
 
-fn remove_abandoned(parent: &Path, own: &Path, user: u32) {
+fn remove_abandoned(parent: &Path, in_use: &Path, uid: u32) {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let path = entry.path();
-        if path != own
+        if path != in_use
             && entry.file_name().to_str().is_some_and(is_temporary)
-            && entry.metadata().is_ok_and(|it| it.is_dir() && it.uid() == user)
+            && entry.metadata().is_ok_and(|it| it.is_dir() && it.uid() == uid)
             && let Ok(directory) = File::open(&path)
             && directory.try_lock().is_ok()
             && let Err(error) = remove(&path)

@@ -36,7 +36,7 @@ use crate::{
 /// Name of the request file, which is beside the vault.
 pub const REQUEST_FILE: &str = "backup.request";
 
-/// Name of the directory with the copy and the reply, in the vault.
+/// Name of the vault's subdirectory that holds the copy and the node's reply.
 pub const COPY_DIRECTORY: &str = "backup-copy";
 
 const CONTENT: &str = "content";
@@ -52,7 +52,8 @@ const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which the node must finish the copy.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-/// Longest time for which a backup may delay the declaration of erasures.
+/// Maximum lifetime of a copy. The node declares no erasure while a copy exists, so this limits the
+/// delay that a backup can cause.
 const RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Whether a copy, or a part of one, is in the vault's directory.
@@ -72,7 +73,8 @@ pub(crate) fn serve_ledger(
     has_space: impl Fn() -> bool,
 ) -> io::Result<()> {
     serve_in(&directory.snapshots(), |to| {
-        // The copy flushes the ledger, and a flush that fails ends the node.
+        // Check for disk space first: copying flushes the ledger, and a failed flush stops the
+        // node.
         ensure!(has_space(), "the disk is full");
         Ok(ledger.copy_to(&to.join(LEDGER))?)
     })
@@ -86,7 +88,7 @@ fn serve_in(
 ) -> io::Result<()> {
     let copy = location.join(COPY_DIRECTORY);
     let content = copy.join(CONTENT);
-    let id = match requested(location) {
+    let id = match active_request_id(location) {
         Ok(Some(id)) => id,
         other => return remove(&copy).and(other.map(drop)),
     };
@@ -106,7 +108,7 @@ fn serve_in(
 }
 
 /// Returns the id of the request, if a command holds the lock on the request file.
-fn requested(vault: &Path) -> io::Result<Option<String>> {
+fn active_request_id(vault: &Path) -> io::Result<Option<String>> {
     let file = match File::open(vault.with_file_name(REQUEST_FILE)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened?,
@@ -125,8 +127,8 @@ fn requested(vault: &Path) -> io::Result<Option<String>> {
 /// A request for a copy, withdrawn on drop.
 struct Request {
     id: String,
-    /// The request file and the copy. The node also removes the copy, but the node may have stopped
-    /// meanwhile.
+    /// Removes the request file and the copy on drop. The node normally removes the copy too, but
+    /// it may have stopped meanwhile.
     _paths: [Temporary; 2],
     _locked: File,
 }
@@ -138,7 +140,7 @@ impl Request {
         let paths = [location.clone(), vault.join(COPY_DIRECTORY)].map(Temporary::adopt);
         let unfinished = Temporary::at(location.with_extension("request.new"))?;
         let mut file = File::create_new(unfinished.path())?;
-        // The node may run as another user.
+        // Make the file readable for everyone, because the node may run as another user.
         file.set_permissions(Permissions::from_mode(0o644))?;
         file.write_all(&id)?;
         file.lock()?;
@@ -166,14 +168,15 @@ impl BackupLock {
     /// # Errors
     /// If another backup is running.
     pub fn take(dir: &Path) -> anyhow::Result<BackupLock> {
-        let turn = File::open(dir).with_context(|| format!("cannot open {}", dir.display()))?;
-        match turn.try_lock() {
+        let lock_file =
+            File::open(dir).with_context(|| format!("cannot open {}", dir.display()))?;
+        match lock_file.try_lock() {
             Err(TryLockError::WouldBlock) => {
                 bail!("another backup of {} is running: wait until it has ended", dir.display())
             }
             locked => locked.with_context(|| format!("cannot lock {}", dir.display()))?,
         }
-        Ok(BackupLock { _lock: turn })
+        Ok(BackupLock { _lock: lock_file })
     }
 
     /// Locks the vault, or waits for the running node's copy.
@@ -198,37 +201,38 @@ impl BackupLock {
     /// If there is no ledger, or the node does not deliver a copy.
     pub fn ledger(&self, data: &Path) -> anyhow::Result<StableCopy> {
         let directory = ChannelDirectory::new(data);
-        // The ledger of a node that lost its Raft log is still worth a backup.
-        let locked =
+        // If the Raft log is lost, lock the ledger instead, so that the ledger can still be backed
+        // up.
+        let database =
             if directory.exists() { directory.raft_path() } else { directory.ledger_path()? };
-        StableCopy::wait(&locked, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
+        StableCopy::wait(&database, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
     }
 }
 
 impl StableCopy {
     /// Waits for a directory that is safe to read. If the node is stopped, locks the database
-    /// `locked` and returns the directory from `original`. If the node is running, requests a copy
-    /// in `location` and returns that copy. `kind` is `VAULT` or `LEDGER`.
+    /// `database` and returns the directory from `original_path`. If the node is running, requests
+    /// a copy in `location` and returns that copy. `kind` is `VAULT` or `LEDGER`.
     fn wait(
-        locked: &Path,
+        database: &Path,
         location: &Path,
         kind: &str,
-        original: impl FnOnce() -> anyhow::Result<PathBuf>,
+        original_path: impl FnOnce() -> anyhow::Result<PathBuf>,
     ) -> anyhow::Result<StableCopy> {
-        let name = locked.display();
+        let name = database.display();
         let copy = location.join(COPY_DIRECTORY);
         let start = Instant::now();
         let mut request: Option<Request> = None;
         loop {
             if let Some(lock) =
-                Vault::lock(locked).with_context(|| format!("cannot lock {name}"))?
+                Vault::lock(database).with_context(|| format!("cannot lock {name}"))?
             {
                 // A killed command may have left a request and a copy, and no node is running to
                 // remove the copy.
                 remove(&location.with_file_name(REQUEST_FILE))
                     .and_then(|()| remove(&copy))
                     .with_context(|| format!("cannot remove {}", copy.display()))?;
-                let directory = Some(original()?);
+                let directory = Some(original_path()?);
                 return Ok(StableCopy { directory, _request: None, _locks: vec![lock] });
             }
             let pending = match request.take() {
@@ -285,8 +289,8 @@ mod tests {
     #[test]
     fn a_second_backup_is_refused() {
         let node = tempfile::tempdir().unwrap();
-        let freeze = || BackupLock::take(node.path());
-        let _first = freeze().unwrap();
-        assert!(freeze().map(drop).unwrap_err().to_string().contains("another backup"));
+        let take_lock = || BackupLock::take(node.path());
+        let _first = take_lock().unwrap();
+        assert!(take_lock().map(drop).unwrap_err().to_string().contains("another backup"));
     }
 }

@@ -14,7 +14,8 @@ use crate::{key_source::KeySource, keyfile, secrets::Secrets};
 /// Name of the vault key's file in the node's key directory.
 pub const FILE: &str = "vault.key";
 
-/// Name of the file with a copy of the member's id keys, in the node's key directory.
+/// Name of the file that holds a copy of the member's record id keys. The file is in the node's key
+/// directory.
 pub const ID_KEYS_FILE: &str = "record-ids.key";
 
 /// File that holds the previous key until the vault is encrypted with the new key.
@@ -46,10 +47,10 @@ impl VaultKey {
         let key = self.current_key(directory)?;
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
-                let before = self.key_before(directory)?.ok_or(VaultError::WrongKey);
-                let before =
-                    before.with_context(|| format!("the key comes from {}", self.source))?;
-                let vault = Vault::open(directory, &before)?;
+                let previous_key = self.key_before(directory)?.ok_or(VaultError::WrongKey);
+                let previous_key =
+                    previous_key.with_context(|| format!("the key comes from {}", self.source))?;
+                let vault = Vault::open(directory, &previous_key)?;
                 vault.rewrap()?;
                 vault.rotate(&key)?;
                 vault
@@ -72,7 +73,7 @@ impl VaultKey {
         let open = |key: Zeroizing<[u8; 32]>| anyhow::Ok(Vault::open_read_only(directory, &key)?);
         self.read(&self.source, FILE).and_then(open).or_else(|error| {
             match self.key_before(directory)? {
-                Some(before) => open(before),
+                Some(previous_key) => open(previous_key),
                 None => Err(error),
             }
         })
@@ -86,9 +87,9 @@ impl VaultKey {
         self.source.fetch().context("the vault key is not available")
     }
 
-    /// Returns the key from the key file that opens the vault in `directory`. No process may be
-    /// writing to the vault. Returns `None` if the key does not come from a file, or if there is
-    /// neither a key nor a vault yet.
+    /// Tries the current and the previous key file, and returns the key that opens the vault in
+    /// `directory`. No process may be writing to the vault. Returns `None` if the key does not come
+    /// from a file, or if there is neither a key nor a vault yet.
     ///
     /// # Errors
     /// If no key file opens the vault, or the vault is damaged.
@@ -123,25 +124,29 @@ impl VaultKey {
         if self.source != KeySource::File {
             return Ok(vault.rotate(&*self.read(&self.source, FILE)?)?);
         }
-        let [file, before, next] = [FILE, FILE_BEFORE, FILE_NEXT].map(|name| self.keys.join(name));
-        ensure!(!before.exists(), "{FILE_BEFORE} may still be needed: restart the node first");
-        remove(&next)?;
+        let [file, previous_file, next_file] =
+            [FILE, FILE_BEFORE, FILE_NEXT].map(|name| self.keys.join(name));
+        ensure!(
+            !previous_file.exists(),
+            "{FILE_BEFORE} may still be needed: restart the node first"
+        );
+        remove(&next_file)?;
         let key = Zeroizing::new(keyfile::random());
-        self.secrets.create(&next, &key)?;
-        // If the node stops at any point, a key that opens the vault is in one of the two files
-        // that the next start tries.
-        fs::rename(&file, &before)?;
-        fs::rename(&next, &file)?;
+        self.secrets.create(&next_file, &key)?;
+        // This order is crash-safe: either `FILE` or `FILE_BEFORE` always holds a key that opens
+        // the vault, and the node tries both at startup.
+        fs::rename(&file, &previous_file)?;
+        fs::rename(&next_file, &file)?;
         self.sync()?;
         self.finish_rotation(vault.rotate(&key))
     }
 
-    /// Removes the key that the vault does not use after a rotation attempt.
-    fn finish_rotation(&self, rotated: Result<(), VaultError>) -> anyhow::Result<()> {
-        match rotated {
+    /// Cleans up after a rotation attempt by removing whichever key the vault does not use.
+    fn finish_rotation(&self, result: Result<(), VaultError>) -> anyhow::Result<()> {
+        match result {
             Ok(()) => self.remove_previous(),
-            // A write that failed may still have reached the disk. The next start determines which
-            // key is in use.
+            // Keep both keys, because a failed write may still have reached the disk. At its next
+            // start, the node determines which key is in use.
             Err(error @ VaultError::Storage(_)) => Err(error).context(format!(
                 "the vault uses either {FILE} or {FILE_BEFORE}: keep both keys and restart the node"
             )),
@@ -156,11 +161,11 @@ impl VaultKey {
     /// Returns the key that the vault should use. If the source is a file, generates the key for a
     /// new vault.
     fn current_key(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-        let [file, before] = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
+        let [file, previous_file] = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
         if self.source == KeySource::File && !file.exists() {
-            if before.exists() {
+            if previous_file.exists() {
                 // The node stopped in the middle of a rotation.
-                fs::rename(&before, &file)?;
+                fs::rename(&previous_file, &file)?;
             } else {
                 let is_empty = fs::read_dir(vault).map_or(true, |mut it| it.next().is_none());
                 ensure!(
@@ -178,8 +183,8 @@ impl VaultKey {
     /// Returns the previous key that opens the vault: from a leftover key file, or from the setting
     /// `key_before`.
     fn key_before(&self, vault: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
-        let left = self.keys.join(FILE_BEFORE).exists().then_some(&KeySource::File);
-        for source in left.into_iter().chain(&self.before) {
+        let leftover_file = self.keys.join(FILE_BEFORE).exists().then_some(&KeySource::File);
+        for source in leftover_file.into_iter().chain(&self.before) {
             let key = self.read(source, FILE_BEFORE)?;
             if !matches!(Vault::open_read_only(vault, &key), Err(VaultError::WrongKey)) {
                 return Ok(Some(key));

@@ -1,4 +1,4 @@
-//! Copies of a ledger, as backups contain them.
+//! Archives: the copies of a ledger that are stored in backups.
 //!
 //! A channel's `archive/` has the layout of a channel's directory, but needs no Raft log. A node
 //! only reads blocks from it.
@@ -56,11 +56,12 @@ impl ChannelDirectory {
         Ok(self.volume().remove_directory(DIRECTORY)?)
     }
 
-    /// Creates storage whose ledger is the archive from a backup, with an empty Raft log that
-    /// starts after that ledger.
+    /// Creates a node's storage from a backup. The archive becomes the ledger, and an empty Raft
+    /// log starts after the last entry that this ledger applied.
     ///
     /// # Errors
-    /// [`StorageError::Exists`] if the directory has storage; otherwise as [`read`].
+    /// [`StorageError::Exists`] if the directory already holds a node's storage; otherwise as
+    /// [`read`].
     pub fn create_from_archive(
         &self,
         identity: StorageIdentity,

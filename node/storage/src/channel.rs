@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! raft/               the Raft log
-//! ledger.current      names the ledger in use
-//! ledger-<index>/     the ledger that starts at this Raft index: 0 from the genesis on, more
-//!                     from a snapshot on
+//! ledger.current      holds the name of the ledger in use
+//! ledger-<index>/     a ledger; <index> is the Raft index of the snapshot that it was loaded
+//!                     from, or 0 if it starts at the genesis
 //! ledger-<index>.tmp/ a ledger being filled from a snapshot
 //! ledger-<index>.keep marks a replaced ledger whose blocks are still needed
 //! history-<height>/   the blocks after this height, while they are executed again
@@ -12,9 +12,9 @@
 //! snapshots/          snapshots to serve to peers
 //! ```
 //!
-//! Another ledger takes over at the moment when the file `ledger.current` is replaced. A ledger
-//! that this file does not name, and that has no `.keep` marker, is left over from an interruption.
-//! The next start removes it.
+//! Replacing the file `ledger.current` switches atomically to another ledger. A ledger that is not
+//! in use and has no `.keep` marker is left over from an interruption, and is removed at the next
+//! start.
 
 use std::{
     io,
@@ -118,7 +118,7 @@ impl ChannelDirectory {
                 return Err(StorageError::LogLost { path: volume.path().into() });
             }
         }
-        // Remove `ledger.current` first: if it named a partly removed ledger, the next attempt
+        // Remove `ledger.current` first: if it pointed to a partly removed ledger, the next attempt
         // would fail.
         volume.remove_file(CURRENT)?;
         let name = ledger_name(0);
@@ -149,8 +149,8 @@ impl ChannelDirectory {
         self.open(identity.node, &identity.genesis)
     }
 
-    /// Opens the storage of `node` on the network of `genesis`, and completes or abandons the
-    /// installation of a snapshot that was interrupted.
+    /// Opens the storage of `node` on the network of `genesis`. If a snapshot installation was
+    /// interrupted, completes or abandons it.
     ///
     /// # Errors
     /// [`StorageError::Missing`], [`StorageError::LogLost`], [`StorageError::Foreign`],
@@ -167,8 +167,8 @@ impl ChannelDirectory {
         let name = current
             .ok_or_else(|| StorageError::Missing { path: self.volume.path().join(CURRENT) })?;
         let raft_log = self.open_raft_log(node, genesis)?;
-        // No other process has the log open, so the leftovers are unused. Remove them before
-        // opening the ledger, which needs disk space that they may have used up.
+        // No other process has the log open, so the leftovers are unused. Remove them first, to
+        // free the disk space that is needed to open the ledger.
         self.remove_leftovers()?;
         self.volume.remove_directory(&format!("{SNAPSHOTS}/{UNFINISHED}"))?;
         let ledger = self.open_ledger(&name, raft_log.identity())?;
@@ -261,8 +261,8 @@ impl ChannelDirectory {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             name => name?,
         };
-        let number = name.strip_prefix(LEDGER_PREFIX).and_then(|index| index.parse().ok());
-        if number.is_none_or(|index| ledger_name(index) != name) {
+        let parsed_index = name.strip_prefix(LEDGER_PREFIX).and_then(|index| index.parse().ok());
+        if parsed_index.is_none_or(|index| ledger_name(index) != name) {
             return Err(StorageError::corrupt(CURRENT, b"", "does not name a ledger"));
         }
         Ok(Some(name))
@@ -314,7 +314,7 @@ impl LedgerInstall {
     }
 }
 
-/// The ledger of a snapshot, checked and synced, beside the one in use.
+/// A ledger that was loaded from a snapshot, checked and synced, but is not yet in use.
 pub struct StagedLedger {
     directory: ChannelDirectory,
     loaded: LoadedSnapshot,

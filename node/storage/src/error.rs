@@ -53,7 +53,8 @@ pub enum StorageError {
         /// The version found.
         found: u8,
     },
-    /// The bytes on disk differ from the bytes that were written. Storage never guesses a value.
+    /// The bytes on disk differ from the bytes that were written. No attempt is made to recover the
+    /// value.
     #[error(
         "corrupt data in table {table}, key {key}: {reason}; stop the node and run `precinto fsck`"
     )]

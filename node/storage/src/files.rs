@@ -7,7 +7,8 @@ use std::{
     path::Path,
 };
 
-/// Makes created, renamed and removed names in `directory` durable.
+/// Syncs `directory`, so that the creation, renaming or removal of its entries survives a power
+/// failure.
 pub(crate) fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
 }

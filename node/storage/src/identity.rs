@@ -46,7 +46,7 @@ impl StorageIdentity {
         decode(table, key, &bytes)
     }
 
-    /// Refuses storage of another node or network than the configured one.
+    /// Checks that the storage belongs to `node` and to the network of `genesis`.
     pub(crate) fn check(
         &self,
         node: NodeId,
@@ -65,7 +65,8 @@ impl StorageIdentity {
         Ok(())
     }
 
-    /// Refuses storage that was not created together with this one.
+    /// Checks that `found` equals this identity, which means that both databases were created
+    /// together.
     pub(crate) fn check_same(
         &self,
         found: &StorageIdentity,

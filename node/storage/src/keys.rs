@@ -11,15 +11,15 @@ const _: () = assert!(
     "record entry keys carry the state key's length in one byte"
 );
 
-/// Names of the single values in the meta tables.
+/// The fixed keys of the tables `Meta` and `RaftMeta`.
 pub(crate) mod meta {
     /// The installation, node and channel that own the storage.
     pub(crate) const IDENTITY: &[u8] = b"identity";
     /// Raft's term, vote and commit index.
     pub(crate) const HARD_STATE: &[u8] = b"hard-state";
-    /// The index and term the Raft log starts after.
+    /// The index and term of the entry just before the Raft log's first entry.
     pub(crate) const MARK: &[u8] = b"mark";
-    /// The mark of the snapshot that is replacing the ledger.
+    /// The Raft index and term of the snapshot that is being installed.
     pub(crate) const INSTALLING: &[u8] = b"installing";
     /// The ledger's head: its newest block and its last applied Raft entry.
     pub(crate) const HEAD: &[u8] = b"head";
@@ -37,7 +37,8 @@ pub(crate) fn parse_number(key: &[u8]) -> Option<u64> {
     key.try_into().ok().map(u64::from_be_bytes)
 }
 
-/// Returns a page's key: the run's prefix, then the index of the page's first item.
+/// Returns the key of a page (see `crate::pages`): `prefix`, then the index of the page's first
+/// item.
 pub(crate) fn page(prefix: &[u8], first: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(prefix.len() + 8);
     key.extend_from_slice(prefix);
@@ -45,7 +46,7 @@ pub(crate) fn page(prefix: &[u8], first: u64) -> Vec<u8> {
     key
 }
 
-/// Prefix and first index of a page's key.
+/// Splits a page's key into its prefix and the index of the page's first item.
 pub(crate) fn parse_page(key: &[u8]) -> Option<(&[u8], u64)> {
     let (prefix, first) = key.split_last_chunk::<8>()?;
     Some((prefix, u64::from_be_bytes(*first)))
@@ -61,7 +62,7 @@ pub(crate) fn record_entry(state_key: &[u8], index: u64) -> Vec<u8> {
     key
 }
 
-/// State key and index of a record log entry's key.
+/// Splits the key of a record log entry into the state key and the entry's index.
 pub(crate) fn parse_record_entry(key: &[u8]) -> Option<(&[u8], u64)> {
     let (&length, rest) = key.split_first()?;
     let (state_key, index) = rest.split_last_chunk::<8>()?;
@@ -76,7 +77,7 @@ pub(crate) fn checkpoint(node: u64, size: u64) -> [u8; 16] {
     key
 }
 
-/// Node and size of a checkpoint's key.
+/// Splits a checkpoint's key into the node id and the log size.
 pub(crate) fn parse_checkpoint(key: &[u8]) -> Option<(u64, u64)> {
     let (node, size) = key.split_first_chunk::<8>()?;
     Some((u64::from_be_bytes(*node), parse_number(size)?))

@@ -64,9 +64,9 @@ pub(crate) fn get(
     if page_prefix != prefix {
         return Ok(None);
     }
-    for (at, bytes) in (first..).zip(items(table, &key, &page)) {
+    for (item_index, bytes) in (first..).zip(items(table, &key, &page)) {
         let bytes = bytes?;
-        if at == index {
+        if item_index == index {
             return Ok(Some(bytes.to_vec()));
         }
     }
@@ -81,17 +81,17 @@ pub(crate) fn adjacent(
     prefix: &[u8],
     (index, count): (u64, u64),
 ) -> Result<Vec<Vec<u8>>, StorageError> {
-    let wanted = index..index + count;
+    let index_range = index..index + count;
     let mut found = Vec::new();
-    for pair in view.descend(table, &keys::page(prefix, wanted.end - 1)) {
+    for pair in view.descend(table, &keys::page(prefix, index_range.end - 1)) {
         let (key, page) = pair?;
         let (page_prefix, first) = parse_key(table, &key)?;
         if page_prefix != prefix {
             break;
         }
-        for (index, bytes) in (first..wanted.end).zip(items(table, &key, &page)) {
+        for (index, bytes) in (first..index_range.end).zip(items(table, &key, &page)) {
             let bytes = bytes?;
-            if wanted.contains(&index) {
+            if index_range.contains(&index) {
                 found.push(Item { prefix: Vec::new(), index, bytes: bytes.to_vec() });
             }
         }
@@ -113,7 +113,8 @@ pub(crate) fn read(
     limit: usize,
 ) -> Result<Vec<Item>, StorageError> {
     let start = keys::page(from.0, from.1);
-    // The page that holds the first item starts at or before it.
+    // Start the scan at the page that holds the first requested item. That page may begin at an
+    // earlier index.
     let lower = match view.floor(table, &start)? {
         Some((key, _)) if parse_key(table, &key)?.0 == from.0 => key,
         _ => start,
@@ -137,8 +138,8 @@ pub(crate) fn read(
 
 /// Returns the consecutive items that start at `index`, up to the first gap.
 pub(crate) fn consecutive(items: Vec<Item>, index: u64) -> impl Iterator<Item = Vec<u8>> {
-    let follows = |(at, item): &(u64, Item)| item.index == *at;
-    (index..).zip(items).take_while(follows).map(|(_, item)| item.bytes)
+    let is_next = |(expected_index, item): &(u64, Item)| item.index == *expected_index;
+    (index..).zip(items).take_while(is_next).map(|(_, item)| item.bytes)
 }
 
 /// All items of a page.
@@ -160,7 +161,7 @@ fn items<'a>(
     std::iter::from_fn(move || {
         (decoder.position() < page.len()).then(|| {
             decoder.bytes().map_err(|_| {
-                // Nothing after an undecodable item can be found.
+                // Skip the rest of the page, because the start of the next item is unknown.
                 decoder.set_position(page.len());
                 StorageError::corrupt(table.name(), key, "not a page of byte strings")
             })

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Directory of the new ledger. If the rebuild is interrupted, the next start removes it.
-const TEMPORARY: &str = "ledger-rebuild.tmp";
+const REBUILD_DIRECTORY: &str = "ledger-rebuild.tmp";
 
 /// A ledger that is being rebuilt.
 pub struct Rebuild {
@@ -31,8 +31,8 @@ impl ChannelDirectory {
     /// # Errors
     /// I/O errors.
     pub fn begin_rebuild(&self, identity: StorageIdentity) -> Result<Rebuild, StorageError> {
-        self.volume().remove_directory(TEMPORARY)?;
-        let store = self.volume().create_store(TEMPORARY, LEDGER_TABLES)?;
+        self.volume().remove_directory(REBUILD_DIRECTORY)?;
+        let store = self.volume().create_store(REBUILD_DIRECTORY, LEDGER_TABLES)?;
         let ledger = Ledger::create_on(store, identity)?;
         Ok(Rebuild { directory: self.clone(), identity, ledger })
     }
@@ -50,7 +50,7 @@ impl Rebuild {
     /// I/O errors.
     pub fn discard(self) -> Result<(), StorageError> {
         drop(self.ledger);
-        Ok(self.directory.volume().remove_directory(TEMPORARY)?)
+        Ok(self.directory.volume().remove_directory(REBUILD_DIRECTORY)?)
     }
 
     /// Replaces the ledger in use with the new ledger, and returns the path to which the old ledger
@@ -66,21 +66,21 @@ impl Rebuild {
         let Rebuild { directory, identity, ledger } = self;
         let volume = directory.volume();
         let raft_log = directory.raft_log(&identity)?;
-        let applied = ledger.head().map_or(0, |head| head.applied.index);
-        if applied < raft_log.mark().index {
+        let applied_index = ledger.head().map_or(0, |head| head.applied.index);
+        if applied_index < raft_log.mark().index {
             return Err(StorageError::Compacted { first: raft_log.first_index() });
         }
         let missing = || StorageError::Missing { path: volume.path().to_owned() };
         let current = directory.current()?.ok_or_else(missing)?;
-        let damaged = volume.open_store(&current, LEDGER_TABLES)?;
-        ledger.copy_local_data_from(&damaged.view())?;
-        drop((damaged, ledger));
+        let damaged_store = volume.open_store(&current, LEDGER_TABLES)?;
+        ledger.copy_local_data_from(&damaged_store.view())?;
+        drop((damaged_store, ledger));
         if raft_log.announced_install()?.is_some() {
             raft_log.abandon_install()?;
         }
         let is_unused = |name: &String| !volume.exists(name);
-        let name = (applied..).map(ledger_name).find(is_unused).ok_or_else(missing)?;
-        volume.publish(TEMPORARY, &name)?;
+        let name = (applied_index..).map(ledger_name).find(is_unused).ok_or_else(missing)?;
+        volume.publish(REBUILD_DIRECTORY, &name)?;
         directory.use_ledger(&name)?;
         let damaged_name = |number: u64| format!("damaged-{number}-{current}");
         debug_assert!(

@@ -19,9 +19,9 @@ use crate::{
 };
 
 impl ChannelDirectory {
-    /// Recomputes the transaction index and the log's nodes, and syncs them. The node must be
-    /// stopped, and its leaves and outcomes intact. A damaged leaf is detected before any data
-    /// derived from its block, or from a later block, is written.
+    /// Recomputes the transaction index and the nodes of the log's tree, and syncs them. The server
+    /// must be stopped, and the ledger's leaves and outcomes must be intact. If a leaf is damaged,
+    /// stops without writing anything for that block or any later block.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] if a leaf, an outcome or other source data is damaged; I/O errors.
@@ -37,18 +37,18 @@ impl ChannelDirectory {
         for height in first.height + 1..=head.block.height {
             let summary = view
                 .summary(height)?
-                .ok_or_else(|| damaged(height, "the block summary is missing"))?;
+                .ok_or_else(|| corruption_error(height, "the block summary is missing"))?;
             let mut batch = Batch::default();
             put_log_nodes(&mut batch, append_leaves(&view, &mut frontier, &summary)?);
             put_positions(&mut batch, height, outcomes(&view, &summary)?);
             store.write(batch, Durability::Buffered)?;
         }
-        drop_surplus(&store)?;
+        delete_dangling_index_entries(&store)?;
         store.sync()
     }
 }
 
-fn damaged(height: u64, reason: &str) -> StorageError {
+fn corruption_error(height: u64, reason: &str) -> StorageError {
     StorageError::corrupt(Table::Summaries.name(), &keys::number(height), reason)
 }
 
@@ -59,10 +59,10 @@ fn reset_log_nodes(
     view: &LedgerView,
     first: &BlockSummary,
 ) -> Result<Frontier, StorageError> {
-    // A snapshot includes the leaf of its block.
-    let mut frontier = view
-        .frontier(first.log_size.saturating_sub(1))?
-        .ok_or_else(|| damaged(first.height, "the ledger's initial log nodes are damaged"))?;
+    // Start one leaf before the end of the first block: a snapshot includes only that last leaf.
+    let mut frontier = view.frontier(first.log_size.saturating_sub(1))?.ok_or_else(|| {
+        corruption_error(first.height, "the ledger's initial log nodes are damaged")
+    })?;
     let initial = frontier.nodes().map(|(level, index, hash)| LogNode { level, index, hash });
     let mut nodes: Vec<LogNode> = initial.collect();
     nodes.extend(append_leaves(view, &mut frontier, first)?);
@@ -81,10 +81,10 @@ fn append_leaves(
 ) -> Result<Vec<LogNode>, StorageError> {
     let mut nodes = Vec::new();
     while frontier.size() < summary.log_size {
-        let left = (summary.log_size - frontier.size()).min(MAX_READ_ITEMS as u64);
-        let leaves = view.leaves(frontier.size(), left as usize)?;
+        let read_limit = (summary.log_size - frontier.size()).min(MAX_READ_ITEMS as u64);
+        let leaves = view.leaves(frontier.size(), read_limit as usize)?;
         if leaves.is_empty() {
-            return Err(damaged(summary.height, "a leaf is missing"));
+            return Err(corruption_error(summary.height, "a leaf is missing"));
         }
         for leaf in leaves {
             frontier.append_with(leaf_hash(&leaf), |level, index, hash| {
@@ -93,7 +93,7 @@ fn append_leaves(
         }
     }
     if frontier.root() != summary.log_root {
-        return Err(damaged(summary.height, "the log root does not match the leaves"));
+        return Err(corruption_error(summary.height, "the log root does not match the leaves"));
     }
     Ok(nodes)
 }
@@ -104,13 +104,13 @@ pub(crate) fn outcomes(
 ) -> Result<Vec<Hash>, StorageError> {
     let outcomes = view.outcomes(summary.height, 0, summary.outcomes as usize)?;
     if outcomes.len() != summary.outcomes as usize {
-        return Err(damaged(summary.height, "an outcome is missing"));
+        return Err(corruption_error(summary.height, "an outcome is missing"));
     }
     Ok(outcomes.into_iter().map(|outcome| outcome.id).collect())
 }
 
 /// Deletes the index entries that do not point to an outcome of their transaction.
-fn drop_surplus(store: &Store) -> Result<(), StorageError> {
+fn delete_dangling_index_entries(store: &Store) -> Result<(), StorageError> {
     let view = LedgerView::new(store.view());
     for row in view.tables().rows(Table::Transactions, Vec::new(), None) {
         let key = row?.key;

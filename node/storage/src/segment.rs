@@ -1,5 +1,5 @@
-//! Segments: additional ledgers with blocks from before the current ledger's snapshot, all executed
-//! by this node.
+//! A *segment* is an additional ledger that holds blocks from before the current ledger's snapshot.
+//! This node has executed every block in a segment itself.
 
 use std::mem;
 
@@ -9,16 +9,16 @@ use crate::{
 };
 
 const REPLAY_PREFIX: &str = "history-";
-const UNFINISHED: &str = "history.tmp";
+const UNFINISHED_DIRECTORY: &str = "history.tmp";
 
-/// Rows of the state that are copied in one write.
-const COPIED_ROWS: usize = 1024;
+/// Maximum number of state rows that are copied in one write.
+const COPY_BATCH_ROWS: usize = 1024;
 
 /// A ledger that a snapshot replaced, or one into which missing blocks are replayed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Segment {
     name: String,
-    /// The height after which the segment has blocks.
+    /// The segment's blocks start after this height.
     pub base: u64,
     /// The last height of a replaced ledger; `None` for a replay.
     pub end: Option<u64>,
@@ -33,13 +33,13 @@ impl Segment {
 
 /// Returns the name of the marker file that protects a replaced ledger from removal. The file
 /// contains the base and the last height.
-fn marker(name: &str) -> String {
+fn keep_marker_name(name: &str) -> String {
     format!("{name}.keep")
 }
 
 impl ChannelDirectory {
     pub(crate) fn has_keep_marker(&self, name: &str) -> bool {
-        self.volume().exists(&marker(name))
+        self.volume().exists(&keep_marker_name(name))
     }
 
     /// Marks the ledger in use, so that it is retained after its replacement. It may hold the only
@@ -48,7 +48,7 @@ impl ChannelDirectory {
         let base = ledger.view().base()?;
         let end = ledger.head().map_or(0, |head| head.block.height);
         if let Some(name) = self.current()?.filter(|_| base < end) {
-            self.volume().replace(&marker(&name), format!("{base} {end}").as_bytes())?;
+            self.volume().replace(&keep_marker_name(&name), format!("{base} {end}").as_bytes())?;
         }
         Ok(())
     }
@@ -65,12 +65,12 @@ impl ChannelDirectory {
             {
                 segments.push(Segment::replay(base));
             } else if current.as_ref() != Some(&name) && self.has_keep_marker(&name) {
-                let text = self.volume().read(&marker(&name))?;
+                let text = self.volume().read(&keep_marker_name(&name))?;
                 let range = text
                     .split_once(' ')
                     .and_then(|(base, end)| base.parse().ok().zip(end.parse().ok()));
-                // A segment with a damaged marker is unused, and stays until the history is
-                // complete.
+                // Treat a damaged marker as an empty range. The segment is then not used, but stays
+                // on disk until the history is complete.
                 let (base, end) = range.unwrap_or((0, 0));
                 segments.push(Segment { name, base, end: Some(end) });
             }
@@ -91,11 +91,12 @@ impl ChannelDirectory {
         self.open_ledger(&segment.name, identity)
     }
 
-    /// Creates the segment of a replay: empty, or with the state of `start`.
+    /// Creates a segment into which blocks will be replayed. The segment begins with a copy of the
+    /// state in `start`, or is empty if `start` is `None`.
     ///
     /// # Errors
-    /// [`StorageError::DiskFull`] once `has_disk_space` is false; [`StorageError::Corrupt`] and I/O
-    /// errors.
+    /// [`StorageError::DiskFull`] if `has_disk_space` returns `false`; [`StorageError::Corrupt`]
+    /// and I/O errors.
     pub fn create_segment(
         &self,
         segment: &Segment,
@@ -105,14 +106,14 @@ impl ChannelDirectory {
     ) -> Result<(), StorageError> {
         let volume = self.volume();
         let fill = || {
-            let store = volume.create_store(UNFINISHED, LEDGER_TABLES)?;
+            let store = volume.create_store(UNFINISHED_DIRECTORY, LEDGER_TABLES)?;
             if let Some(start) = start {
                 let mut batch = start.head_as_base()?;
                 for table in [Table::State, Table::RecordLogs, Table::RecordEntries] {
                     for pair in start.tables().scan_all(table) {
                         let (key, value) = pair?;
                         batch.put(table, key, &value);
-                        if batch.ops.len() >= COPIED_ROWS {
+                        if batch.ops.len() >= COPY_BATCH_ROWS {
                             if !has_disk_space() {
                                 return Err(StorageError::DiskFull(
                                     "no space for a copy of the state".into(),
@@ -127,11 +128,11 @@ impl ChannelDirectory {
             // This write syncs the earlier ones.
             identity.write(&store, Table::Meta)
         };
-        volume.remove_directory(UNFINISHED)?;
+        volume.remove_directory(UNFINISHED_DIRECTORY)?;
         match fill() {
-            Ok(()) => Ok(volume.publish(UNFINISHED, &segment.name)?),
+            Ok(()) => Ok(volume.publish(UNFINISHED_DIRECTORY, &segment.name)?),
             Err(error) => {
-                volume.remove_directory(UNFINISHED)?;
+                volume.remove_directory(UNFINISHED_DIRECTORY)?;
                 Err(error)
             }
         }
@@ -143,6 +144,6 @@ impl ChannelDirectory {
     /// I/O errors.
     pub fn remove_segment(&self, segment: &Segment) -> Result<(), StorageError> {
         self.volume().remove_directory(&segment.name)?;
-        Ok(self.volume().remove_file(&marker(&segment.name))?)
+        Ok(self.volume().remove_file(&keep_marker_name(&segment.name))?)
     }
 }

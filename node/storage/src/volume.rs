@@ -36,7 +36,7 @@ pub(crate) trait Volume: fmt::Debug + Send + Sync {
     fn remove_directory(&self, name: &str) -> io::Result<()>;
     /// Renames a finished directory to its final name.
     fn publish(&self, temporary: &str, name: &str) -> io::Result<()>;
-    /// Creates a database in a directory that holds none.
+    /// Creates a new database in the subdirectory `name`. Fails if one already exists there.
     fn create_store(&self, name: &str, tables: &'static [Table]) -> Result<Store, StorageError>;
     /// Opens a database that exists.
     fn open_store(&self, name: &str, tables: &'static [Table]) -> Result<Store, StorageError>;

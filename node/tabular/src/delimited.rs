@@ -18,17 +18,17 @@ pub(crate) fn read<S, E: From<Error>>(
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
-    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
+    mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let (separator, headings) = layout(source, options, is_known)?;
+    let (separator, headings) = detect_layout(source, options, is_known)?;
     let encoding = Some(source.encoding.name());
     let mut state = start(Head { encoding, ..headings.head(Format::Delimited(separator)) })?;
     let mut parser = Parser::new(source, separator, headings.line)?;
     let mut body = Body::new(headings, false, options.as_stored);
     while let Some(line) = parser.next()? {
-        body.add(line, |it| row(&mut state, it))?;
+        body.add(line, |it| visit_row(&mut state, it))?;
     }
-    body.notes().try_for_each(|it| row(&mut state, it))?;
+    body.notes().try_for_each(|it| visit_row(&mut state, it))?;
     Ok(state)
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn read_lines(
     mut visit: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
 ) -> Result<Format, Error> {
     check_separator(options)?;
-    let declared = declared(source)?;
+    let declared = declared_separator(source)?;
     let separator = options.separator.or(declared).unwrap_or(b'\t');
     let mut parser = Parser::new(source, separator, if declared.is_some() { 2 } else { 1 })?;
     while let Some(line) = parser.next()? {
@@ -58,14 +58,15 @@ fn check_separator(options: &Options) -> Result<(), Error> {
         .with(crate::Remedy::new("separator", &[";", ",", "tab"])))
 }
 
-/// Chooses the separator that gives the most known headings, and then the most regular table.
-fn layout(
+/// Detects the separator and the headings. Prefers the separator under which the most headings are
+/// recognized. Ties go to the separator that gives the most regular rows.
+fn detect_layout(
     source: &mut Source<'_>,
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
 ) -> Result<(u8, Headings), Error> {
     check_separator(options)?;
-    let declared = declared(source)?;
+    let declared = declared_separator(source)?;
     let first_line = options.heading_row.unwrap_or(if declared.is_some() { 2 } else { 1 });
     let candidates = options.separator.or(declared).map_or(SEPARATORS.to_vec(), |it| vec![it]);
     let score = |it: &Headings| (it.known, it.alike, it.names.len());
@@ -73,40 +74,44 @@ fn layout(
     let mut failure = None;
     for separator in candidates {
         let mut sample = Sample::new(options);
-        if let Some(named @ 3..) = options.heading_row {
+        if let Some(heading_row @ 3..) = options.heading_row {
             let mut parser = Parser::new(source, separator, 1)?;
             while let Ok(Some(title)) = parser.next()
-                && title.number + 1 < named
+                && title.number + 1 < heading_row
                 && sample.add_title(title)
             {}
         }
-        // The line above the user's heading row may be an upper row of headings, or any other text.
-        if let Some(named @ 2..) = options.heading_row
-            && let Ok(Some(above)) = Parser::new(source, separator, named - 1)?.next()
-            && above.number + above.breaks < named
+        // Also sample the line above the user's heading row, since it may hold group headings.
+        // Ignore parse errors there, because it may also be arbitrary text.
+        if let Some(heading_row @ 2..) = options.heading_row
+            && let Ok(Some(above)) = Parser::new(source, separator, heading_row - 1)?.next()
+            && above.number + above.breaks < heading_row
         {
             sample.add(above);
         }
         let mut parser = Parser::new(source, separator, first_line)?;
         // A parse error only ends the sample. If this separator is chosen, the error is reported
         // when the rows are read.
-        let stopped = loop {
+        let parse_error = loop {
             match parser.next().map(|line| line.is_some_and(|it| sample.add(it))) {
                 Ok(true) => {}
                 other => break other.err(),
             }
         };
         match sample.headings(is_known) {
-            Ok(found) if best.as_ref().is_none_or(|it| score(&found) > score(&it.1)) => {
-                best = Some((separator, found));
+            Ok(headings) if best.as_ref().is_none_or(|it| score(&headings) > score(&it.1)) => {
+                best = Some((separator, headings));
             }
             Ok(_) => {}
-            Err(error) => failure = failure.or(stopped).or(Some(error)),
+            Err(error) => failure = failure.or(parse_error).or(Some(error)),
         }
     }
     match (best, failure) {
-        // With the wrong separator, an unreadable heading row looks like a single unknown heading.
-        (Some((_, found)), Some(error)) if found.known == 0 && found.alike == 0 => Err(error),
+        // Report the error instead of a poor match. If the heading row is malformed, a wrong
+        // separator may still parse it as a single unknown heading.
+        (Some((_, headings)), Some(error)) if headings.known == 0 && headings.alike == 0 => {
+            Err(error)
+        }
         (Some(best), _) => Ok(best),
         (None, failure) => Err(failure.unwrap_or_else(Error::empty)),
     }
@@ -116,8 +121,8 @@ fn is_separator(byte: u8) -> bool {
     byte.is_ascii() && !byte.is_ascii_alphanumeric() && byte != b'"' && !is_line_end(byte)
 }
 
-/// Returns the separator that Excel's first line `sep=;` declares.
-fn declared(source: &mut Source<'_>) -> Result<Option<u8>, Error> {
+/// Returns the separator declared by a first line such as `sep=;`, which is an Excel convention.
+fn declared_separator(source: &mut Source<'_>) -> Result<Option<u8>, Error> {
     let mut line = Vec::new();
     source.text()?.until(&mut line, MAX_ROW_BYTES, is_line_end)?;
     line.retain(|it| *it != b'"');
@@ -188,14 +193,14 @@ impl<'a> Parser<'a> {
     /// Reads into `field`, up to the next separator or line end.
     fn read_field(&mut self) -> Result<(), Error> {
         let Parser { text, field, separator } = self;
-        let ends = |it: u8| it == *separator || is_line_end(it);
+        let is_field_end = |it: u8| it == *separator || is_line_end(it);
         field.clear();
         let first =
-            text.until(field, MAX_ROW_BYTES, |it| ends(it) || !matches!(it, b' ' | b'\t'))?;
+            text.until(field, MAX_ROW_BYTES, |it| is_field_end(it) || !matches!(it, b' ' | b'\t'))?;
         if first != Some(b'"') {
-            return text.until(field, MAX_ROW_BYTES, ends).map(drop);
+            return text.until(field, MAX_ROW_BYTES, is_field_end).map(drop);
         }
-        let opened = text.line();
+        let opening_line = text.line();
         let unclosed = |detail: &str| {
             let hint = "close or remove the quote; write a quote inside a quoted cell twice";
             Error::new(
@@ -203,7 +208,7 @@ impl<'a> Parser<'a> {
                 format!("the quote that opens on this line {detail}"),
                 hint,
             )
-            .at(opened)
+            .at(opening_line)
         };
         field.clear();
         text.consume(1);
@@ -223,19 +228,19 @@ impl<'a> Parser<'a> {
             }
             field.push(b'"');
         }
-        let quoted = field.len();
-        let closed = text.line();
-        text.until(field, MAX_ROW_BYTES, ends)?;
-        if trim(&String::from_utf8_lossy(&field[quoted..])).is_empty() {
+        let quoted_len = field.len();
+        let closing_line = text.line();
+        text.until(field, MAX_ROW_BYTES, is_field_end)?;
+        if trim(&String::from_utf8_lossy(&field[quoted_len..])).is_empty() {
             return Ok(());
         }
-        if field[..quoted].iter().any(|it| ends(*it)) {
+        if field[..quoted_len].iter().any(|it| is_field_end(*it)) {
             return Err(unclosed(&format!(
-                "is never closed: text follows the next quote, on line {closed}"
+                "is never closed: text follows the next quote, on line {closing_line}"
             )));
         }
         // In `"El Sol" SA`, the quotes enclose no separator, so they are part of the text.
-        field.insert(quoted, b'"');
+        field.insert(quoted_len, b'"');
         field.insert(0, b'"');
         Ok(())
     }
@@ -243,7 +248,7 @@ impl<'a> Parser<'a> {
 
 fn cell(field: &str) -> Cell {
     let field = trim(field);
-    // `="0123"` makes Excel keep the leading zero.
+    // Unwrap `="0123"`, which exporters write to make Excel keep a leading zero.
     match field.strip_prefix("=\"").and_then(|it| it.strip_suffix('"')) {
         Some(text) if !text.contains('"') => Cell::of_text(text),
         _ => Cell::of_text(&formula::restored(field)),

@@ -11,7 +11,7 @@ pub struct Error {
     pub code: &'static str,
     /// Line of the file, or row of the sheet, counted from 1.
     pub line: Option<u64>,
-    /// The cause, without the line.
+    /// A description of the cause, without the line number.
     pub message: String,
     /// Advice for the user.
     pub hint: String,
@@ -20,7 +20,7 @@ pub struct Error {
 }
 
 impl Error {
-    /// Creates an error without a line.
+    /// Creates an error that has no line number.
     pub fn new(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Error {
         Error { code, line: None, message: message.into(), hint: hint.into(), remedy: None }
     }

@@ -7,25 +7,25 @@ use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 use crate::{Error, Format, workbook};
 
 const SAMPLE_BYTES: u64 = 4096;
-const SAVE: &str = "save the table as CSV or XLSX";
-const EXTRACT: &str = "extract the table, and pass the extracted file";
+const SAVE_HINT: &str = "save the table as CSV or XLSX";
+const EXTRACT_HINT: &str = "extract the table, and pass the extracted file";
 
 /// Unsupported file types, as `(magic bytes, description, hint)`.
 const SIGNATURES: &[(&[u8], &str, &str)] = &[
     (b"%PDF-", "a PDF document", "export the table from its source as CSV or XLSX"),
-    (b"\x1f\x8b", "a gzip archive", EXTRACT),
-    (b"7z\xbc\xaf", "a 7z archive", EXTRACT),
-    (b"Rar!\x1a", "a RAR archive", EXTRACT),
-    (b"\xfd7zXZ", "an xz archive", EXTRACT),
-    (b"\x28\xb5\x2f\xfd", "a Zstandard archive", EXTRACT),
-    (b"\x89PNG", "a PNG image", SAVE),
-    (b"\xff\xd8\xff", "a JPEG image", SAVE),
-    (b"GIF87a", "a GIF image", SAVE),
-    (b"GIF89a", "a GIF image", SAVE),
-    (b"II*\0", "a TIFF image", SAVE),
-    (b"MM\0*", "a TIFF image", SAVE),
+    (b"\x1f\x8b", "a gzip archive", EXTRACT_HINT),
+    (b"7z\xbc\xaf", "a 7z archive", EXTRACT_HINT),
+    (b"Rar!\x1a", "a RAR archive", EXTRACT_HINT),
+    (b"\xfd7zXZ", "an xz archive", EXTRACT_HINT),
+    (b"\x28\xb5\x2f\xfd", "a Zstandard archive", EXTRACT_HINT),
+    (b"\x89PNG", "a PNG image", SAVE_HINT),
+    (b"\xff\xd8\xff", "a JPEG image", SAVE_HINT),
+    (b"GIF87a", "a GIF image", SAVE_HINT),
+    (b"GIF89a", "a GIF image", SAVE_HINT),
+    (b"II*\0", "a TIFF image", SAVE_HINT),
+    (b"MM\0*", "a TIFF image", SAVE_HINT),
     (b"SQLite format 3\0", "an SQLite database", "export the table as CSV"),
-    (b"{\\rtf", "an RTF document", SAVE),
+    (b"{\\rtf", "an RTF document", SAVE_HINT),
     (b"\xff\xfe\0\0", "UTF-32 text", "save the file as UTF-8"),
     (b"\0\0\xfe\xff", "UTF-32 text", "save the file as UTF-8"),
 ];
@@ -36,7 +36,7 @@ pub(crate) enum Kind {
     /// An XML document, with its encoding if the first bytes identify it.
     Xml(Option<&'static Encoding>),
     Workbook(Format),
-    /// A table in a format that is not read, with the error that says so.
+    /// A table in an unsupported format. Holds the error to report.
     OtherTable(Error),
 }
 
@@ -60,10 +60,13 @@ impl Kind {
         if let Some((_, what, hint)) = SIGNATURES.iter().find(|it| start.starts_with(it.0)) {
             return Err(unsupported(what, hint));
         }
-        let marked = Encoding::for_bom(&start).map(|it| it.0).or_else(|| utf16(&start));
-        let text = marked.unwrap_or(encoding_rs::UTF_8).decode(&start).0.to_ascii_lowercase();
-        let begins = |tags: &[&str]| tags.iter().any(|it| text.trim_start().starts_with(it));
-        if begins(&[
+        let marked_encoding =
+            Encoding::for_bom(&start).map(|it| it.0).or_else(|| detect_utf16(&start));
+        let text =
+            marked_encoding.unwrap_or(encoding_rs::UTF_8).decode(&start).0.to_ascii_lowercase();
+        let starts_with_any =
+            |tags: &[&str]| tags.iter().any(|it| text.trim_start().starts_with(it));
+        if starts_with_any(&[
             "<!doctype html",
             "<html",
             "<table",
@@ -73,17 +76,17 @@ impl Kind {
             "<div",
             "<style",
         ]) {
-            return Err(unsupported("an HTML page", SAVE));
+            return Err(unsupported("an HTML page", SAVE_HINT));
         }
-        if begins(&["<?xml", "<!"]) || (begins(&["<"]) && text.contains("</")) {
-            return Ok(Kind::Xml(marked));
+        if starts_with_any(&["<?xml", "<!"]) || (starts_with_any(&["<"]) && text.contains("</")) {
+            return Ok(Kind::Xml(marked_encoding));
         }
         // One stray control character does not make a file binary.
-        let controls = text.bytes().filter(|it| matches!(it, 0..=8 | 14..=25)).count();
-        if controls > 1 && controls * 50 > start.len() {
-            return Err(unsupported("binary data of an unknown kind", SAVE));
+        let control_count = text.bytes().filter(|it| matches!(it, 0..=8 | 14..=25)).count();
+        if control_count > 1 && control_count * 50 > start.len() {
+            return Err(unsupported("binary data of an unknown kind", SAVE_HINT));
         }
-        Ok(Kind::Text(marked))
+        Ok(Kind::Text(marked_encoding))
     }
 }
 
@@ -92,11 +95,12 @@ pub(crate) fn unsupported(what: &str, hint: &str) -> Error {
 }
 
 pub(crate) fn unsupported_xml() -> Error {
-    unsupported("an XML document", SAVE)
+    unsupported("an XML document", SAVE_HINT)
 }
 
-/// Recognizes UTF-16 without a byte order mark by the zero bytes of its ASCII characters.
-fn utf16(start: &[u8]) -> Option<&'static Encoding> {
+/// Detects UTF-16 that has no byte order mark. In UTF-16, every ASCII character includes a zero
+/// byte.
+fn detect_utf16(start: &[u8]) -> Option<&'static Encoding> {
     let zeros = |side: usize| start.chunks_exact(2).filter(|it| it[side] == 0).count();
     let prevails = |many: usize, few: usize| many > 1 && many * 16 > start.len() && many > few * 4;
     let even = zeros(0);

@@ -16,11 +16,11 @@
 //! * Every row below the headings reaches the caller, except empty rows and exact copies of the
 //!   heading rows. Hidden rows, struck values, titles and notes are marked, and the caller decides
 //!   about them.
-//! * The other visible sheets of a workbook are named in its [`Head`].
+//! * The other visible sheets of a workbook are listed in its [`Head`].
 //! * Line numbers are those that an editor or a spreadsheet shows.
 //! * Time is linear in the size of the input. The `MAX_` constants bound memory, and no input
 //!   causes a panic.
-//! * An [`Error`] can follow rows that the caller has already received, so a caller reads to the
+//! * An [`Error`] can occur after some rows were delivered, so the caller must read to the
 //!   end before it acts.
 //!
 //! # What this crate must never depend on
@@ -61,18 +61,18 @@ pub const MAX_FILE_BYTES: u64 = 2 << 30;
 pub const MAX_ROW_BYTES: usize = 2 << 20;
 /// Largest number of columns.
 pub const MAX_COLUMNS: usize = 16_384;
-/// Longest document of [`json_documents`], in bytes.
+/// Maximum size of one document that [`json_documents`] returns, in bytes.
 pub const MAX_DOCUMENT_BYTES: usize = 64 << 20;
-/// Largest inflated size of an XLSX workbook, in bytes.
+/// Maximum uncompressed size of an XLSX workbook, in bytes.
 pub const MAX_INFLATED_BYTES: u64 = 2 << 30;
-/// Largest inflated size of the shared strings of an XLSX workbook, which are held in memory, in
-/// bytes.
+/// Maximum uncompressed size of an XLSX workbook's shared strings, in bytes. These strings are held
+/// in memory.
 pub const MAX_SHARED_STRINGS_BYTES: u64 = 128 << 20;
-/// Largest inflated size of an ODS workbook, which is held in memory, in bytes.
+/// Maximum uncompressed size of an ODS workbook, in bytes. The whole workbook is held in memory.
 pub const MAX_ODS_INFLATED_BYTES: u64 = 256 << 20;
 /// Largest number of cells in an ODS workbook, including the empty cells before and between values.
 pub const MAX_ODS_CELLS: u64 = 2_000_000;
-/// Largest XLS workbook, which is held in memory, in bytes.
+/// Maximum size of an XLS workbook, in bytes. The whole workbook is held in memory.
 pub const MAX_XLS_BYTES: u64 = 64 << 20;
 
 /// Reads a table: calls `start` with the headings, then `row` for each row, and returns the state
@@ -94,13 +94,13 @@ pub fn read<S, E: From<Error>>(
     let mut state = None;
     let mut failure = None;
     let mut visit = |item| {
-        let done = match item {
+        let result = match item {
             Item::Head(head) => {
                 start.take().expect("a table has one head")(*head).map(|it| state = Some(it))
             }
-            Item::Row(found) => row(state.as_mut().expect("the head comes first"), found),
+            Item::Row(next_row) => row(state.as_mut().expect("the head comes first"), next_row),
         };
-        done.map_err(|error| {
+        result.map_err(|error| {
             failure = Some(error);
             Stop::Visitor
         })
@@ -151,16 +151,17 @@ fn visit_table(
         visit(Item::Head(Box::new(head)))?;
         Ok(visit)
     };
-    let row = |visit: &mut &mut dyn FnMut(Item) -> Result<(), Stop>, found: Row| {
+    let row = |visit: &mut &mut dyn FnMut(Item) -> Result<(), Stop>, next_row: Row| {
         position += 1;
-        visit(Item::Row(Row { position, ..found }))
+        visit(Item::Row(Row { position, ..next_row }))
     };
     let visited = match kind_of(&mut input)? {
         Kind::Workbook(format) => workbook::read(input, format, options, is_known, start, row),
         Kind::Xml(_) => Err(unsupported_xml().into()),
         Kind::OtherTable(error) => Err(error.into()),
-        Kind::Text(marked) => {
-            let (encoding, encoding_guessed) = encoding::choose(&mut input, marked, options)?;
+        Kind::Text(marked_encoding) => {
+            let (encoding, encoding_guessed) =
+                encoding::choose(&mut input, marked_encoding, options)?;
             let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
@@ -173,21 +174,22 @@ fn visit_table(
     visited.map(|_| ())
 }
 
-/// Passes the number and the cells of every line that has a value to `line`, and returns a [`Head`]
+/// Calls `visit_line` for every non-empty line, with its line number and cells. Returns a [`Head`]
 /// without headings.
 ///
-/// Text is split at the separator that the options or the file's `sep=` line name, or else at tabs.
-/// `is_known` only helps to find the sheet of a workbook.
+/// The separator comes from the options or from the file's `sep=` line, and defaults to a tab.
+/// `is_known` is used only to choose the sheet of a workbook.
 ///
 /// # Errors
-/// If the file is neither delimited text nor a workbook, if it exceeds a limit, or if `line` fails.
+/// If the file is neither delimited text nor a workbook, if it exceeds a limit, or if `visit_line`
+/// fails.
 pub fn read_lines(
     mut input: impl Read + Seek,
     options: &Options,
     is_known: impl Fn(&str) -> bool,
-    mut line: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+    mut visit_line: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
 ) -> Result<Head, Error> {
-    visit_lines(&mut input, options, &is_known, &mut line)
+    visit_lines(&mut input, options, &is_known, &mut visit_line)
 }
 
 /// The body of [`read_lines`], without its type parameters.
@@ -195,21 +197,24 @@ fn visit_lines(
     mut input: &mut dyn Input,
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
-    line: &mut dyn FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+    visit_line: &mut dyn FnMut(u64, Vec<Cell>) -> Result<(), Error>,
 ) -> Result<Head, Error> {
     match kind_of(&mut input)? {
-        Kind::Workbook(format) => workbook::read_lines(input, format, options, is_known, line),
+        Kind::Workbook(format) => {
+            workbook::read_lines(input, format, options, is_known, visit_line)
+        }
         Kind::Xml(_) => Err(unsupported_xml()),
         Kind::OtherTable(error) => Err(error),
-        Kind::Text(marked) => {
-            let (encoding, encoding_guessed) = encoding::choose(&mut input, marked, options)?;
+        Kind::Text(marked_encoding) => {
+            let (encoding, encoding_guessed) =
+                encoding::choose(&mut input, marked_encoding, options)?;
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
-                let remedy = "save the list as text, CSV or XLSX, or check declarations with \
+                let hint = "save the list as text, CSV or XLSX, or check declarations with \
                               `precinto aeo check --declarations FILE`";
-                return Err(unsupported("a JSON document", remedy));
+                return Err(unsupported("a JSON document", hint));
             }
-            let format = delimited::read_lines(&mut source, options, line)?;
+            let format = delimited::read_lines(&mut source, options, visit_line)?;
             Ok(Head {
                 format,
                 encoding: Some(encoding.name()),
@@ -238,24 +243,24 @@ fn kind_of(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
 /// If the file is a table (code `is-a-table`), is not text, or has a syntax error outside JSON
 /// Lines.
 pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
-    let table = |hint: &str| Error::new("is-a-table", "the file is a table, not JSON", hint);
-    let import = "file the rows of a table with `precinto record import`";
+    let table_error = |hint: &str| Error::new("is-a-table", "the file is a table, not JSON", hint);
+    let import_hint = "file the rows of a table with `precinto record import`";
     let mut input = Cursor::new(bytes);
-    let marked = match Kind::of(&mut input)? {
-        Kind::Text(marked) => marked,
+    let marked_encoding = match Kind::of(&mut input)? {
+        Kind::Text(marked_encoding) => marked_encoding,
         Kind::Xml(_) => return Err(unsupported_xml()),
-        Kind::Workbook(_) => return Err(table(import)),
-        Kind::OtherTable(error) => return Err(table(&error.hint)),
+        Kind::Workbook(_) => return Err(table_error(import_hint)),
+        Kind::OtherTable(error) => return Err(table_error(&error.hint)),
     };
-    // The commands that read documents have no --encoding.
-    let (encoding, _) = encoding::choose(&mut input, marked, &Options::default())
+    // Replace the usual hint, because the commands that read documents have no `--encoding` option.
+    let (encoding, _) = encoding::choose(&mut input, marked_encoding, &Options::default())
         .map_err(|error| Error { hint: "save the file as UTF-8".into(), remedy: None, ..error })?;
     let mut source = Source { input: &mut input, encoding };
     if source.text()?.next_visible()?.is_none() {
         return Ok(Vec::new());
     }
     if !json::begins(&mut source)? {
-        return Err(table(import));
+        return Err(table_error(import_hint));
     }
     json::documents(&mut source)
 }

@@ -4,11 +4,11 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-/// An option with which the user can settle an error or check a notice. Each client shows it in its
-/// own way: as a flag, or as a field of a form.
+/// An option that the user can set in response to an error or a notice. Each client presents it in
+/// its own way, such as a command-line flag or a form field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remedy {
-    /// Key of the option in a mapping or in the request of a preview, such as `days`.
+    /// The option's key, such as `days`, as used in an import mapping or a preview request.
     pub option: Cow<'static, str>,
     /// The values to choose from. For an option that is a list, the entries to add. Empty if the
     /// user supplies the value.
@@ -27,7 +27,8 @@ impl Remedy {
         Box::new(Remedy { option: option.into(), values: Vec::new() })
     }
 
-    /// Whether the option is a list, to which all values are added.
+    /// Whether the option holds a list. If so, the user adds all of `values` instead of choosing
+    /// one.
     pub fn is_list(&self) -> bool {
         matches!(
             &*self.option,

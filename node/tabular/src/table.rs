@@ -13,9 +13,11 @@ pub struct Options {
     pub sheet: Option<String>,
     /// Line of the headings, counted from 1.
     pub heading_row: Option<u64>,
-    /// Whether to read only the stored values, as earlier releases did: no display formats, merged
-    /// cells, marks, notes or second heading row, and no guess of a Mac or DOS encoding. Tables
-    /// that those releases published need this.
+    /// Whether to read only the stored values, as earlier releases did. Tables published by those
+    /// releases must be read this way.
+    ///
+    /// This mode ignores display formats, merged cells, hiding and strikethrough. It does not
+    /// detect notes, a second heading row, or Mac and DOS encodings.
     pub as_stored: bool,
     /// Whether to skip reading the other sheets, and leave [`Head::other_sheets`] empty.
     pub ignores_sheets: bool,
@@ -40,13 +42,14 @@ pub enum Format {
     Json,
     /// One JSON object on each line.
     JsonLines,
-    /// An XML document, from whose elements the caller of [`xml_elements`](crate::xml_elements)
-    /// built the table.
+    /// An XML document. The caller builds the table itself, using
+    /// [`xml_elements`](crate::xml_elements).
     Xml,
 }
 
 impl Format {
-    /// Whether the format is that of a spreadsheet, which converts the values that it opens.
+    /// Whether this is a spreadsheet format. Spreadsheet applications may have converted the
+    /// original text to numbers or dates.
     pub fn is_workbook(self) -> bool {
         matches!(self, Format::Xlsx | Format::Xls | Format::Ods)
     }
@@ -70,7 +73,8 @@ impl fmt::Display for Format {
     }
 }
 
-/// A value as the file has it.
+/// A cell's value. A *typed* value is one that the file stores as a number, boolean or date instead
+/// of as text.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Cell {
     /// No value.
@@ -80,7 +84,7 @@ pub enum Cell {
     Text(String),
     /// A typed number: plain decimal with a point and no exponent. A whole number has no point.
     Number(String),
-    /// A typed number to which its display format adds zeros, text or a scale.
+    /// A typed number whose display format pads it with zeros, adds text or scales it.
     Shown(Box<FormattedNumber>),
     /// A typed boolean.
     Bool(bool),
@@ -93,8 +97,8 @@ pub enum Cell {
 /// A number of a workbook, with the text that the sheet shows.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FormattedNumber {
-    /// The shown text, such as `85%` or `OEA-0077`, but with a decimal point, and neither grouped
-    /// nor rounded.
+    /// The displayed text, such as `85%` or `OEA-0077`. Unlike the sheet, it always uses a point as
+    /// the decimal sign, has no thousands separators, and is not rounded.
     pub text: String,
     /// The stored number, written like [`Cell::Number`].
     pub value: String,
@@ -156,13 +160,13 @@ pub struct Head {
     pub encoding_guessed: bool,
     /// Sheet of a workbook.
     pub sheet: Option<String>,
-    /// Line of the headings, or of their lowest row. In JSON, line of the first object.
+    /// Line number of the last heading row. For JSON, the line number of the first object.
     pub line: u64,
     /// Trimmed headings, up to the last one that is not empty. In a sheet, up to the last column
     /// that has a value.
     pub headings: Vec<String>,
-    /// The heading above each heading, or an empty text. The list is empty if the headings take one
-    /// row.
+    /// The group heading above each column's heading, such as `Validity` above `From`, or an empty
+    /// string. The list is empty if there is only one heading row.
     pub groups: Vec<String>,
     /// Line and text of the cells above the headings.
     pub titles: Vec<(u64, String)>,
@@ -176,7 +180,7 @@ pub struct Head {
     pub other_sheets: Vec<OtherSheet>,
 }
 
-/// A visible sheet with values that was not read.
+/// A visible, non-empty sheet other than the one that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OtherSheet {
     /// Name of the sheet.
@@ -195,7 +199,8 @@ pub enum RowKind {
     /// Values for the headings.
     #[default]
     Data,
-    /// One text that is merged across columns. It may qualify the rows below it.
+    /// A single text cell that is merged across columns. It may be a section title for the rows
+    /// below.
     Title,
     /// A note or a total below the last row of data, or a line with values only to the right of the
     /// headings. A caller that skips such a row must report it to the user.
@@ -213,7 +218,7 @@ pub struct Row {
     pub cells: Vec<Cell>,
     /// Reason why the cells cannot be trusted, such as a wrong number of cells.
     pub problem: Option<String>,
-    /// Whether the row is data.
+    /// Whether the row is data, a title or a note.
     pub kind: RowKind,
     /// Whether the sheet hides the row, by hand or with a filter.
     pub hidden: bool,

@@ -35,7 +35,7 @@ impl Source<'_> {
             },
             raw: Vec::new(),
             decoded: String::new(),
-            at: 0,
+            position: 0,
             rest: Rest::Unread,
             lines: Lines::default(),
             offset: 0,
@@ -80,7 +80,7 @@ pub(crate) struct Text<'a> {
     decoder: Option<Decoder>,
     raw: Vec<u8>,
     decoded: String,
-    at: usize,
+    position: usize,
     rest: Rest,
     lines: Lines,
     offset: u64,
@@ -98,7 +98,7 @@ impl Text<'_> {
 
     /// Returns the next bytes without consuming them. The slice is empty at the end of the file.
     pub(crate) fn chunk(&mut self) -> Result<&[u8], Error> {
-        while self.at == self.decoded.len() {
+        while self.position == self.decoded.len() {
             match self.rest {
                 Rest::Unread => self.decode()?,
                 Rest::Ended => break,
@@ -108,24 +108,26 @@ impl Text<'_> {
                 }
             }
         }
-        Ok(&self.decoded.as_bytes()[self.at..])
+        Ok(&self.decoded.as_bytes()[self.position..])
     }
 
     fn decode(&mut self) -> Result<(), Error> {
         // Hold back the last two bytes, so that a trailing Ctrl-Z is always in the final chunk,
         // where it is removed.
         (&mut *self.input).take(CHUNK_BYTES).read_to_end(&mut self.raw).map_err(Error::io)?;
-        let last = (self.raw.len() as u64) < CHUNK_BYTES;
-        let length = if last { self.raw.len() } else { self.raw.len() - 2 };
-        self.at = 0;
+        let is_last_chunk = (self.raw.len() as u64) < CHUNK_BYTES;
+        let length = if is_last_chunk { self.raw.len() } else { self.raw.len() - 2 };
+        self.position = 0;
         self.decoded.clear();
-        // One input byte decodes to at most three bytes, and the decoder may hold the start of a
-        // character.
+        // Reserve enough for the worst case: three output bytes per input byte, plus a partial
+        // character left over from the previous chunk.
         self.decoded.reserve(length * 3 + 32);
         let raw = &self.raw[..length];
         let result = match &mut self.decoder {
             Some(decoder) => {
-                decoder.decode_to_string_without_replacement(raw, &mut self.decoded, last).0
+                decoder
+                    .decode_to_string_without_replacement(raw, &mut self.decoded, is_last_chunk)
+                    .0
             }
             None => {
                 self.decoded = self.encoding.decode(raw);
@@ -133,16 +135,17 @@ impl Text<'_> {
             }
         };
         self.raw.drain(..length);
-        // encoding_rs maps the unassigned bytes of single-byte encodings to C1 controls.
+        // Treat C1 control characters as invalid input. For single-byte encodings, encoding_rs maps
+        // unassigned bytes to them instead of failing.
         if matches!(self.encoding, Charset::Web(it) if it.is_single_byte())
             && !self.decoded.is_ascii()
-            && let Some(at) = self.decoded.find(|it| matches!(it, '\u{80}'..='\u{9f}'))
+            && let Some(invalid_offset) = self.decoded.find(|it| matches!(it, '\u{80}'..='\u{9f}'))
         {
-            self.decoded.truncate(at);
+            self.decoded.truncate(invalid_offset);
             self.rest = Rest::Malformed;
         } else if result != DecoderResult::InputEmpty {
             self.rest = Rest::Malformed;
-        } else if last {
+        } else if is_last_chunk {
             self.decoded.truncate(self.decoded.trim_end_matches('\u{1a}').len());
             self.rest = Rest::Ended;
         }
@@ -151,8 +154,8 @@ impl Text<'_> {
 
     /// Consumes bytes that `chunk` or `peek` returned.
     pub(crate) fn consume(&mut self, count: usize) {
-        self.lines.pass(&self.decoded.as_bytes()[self.at..self.at + count]);
-        self.at += count;
+        self.lines.pass(&self.decoded.as_bytes()[self.position..self.position + count]);
+        self.position += count;
         self.offset += count as u64;
     }
 
@@ -175,9 +178,8 @@ impl Text<'_> {
         self.peek()
     }
 
-    /// Moves bytes to `out` up to the first for which `stop` is true, and returns that byte without
-    /// consuming it. Returns `None` at the end of the file, and when `out` has grown beyond
-    /// `limit`.
+    /// Appends bytes to `out` until `stop` returns true for a byte, and returns that byte without
+    /// consuming it. Returns `None` at the end of the file, or if `out` has grown beyond `limit`.
     pub(crate) fn until(
         &mut self,
         out: &mut Vec<u8>,

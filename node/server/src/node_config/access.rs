@@ -12,15 +12,16 @@ use reqwest::Url;
 
 use crate::fields::Fields;
 
-fn optional(fields: &mut Fields<'_>, name: &str) -> Option<String> {
+fn optional_text(fields: &mut Fields<'_>, name: &str) -> Option<String> {
     fields.text(name).filter(|text| !text.is_empty())
 }
 
-fn file(fields: &mut Fields<'_>, name: &str, base: &Path) -> Option<PathBuf> {
-    optional(fields, name).map(|text| base.join(text))
+fn optional_path(fields: &mut Fields<'_>, name: &str, base: &Path) -> Option<PathBuf> {
+    optional_text(fields, name).map(|text| base.join(text))
 }
 
-/// Parses a URL to which passwords or tokens are sent.
+/// Parses a URL that will receive passwords or tokens, so it must use HTTPS unless the host is
+/// loopback.
 fn protected_url(text: &str) -> Result<Url, &'static str> {
     let url: Url = text.parse().map_err(|_| "expected a URL that starts with https://")?;
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
@@ -35,7 +36,7 @@ fn protected_url(text: &str) -> Result<Url, &'static str> {
 }
 
 pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
-    let text = optional(fields, "public_url")?;
+    let text = optional_text(fields, "public_url")?;
     let origin = protected_url(&text).and_then(|url| match url.path() {
         "/" => Ok(url.origin().ascii_serialization()),
         _ => Err("the URL must have no path"),
@@ -48,8 +49,8 @@ pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
 }
 
 pub(super) fn tls(mut fields: Fields<'_>, base: &Path) -> Option<TlsFiles> {
-    let certificate = file(&mut fields, "certificate", base);
-    let key = file(&mut fields, "key", base);
+    let certificate = optional_path(&mut fields, "certificate", base);
+    let key = optional_path(&mut fields, "key", base);
     if certificate.is_some() != key.is_some() {
         let missing = if key.is_none() { "key" } else { "certificate" };
         fields.problem(missing, "missing: TLS needs both a certificate and a key");
@@ -59,7 +60,7 @@ pub(super) fn tls(mut fields: Fields<'_>, base: &Path) -> Option<TlsFiles> {
 }
 
 pub(super) fn outbound_ca(mut fields: Fields<'_>, base: &Path) -> Option<PathBuf> {
-    let ca_file = file(&mut fields, "ca_file", base);
+    let ca_file = optional_path(&mut fields, "ca_file", base);
     fields.finish();
     ca_file
 }
@@ -69,7 +70,7 @@ pub(super) fn sso(
     base: &Path,
     public_url: Option<&str>,
 ) -> Option<SsoSettings> {
-    let issuer = optional(&mut fields, "issuer");
+    let issuer = optional_text(&mut fields, "issuer");
     let mut required = |name| {
         let text = fields.text(name)?;
         if text.is_empty() && issuer.is_some() {
@@ -79,7 +80,7 @@ pub(super) fn sso(
     };
     let [client_id, name, name_claim, groups_claim] =
         ["client_id", "name", "name_claim", "groups_claim"].map(&mut required);
-    let client_secret_file = file(&mut fields, "client_secret_file", base);
+    let client_secret_file = optional_path(&mut fields, "client_secret_file", base);
     let scopes = fields.parsed_list("scopes");
     let reauthenticate = fields.flag("reauthenticate");
     let roles = roles(&mut fields);

@@ -1,5 +1,5 @@
-//! The settings of an additional channel: those of its node, unless the channel's own file
-//! overrides them.
+//! The settings of an additional channel. A channel inherits its node's settings, and can override
+//! them in its own file.
 
 use std::path::{Path, PathBuf};
 
@@ -8,12 +8,13 @@ use toml::Table;
 use super::{CHANNELS_DIRECTORY, NODE_FILE, NodeConfig};
 use crate::{fields::Problems, files, key_source::KeySource, settings::Layered, vault_key};
 
-/// Returns the directory of the node, if `dir` is that of an additional channel.
+/// If `dir` is an additional channel's directory, returns the directory of the node that runs the
+/// channel.
 pub fn node_of(dir: &Path) -> Option<PathBuf> {
-    // The unresolved path finds the node even if the channel's directory is a symbolic link to
-    // another disk.
-    let spellings = [std::path::absolute(dir.join(".")), dir.join(".").canonicalize()];
-    spellings.into_iter().flatten().find_map(|dir| {
+    // Try the path without resolving symbolic links first, because the channel's directory may be a
+    // link to another disk.
+    let candidates = [std::path::absolute(dir.join(".")), dir.join(".").canonicalize()];
+    candidates.into_iter().flatten().find_map(|dir| {
         let node = dir.parent().filter(|it| it.ends_with(CHANNELS_DIRECTORY))?.parent()?;
         node.join(NODE_FILE).exists().then(|| node.to_owned())
     })
@@ -26,13 +27,14 @@ pub fn node_of(dir: &Path) -> Option<PathBuf> {
 pub fn layered(file: &Path) -> Result<Layered, Problems> {
     let read = |file: &Path| {
         let text = files::read_small_text(file).map_err(|it| it.to_string());
-        let table = text.and_then(|it| it.parse::<Table>().map_err(|it| it.to_string()));
+        let table = text.and_then(|content| content.parse::<Table>().map_err(|it| it.to_string()));
         table.map_err(|problem| Problems::one(file, problem))
     };
     let dir = file.parent().unwrap_or(Path::new("."));
     let node = node_of(dir).map(|it| read(&it.join(NODE_FILE))).transpose()?;
     let mut settings = Layered::new(read(file)?, node.as_ref());
-    // The node's key would not open a vault that was created with a key file.
+    // If the channel has its own vault key file, do not inherit the node's key source: that key
+    // would not open the vault.
     if settings.text("keys").is_some_and(|it| dir.join(it).join(vault_key::FILE).exists()) {
         settings.disinherit("vault.key");
     }
@@ -40,7 +42,7 @@ pub fn layered(file: &Path) -> Result<Layered, Problems> {
 }
 
 impl NodeConfig {
-    /// Returns the configuration of an additional channel in the process of `node`.
+    /// Completes an additional channel's configuration with the process-wide settings of `node`.
     pub fn beside(self, node: &NodeConfig) -> NodeConfig {
         NodeConfig {
             weaker: self.weaker_than(node),
@@ -62,7 +64,7 @@ impl NodeConfig {
     }
 
     fn weaker_than(&self, node: &NodeConfig) -> Vec<&'static str> {
-        let is_plain =
+        let has_plaintext_key =
             |it: &NodeConfig| it.vault_key.source == KeySource::File && !node.secrets.encrypts();
         let settings = [
             (!self.approval.is_superset(&node.approval), "records.approval"),
@@ -72,7 +74,7 @@ impl NodeConfig {
             (self.cut_off_max_age > node.cut_off_max_age, "cut_off.max_age_seconds"),
             (self.disk_reserve < node.disk_reserve, "disk.reserve_mib"),
             (
-                is_plain(self) && !is_plain(node),
+                has_plaintext_key(self) && !has_plaintext_key(node),
                 "vault.key (a plaintext file: also stop the node, and rename the channel's keys/vault.key to vault.key.before)",
             ),
         ];
@@ -95,8 +97,8 @@ mod tests {
         let dir = node.path().join("channels/fraud");
         fs::create_dir_all(dir.join("keys")).unwrap();
         fs::write(node.path().join(NODE_FILE), format!("{GOOD}\n{NODE}")).unwrap();
-        let own = GOOD.replace("8701", "1").replace("7701", "7711");
-        fs::write(dir.join(NODE_FILE), format!("{own}\n{overrides}")).unwrap();
+        let channel_settings = GOOD.replace("8701", "1").replace("7701", "7711");
+        fs::write(dir.join(NODE_FILE), format!("{channel_settings}\n{overrides}")).unwrap();
         if has_key_file {
             fs::write(dir.join("keys/vault.key"), "").unwrap();
         }

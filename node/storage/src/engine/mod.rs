@@ -50,7 +50,7 @@ pub(crate) enum Table {
     Events = 12,
     /// Node, size -> signed checkpoint.
     Checkpoints = 13,
-    /// Number -> evidence against a node.
+    /// Sequence number -> evidence against a node.
     Evidence = 14,
 }
 
@@ -107,8 +107,8 @@ impl Batch {
     }
 }
 
-/// The point at which a write is safe from a power failure. A crash of only the process loses no
-/// write of either kind.
+/// The point at which a write is safe from a power failure. Both kinds of write survive a process
+/// crash.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Durability {
     /// Durable after the next synced write or [`Engine::sync`].
@@ -153,7 +153,7 @@ pub struct DatabaseMetrics {
 pub(crate) trait EngineSnapshot: Send + Sync {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError>;
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, StorageError>;
-    /// The pairs whose keys are not above `key`, the greatest first.
+    /// Iterates over the pairs in descending key order, starting at the greatest key `<= key`.
     fn descend<'a>(&'a self, table: Table, key: &[u8]) -> Pairs<'a>;
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a>;
 }
@@ -254,7 +254,7 @@ impl View {
         self.descend(table, key).next().transpose()
     }
 
-    /// The pairs whose keys are not above `key`, the greatest first.
+    /// Iterates over the pairs in descending key order, starting at the greatest key `<= key`.
     pub(crate) fn descend(&self, table: Table, key: &[u8]) -> Pairs<'_> {
         Box::new(self.snapshot.descend(table, key).map(move |pair| unwrap_pair(table, pair?)))
     }

@@ -10,8 +10,8 @@ use rocksdb::{
 
 use super::Table;
 
-/// Size of the cache for the blocks, indexes and filters of all ledgers and Raft logs of the
-/// process. The operating system caches the files too.
+/// Size of the cache for data blocks, indexes and filters. All ledgers and Raft logs in the process
+/// share this cache. The operating system caches the files too.
 const BLOCK_CACHE_BYTES: usize = 32 * 1024 * 1024;
 
 /// Maximum size of a ledger's unflushed writes, summed over all its tables.
@@ -25,12 +25,13 @@ pub(crate) const RAFT_WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 /// each of 130,000 keys.
 const MEMTABLE_BLOOM_RATIO: f64 = 0.005;
 
-/// Level-0 files that start a compaction of a table with scattered keys. Each such compaction
-/// rewrites the whole next level, so twice RocksDB's default of 4 halves that work.
+/// Number of level-0 files that triggers a compaction, for tables whose keys are not written in
+/// order. Each such compaction rewrites the whole next level, so doubling RocksDB's default of 4
+/// halves that work.
 const SCATTERED_LEVEL_ZERO_FILES: i32 = 8;
 
-/// Size of the write-ahead log at which RocksDB flushes the tables that still need its oldest file.
-/// This bounds the replay at startup.
+/// Maximum size of the write-ahead log. At this size, RocksDB flushes tables so that it can delete
+/// the oldest log file. This bounds the replay at startup.
 const WAL_BYTES: u64 = 128 * 1024 * 1024;
 
 /// Maximum number of open files per database. RocksDB reopens files on demand. By default it keeps
@@ -69,11 +70,12 @@ pub(crate) const LEDGER_TABLES: &[Table] = &[
     Table::Evidence,
 ];
 
-/// Last table of the first storage format. A database that lacks a table up to this one is damaged.
+/// The last table that existed in the first storage format. A database is damaged if this table or
+/// an earlier one is missing.
 ///
-/// Never change this constant. A new table takes the next discriminant and is created empty when an
-/// older database is opened, so the code that reads a new table must accept an empty table beside
-/// existing data.
+/// Never change this constant. A new table takes the next discriminant, and is created empty when
+/// an older database is opened. Code that reads a new table must therefore expect it to be empty
+/// even if the other tables hold data.
 pub(crate) const LAST_REQUIRED: Table = Table::Evidence;
 
 /// A table's name and RocksDB settings.
@@ -136,8 +138,8 @@ impl Table {
             options.set_memtable_prefix_bloom_ratio(MEMTABLE_BLOOM_RATIO);
             options.set_memtable_whole_key_filtering(true);
         }
-        // Log nodes ascend only within each level of the Merkle tree, so every flush spans the
-        // whole table.
+        // The keys of `LogNodes` count as scattered too. They ascend only within each level of the
+        // Merkle tree, so every flush spans the whole table.
         if layout.bloom || matches!(self, Table::RecordEntries | Table::LogNodes) {
             options.set_level_zero_file_num_compaction_trigger(SCATTERED_LEVEL_ZERO_FILES);
         }
@@ -152,13 +154,13 @@ impl Table {
 pub(crate) fn database(create: bool) -> Options {
     let mut options = Options::default();
     options.create_if_missing(create);
-    // `RocksEngine::open` refuses a database that lacks a required table before RocksDB can create
-    // the table.
+    // Create the tables that newer releases add. This cannot hide the loss of a required table,
+    // because `RocksEngine::open` checks for that first.
     options.create_missing_column_families(true);
     options.set_error_if_exists(create);
     options.set_paranoid_checks(true);
-    // Drop the torn tail that a crash can leave in the write-ahead log. The Raft log's watermark
-    // detects the loss of anything more.
+    // Drop the incomplete last write that a crash can leave in the write-ahead log. If synced
+    // writes are lost too, the Raft log's watermark detects it.
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
     options.set_max_total_wal_size(WAL_BYTES);

@@ -16,14 +16,14 @@ use crate::error::StorageError;
 
 /// Text in the I/O error that RocksDB returns when a database is open elsewhere. RocksDB has no
 /// separate error kind for this case.
-const LOCK_FILE: &str = "/LOCK: ";
+const LOCK_ERROR_TEXT: &str = "/LOCK: ";
 
 /// A RocksDB database with one column family per table.
 pub(crate) struct RocksEngine {
     db: Arc<DB>,
     tables: &'static [Table],
-    /// Present only for the Raft log. A ledger that loses its newest writes recovers them from the
-    /// Raft log.
+    /// Detects the loss of synced writes. Only the Raft log needs this, because a ledger recovers
+    /// its newest writes from the Raft log.
     watermark: Option<Watermark>,
 }
 
@@ -54,13 +54,14 @@ impl RocksEngine {
         if !exists(path) {
             return Err(StorageError::Missing { path: path.into() });
         }
-        mark_headers(path).map_err(|error| refusal(tables, error))?;
-        let present = DB::list_cf(&options::database(false), path)?;
-        let is_absent = |table: Table| !present.iter().any(|name| name == table.name());
-        if let Some(lost) = tables.iter().find(|&&table| table <= last_required && is_absent(table))
+        mark_headers(path).map_err(|error| to_storage_error(tables, error))?;
+        let existing_tables = DB::list_cf(&options::database(false), path)?;
+        let is_absent = |table: Table| !existing_tables.iter().any(|name| name == table.name());
+        if let Some(missing_table) =
+            tables.iter().find(|&&table| table <= last_required && is_absent(table))
         {
             return Err(StorageError::Corrupt {
-                table: lost.name(),
+                table: missing_table.name(),
                 key: "?".into(),
                 reason: format!("the table is missing from {}", path.display()),
             });
@@ -68,7 +69,7 @@ impl RocksEngine {
         if is_raft_log(tables) {
             // Try twice, because a running node may delete a file during the first attempt.
             let verify = || precinto_durability::verify(path);
-            verify().or_else(|_| verify()).map_err(|error| refusal(tables, error))?;
+            verify().or_else(|_| verify()).map_err(|error| to_storage_error(tables, error))?;
         }
         Self::with_options(path, tables, false)
     }
@@ -81,7 +82,7 @@ impl RocksEngine {
         if !exists(path) {
             return Err(StorageError::Missing { path: path.into() });
         }
-        check_headers(path).map_err(|error| refusal(tables, error))?;
+        check_headers(path).map_err(|error| to_storage_error(tables, error))?;
         let families = tables.iter().map(|table| table.descriptor());
         let db =
             DB::open_cf_descriptors_read_only(&options::database(false), path, families, false)?;
@@ -101,7 +102,7 @@ impl RocksEngine {
         let opened = DB::open_cf_descriptors(&database, path, families);
         let db = opened.map_err(|error| match error.kind() {
             rocksdb::ErrorKind::IOError
-                if error.as_ref().contains(LOCK_FILE)
+                if error.as_ref().contains(LOCK_ERROR_TEXT)
                     && !error.as_ref().contains(crate::error::PERMISSION_DENIED) =>
             {
                 StorageError::InUse { path: path.into() }
@@ -114,7 +115,7 @@ impl RocksEngine {
 }
 
 /// Converts a verification error. Damage to a whole database is attributed to its first table.
-fn refusal(tables: &[Table], error: VerifyError) -> StorageError {
+fn to_storage_error(tables: &[Table], error: VerifyError) -> StorageError {
     match error {
         VerifyError::Database(error) => error.into(),
         damage => StorageError::corrupt(tables[0].name(), &[], damage.to_string()),
@@ -125,7 +126,7 @@ fn is_raft_log(tables: &[Table]) -> bool {
     tables.contains(&Table::RaftEntries)
 }
 
-/// Whether `path` holds a database: `CURRENT` names the manifest and is the last file created.
+/// Whether `path` holds a database. Checks for the file `CURRENT`, which RocksDB creates last.
 pub(crate) fn exists(path: &Path) -> bool {
     path.join("CURRENT").exists()
 }

@@ -33,7 +33,7 @@ pub(crate) struct EvidenceRecord {
     pub(crate) bytes: Vec<u8>,
 }
 
-/// The size and root this node signed last.
+/// The log size and root of the last checkpoint that this node signed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub(crate) struct LastSigned {
     #[n(0)]
@@ -54,7 +54,7 @@ impl Ledger {
         let _signing = self.shared.signing.lock();
         let next = LastSigned { size: checkpoint.size, root: checkpoint.root };
         if !mutated("sign-below")
-            && let Some(last) = self.view().signed()?
+            && let Some(last) = self.view().last_signed()?
             && (next.size < last.size || (next.size == last.size && next.root != last.root))
         {
             return Err(StorageError::ContradictsSigned {
@@ -131,11 +131,12 @@ impl Ledger {
     }
 }
 
-/// Tables that are local to this node. Snapshots omit them, so they must survive an installation.
-const OWN_TABLES: [Table; 2] = [Table::Checkpoints, Table::Evidence];
+/// Tables that are local to this node. Snapshots omit them, so they are copied to the new ledger
+/// when a snapshot is installed.
+const LOCAL_TABLES: [Table; 2] = [Table::Checkpoints, Table::Evidence];
 
-/// Pairs copied in one write.
-const COPIED_PAIRS: usize = 1024;
+/// Maximum number of key-value pairs that are copied in one write.
+const COPY_BATCH_PAIRS: usize = 1024;
 
 impl Ledger {
     /// Copies this node's local data to the ledger that replaces this one, and syncs it. This
@@ -148,14 +149,14 @@ impl Ledger {
         self.shared.store.disable_writes();
         let view = self.view();
         let mut batch = Batch::default();
-        if let Some(signed) = view.signed()? {
+        if let Some(signed) = view.last_signed()? {
             batch.put(Table::Meta, meta::SIGNED, &cbor::encode(&signed));
         }
-        for table in OWN_TABLES {
+        for table in LOCAL_TABLES {
             for pair in view.view.scan_all(table) {
                 let (key, value) = pair?;
                 batch.put(table, key, &value);
-                if batch.ops.len() >= COPIED_PAIRS {
+                if batch.ops.len() >= COPY_BATCH_PAIRS {
                     successor.write(std::mem::take(&mut batch), Durability::Buffered)?;
                 }
             }
@@ -173,7 +174,7 @@ impl Ledger {
     /// [`StorageError::Corrupt`] if the last signed size and root are unreadable;
     /// [`StorageError::ContradictsSigned`] if this ledger lacks that root at that size; I/O errors.
     pub(crate) fn copy_local_data_from(&self, damaged: &View) -> Result<(), StorageError> {
-        let signed = LedgerView::new(damaged.clone()).signed()?;
+        let signed = LedgerView::new(damaged.clone()).last_signed()?;
         let mut batch = Batch::default();
         if let Some(signed) = signed {
             let head = self.head().map_or(0, |head| head.block.height);
@@ -185,13 +186,13 @@ impl Ledger {
             }
             batch.put(Table::Meta, meta::SIGNED, &cbor::encode(&signed));
         }
-        for table in OWN_TABLES {
+        for table in LOCAL_TABLES {
             for row in damaged.rows(table, Vec::new(), None) {
-                // The rest of the table is lost, which the verification reports as a finding.
+                // Skip the rest of the table, which is unreadable. `verify` reports this damage.
                 let Ok(row) = row else { break };
                 let Ok(body) = row.body else { continue };
                 batch.put(table, row.key, &body);
-                if batch.ops.len() >= COPIED_PAIRS {
+                if batch.ops.len() >= COPY_BATCH_PAIRS {
                     self.shared.current.write(std::mem::take(&mut batch), None)?;
                 }
             }
@@ -201,9 +202,9 @@ impl Ledger {
     }
 }
 
-/// Finds the first block from `low` to `high` after which the log has at least `size` leaves, or
-/// `high` if there is none. Returns `None` if the log already has more leaves at `low`, or if a
-/// summary cannot be read.
+/// Finds the first block at whose end the log has at least `size` leaves. Searches the heights
+/// `low..=high`, and returns the block at `high` if no block matches. Returns `None` if the log
+/// already has more than `size` leaves at `low`, or if a summary cannot be read.
 pub(crate) fn boundary(view: &View, (low, high): (u64, u64), size: u64) -> Option<BlockSummary> {
     let view = LedgerView::new(view.clone());
     let read = |height| view.summary(height).ok().flatten();
@@ -230,7 +231,7 @@ fn put_checkpoint(batch: &mut Batch, checkpoint: &StoredCheckpoint) {
 }
 
 impl LedgerView {
-    fn signed(&self) -> Result<Option<LastSigned>, StorageError> {
+    fn last_signed(&self) -> Result<Option<LastSigned>, StorageError> {
         let bytes = self.view.get(Table::Meta, meta::SIGNED)?;
         bytes.map(|bytes| decode(Table::Meta, meta::SIGNED, &bytes)).transpose()
     }

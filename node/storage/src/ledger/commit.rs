@@ -132,12 +132,12 @@ impl Ledger {
     }
 }
 
-/// Adds the data that executing the next block does not need: the block, its leaves, log nodes,
-/// outcomes and events.
+/// Adds the block's history to `batch`: the block itself, its leaves, log nodes, outcomes and
+/// events. None of these is needed to execute the next block.
 fn put_history(batch: &mut Batch, block: &BlockBatch) {
     let height = keys::number(block.summary.height);
     batch.put(Table::Blocks, height, &block.block);
-    // A block with more leaves than the log has is refused before anything is written.
+    // If this subtraction saturates, `check_with_history` panics before the batch is written.
     let first_leaf = block.summary.log_size.saturating_sub(block.leaves.len() as u64);
     pages::put(batch, Table::Leaves, &[], first_leaf, &block.leaves);
     put_log_nodes(batch, block.log_nodes.clone());
@@ -193,7 +193,8 @@ pub(super) fn put_head(batch: &mut Batch, head: &Head) {
     batch.put(Table::Meta, meta::HEAD, &cbor::encode(&record));
 }
 
-/// Adds log nodes as runs of pages. The nodes that a block completes are consecutive in each level.
+/// Adds log nodes to `batch`, packed into pages. Within each level of the tree, a block's new nodes
+/// have consecutive indexes.
 pub(crate) fn put_log_nodes(batch: &mut Batch, mut nodes: Vec<LogNode>) {
     nodes.sort_unstable();
     let consecutive =

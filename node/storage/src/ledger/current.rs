@@ -13,9 +13,9 @@ use crate::{
 /// Data in memory that matches one view of the tables.
 pub(super) struct ViewCache {
     pub(super) head: Option<Head>,
-    /// Shared with the views that have the same registry.
+    /// Cached registry reads. Views share this cache until a write changes the registry.
     pub(super) registry: Arc<RegistryCache>,
-    /// Shared with all views, so it may contain blocks above `head`.
+    /// The newest blocks. All views share this cache, so it may contain blocks above `head`.
     pub(super) recent: Arc<RecentBlocks>,
     /// The cache of the log's hashes, which all views share.
     pub(super) tiles: Arc<Tiles>,
@@ -26,8 +26,9 @@ pub(super) struct CurrentView {
     store: Store,
     /// Locked during every write, so that it matches the tables whenever the lock is free.
     cached: Mutex<Arc<ViewCache>>,
-    /// The view after the last write, so that readers neither wait for a write nor take a snapshot.
-    /// Always `None` if a retained view would slow down the store's writes.
+    /// The view taken after the last write. Readers clone it, so they need not wait for a write or
+    /// take their own snapshot. Always `None` if retaining a view would slow down the store's
+    /// writes.
     view: RwLock<Option<LedgerView>>,
 }
 
@@ -65,11 +66,12 @@ impl CurrentView {
             *cached = Arc::new(next);
         }
         let view = retained_view(&self.store, &cached);
-        let mut newest = self.view.write();
-        let replaced = std::mem::replace(&mut *newest, view);
-        // Releasing a snapshot takes RocksDB's mutex, for which readers must not wait.
-        drop(newest);
-        drop(replaced);
+        let mut guard = self.view.write();
+        let old_view = std::mem::replace(&mut *guard, view);
+        // Unlock before dropping the old view. Releasing its snapshot takes RocksDB's mutex, and
+        // readers must not wait for that.
+        drop(guard);
+        drop(old_view);
         Ok(())
     }
 }

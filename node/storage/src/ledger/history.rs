@@ -1,9 +1,9 @@
 //! Adding earlier blocks to a ledger that started from a snapshot.
 //!
-//! A ledger's *base* is its oldest summary: that of the genesis, or of a snapshot's block. Each
-//! extension is one atomic batch, and leaves exactly the rows of a ledger that started from an
-//! earlier snapshot. Readers, `fsck` and earlier releases therefore never see an intermediate
-//! state.
+//! A ledger's *base* is its oldest block summary, which belongs to the genesis or to a snapshot's
+//! block. Each call of [`Ledger::extend_history`] moves the base back in one atomic batch.
+//! Afterwards, the ledger looks exactly as if it had started from an earlier snapshot. Readers,
+//! `fsck` and earlier releases therefore never see an intermediate state.
 
 use precinto_protocol::{cbor, log::leaf_hash};
 
@@ -18,14 +18,16 @@ use crate::{
     pages, reindex,
 };
 
-/// Maximum number of blocks in one extension. The next block's commit waits for that write.
+/// Maximum number of blocks that one call of [`Ledger::extend_history`] copies. Kept small, because
+/// the write delays the commit of the next block.
 const MAX_BLOCKS: u64 = 256;
 
-/// Total size of blocks at which an extension ends.
+/// One call of [`Ledger::extend_history`] stops once it has copied this many bytes of blocks.
 const MAX_BYTES: usize = 256 * 1024;
 
 impl LedgerView {
-    /// Returns the height after which the ledger has every block: 0, or the height of a snapshot.
+    /// Returns the base's height: 0, or the height of a snapshot. The ledger stores every block
+    /// above this height.
     pub fn base(&self) -> Result<u64, StorageError> {
         Ok(self.summaries(0, 1)?.first().map_or(0, |summary| summary.height))
     }
@@ -38,8 +40,8 @@ impl LedgerView {
     /// Whether both ledgers have a summary at `height`, with the same log root. That root covers
     /// every block, outcome and state root up to that height.
     pub fn agrees_at(&self, other: &LedgerView, height: u64) -> Result<bool, StorageError> {
-        let both = self.summary(height)?.zip(other.summary(height)?);
-        Ok(both.is_some_and(|(own, other)| own.log_root == other.log_root))
+        let summaries = self.summary(height)?.zip(other.summary(height)?);
+        Ok(summaries.is_some_and(|(summary, other)| summary.log_root == other.log_root))
     }
 
     /// Returns the batch that writes the head and the base of a new ledger, which starts at this
@@ -80,41 +82,45 @@ impl LedgerView {
 }
 
 impl Ledger {
-    /// Copies some of the blocks up to the base from `source`, which this node must have executed
-    /// itself. The write is not synced. Returns `false`, and changes nothing, if `source` lacks the
-    /// base's block or has a different log root there.
+    /// Copies one batch of earlier blocks from `source`, going backwards from this ledger's base.
+    /// This node must have executed those blocks itself. The write is not synced. Returns `false`,
+    /// and changes nothing, if `source` lacks the block at the base's height or has a different log
+    /// root there.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn extend_history(&self, source: &LedgerView) -> Result<bool, StorageError> {
         let base = self.view().base()?;
-        let lowest = source.base()?;
-        if lowest >= base || !self.view().agrees_at(source, base)? {
+        let source_base = source.base()?;
+        if source_base >= base || !self.view().agrees_at(source, base)? {
             return Ok(false);
         }
         let summary =
             |height| source.summary(height)?.ok_or_else(|| missing(Table::Summaries, height));
-        let old = summary(base)?;
+        let old_base = summary(base)?;
         let mut batch = Batch::default();
         // Delete the pages that were written for the old base, because they would overlap the pages
         // of the copied blocks.
-        batch.delete(Table::Leaves, keys::page(&[], old.log_size - 1));
-        for node in source.leaf_with_nodes(old.log_size - 1)?.1 {
+        batch.delete(Table::Leaves, keys::page(&[], old_base.log_size - 1));
+        for node in source.leaf_with_nodes(old_base.log_size - 1)?.1 {
             batch.delete(Table::LogNodes, keys::page(&[node.level], node.index));
         }
-        let mut new = old.clone();
+        let mut new_base = old_base.clone();
         let mut bytes = 0;
-        while new.height > lowest && base - new.height < MAX_BLOCKS && bytes < MAX_BYTES {
-            let height = new.height;
+        while new_base.height > source_base
+            && base - new_base.height < MAX_BLOCKS
+            && bytes < MAX_BYTES
+        {
+            let height = new_base.height;
             let block = source.block(height)?.ok_or_else(|| missing(Table::Blocks, height))?;
             batch.put(Table::Blocks, keys::number(height), &block);
             if !mutated("backfill-without-index") {
-                put_positions(&mut batch, height, reindex::outcomes(source, &new)?);
+                put_positions(&mut batch, height, reindex::outcomes(source, &new_base)?);
             }
             bytes += block.len();
-            new = summary(height - 1)?;
+            new_base = summary(height - 1)?;
         }
-        source.put_base(&mut batch, &new)?;
+        source.put_base(&mut batch, &new_base)?;
         // Whole pages can be copied, because no page spans two blocks.
         let mut copy = |table, prefix: &[u8], from: u64, to: u64| {
             let from = keys::page(prefix, from);
@@ -125,13 +131,21 @@ impl Ledger {
             })
         };
         for table in [Table::Summaries, Table::Outcomes, Table::Events] {
-            copy(table, &[], new.height + 1, base + 1)?;
+            copy(table, &[], new_base.height + 1, base + 1)?;
         }
-        copy(Table::Leaves, &[], new.log_size, old.log_size)?;
-        for level in (0..64).take_while(|level| new.log_size >> level < old.log_size >> level) {
-            copy(Table::LogNodes, &[level], new.log_size >> level, old.log_size >> level)?;
+        copy(Table::Leaves, &[], new_base.log_size, old_base.log_size)?;
+        for level in
+            (0..64).take_while(|level| new_base.log_size >> level < old_base.log_size >> level)
+        {
+            copy(
+                Table::LogNodes,
+                &[level],
+                new_base.log_size >> level,
+                old_base.log_size >> level,
+            )?;
         }
-        // `transfer_local_data` holds this lock too, so the base of a replaced ledger is final.
+        // Take the same lock as `transfer_local_data`, so that a ledger's base cannot change once
+        // the ledger has been replaced.
         let _signing = self.shared.signing.lock();
         self.shared.current.write(batch, None).map(|()| true)
     }

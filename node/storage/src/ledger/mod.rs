@@ -51,7 +51,8 @@ struct Shared {
     identity: StorageIdentity,
     /// Held while a block is written, so that blocks are written in order.
     progress: Mutex<Progress>,
-    /// Held while a checkpoint is written: its fsync must not hold up blocks.
+    /// Held while a checkpoint is written. This lock is separate from `progress`, so that the
+    /// checkpoint's fsync does not delay blocks.
     signing: Mutex<()>,
 }
 
@@ -120,7 +121,8 @@ impl Ledger {
 
     fn open_on(store: Store) -> Result<Ledger, StorageError> {
         let identity = StorageIdentity::read(&store, Table::Meta)?;
-        // Writes that recovery replayed from the write-ahead log may never have been synced.
+        // Sync first: RocksDB may have recovered writes from its write-ahead log that were never
+        // synced.
         store.sync()?;
         let head = LedgerView::new(store.view()).head()?;
         let synced = head.as_ref().map(|head| head.applied).unwrap_or_default();
@@ -184,7 +186,7 @@ impl Ledger {
     /// are separate calls, because a synced write would make the next block wait for the fsync.
     fn write_synced(&self, batch: Option<Batch>) -> Result<Applied, StorageError> {
         let head = self.head();
-        let reached = head.map(|head| head.applied).unwrap_or_default();
+        let applied = head.map(|head| head.applied).unwrap_or_default();
         if let Some(batch) = batch {
             self.shared.current.write(batch, None)?;
         }
@@ -192,8 +194,8 @@ impl Ledger {
             self.shared.store.sync()?;
         }
         let mut progress = self.shared.progress.lock();
-        if reached.index > progress.synced.index {
-            progress.synced = reached;
+        if applied.index > progress.synced.index {
+            progress.synced = applied;
         }
         Ok(progress.synced)
     }

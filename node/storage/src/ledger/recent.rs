@@ -14,14 +14,14 @@ use precinto_protocol::hash::Hash;
 
 use super::{BlockBatch, BlockSummary, Position, StoredEvent, StoredOutcome};
 
-/// Maximum number of blocks. A look-up of an unknown transaction searches each of them.
+/// Maximum number of cached blocks. Looking up an unknown transaction searches all of them.
 const MAX_BLOCKS: usize = 32;
 
 /// Maximum size of all blocks with their outcomes and events.
 const MAX_BYTES: usize = 8 * 1024 * 1024;
 
-/// Estimated memory of an outcome or event apart from its bytes.
-const ITEM_BYTES: usize = 96;
+/// Estimated memory overhead of each outcome or event, in addition to its encoded size.
+const ITEM_OVERHEAD_BYTES: usize = 96;
 
 pub(super) struct RecentBlock {
     pub(super) summary: BlockSummary,
@@ -55,7 +55,8 @@ impl RecentBlocks {
                 .map(|((id, bytes), index)| (*id, RecentOutcome { index, bytes: bytes.clone() }))
                 .collect(),
             events: block.events.clone(),
-            bytes: block.block.len() + items.map(|item| ITEM_BYTES + item.len()).sum::<usize>(),
+            bytes: block.block.len()
+                + items.map(|item| ITEM_OVERHEAD_BYTES + item.len()).sum::<usize>(),
         });
         let mut blocks = self.0.write();
         if blocks.back().is_some_and(|last| last.summary.height + 1 != block.summary.height) {
@@ -86,8 +87,8 @@ impl RecentBlocks {
         })
     }
 
-    /// Returns up to `limit` events from a cursor on, or `None` if the cursor is before the oldest
-    /// block in memory.
+    /// Returns up to `limit` events, starting at `from`. Returns `None` if `from` is before the
+    /// oldest block in memory.
     pub(super) fn events(
         &self,
         from: Position,
@@ -98,10 +99,10 @@ impl RecentBlocks {
         if from.height < blocks.front()?.summary.height {
             return None;
         }
-        let wanted = from.height..=view_height;
+        let heights = from.height..=view_height;
         let events = blocks
             .iter()
-            .filter(|block| wanted.contains(&block.summary.height))
+            .filter(|block| heights.contains(&block.summary.height))
             .flat_map(|block| {
                 let height = block.summary.height;
                 let events = block.events.iter().zip(0u32..);

@@ -21,8 +21,8 @@ use crate::{
 /// Size at which the cache is emptied: about 5,000 identities.
 const MAX_BYTES: usize = 2 * 1024 * 1024;
 
-/// Estimated memory of an entry apart from its key and value.
-const ENTRY_BYTES: usize = 128;
+/// Estimated memory overhead of each entry, in addition to its key and value.
+const ENTRY_OVERHEAD_BYTES: usize = 128;
 
 const PREFIX: [u8; 4] = GOVERNANCE_CONTRACT.to_be_bytes();
 
@@ -30,7 +30,7 @@ const PREFIX: [u8; 4] = GOVERNANCE_CONTRACT.to_be_bytes();
 static SYSTEM_KEYS: LazyLock<[StateKey; 2]> =
     LazyLock::new(|| [SystemKey::epoch(), SystemKey::recovery()]);
 
-fn is_cached(key: &[u8]) -> bool {
+fn is_cacheable(key: &[u8]) -> bool {
     key.starts_with(&PREFIX) || SYSTEM_KEYS.iter().any(|system| system.as_bytes() == key)
 }
 
@@ -50,7 +50,7 @@ struct Entries {
     bytes: usize,
 }
 
-/// Results of reads of one version of the registry. Errors are not cached.
+/// Cached read results for one version of the registry. Errors are not cached.
 #[derive(Default)]
 pub(super) struct RegistryCache(RwLock<Entries>);
 
@@ -59,19 +59,20 @@ impl RegistryCache {
     pub(super) fn is_changed_by(batch: &Batch) -> bool {
         batch.ops.iter().any(|op| match op {
             Op::Put(table, key, _) | Op::Delete(table, key) => {
-                *table == Table::State && is_cached(key)
+                *table == Table::State && is_cacheable(key)
             }
             Op::DeleteRange(table, ..) => *table == Table::State,
         })
     }
 
-    /// Returns the value of any state key, from `read` unless it is cached.
+    /// Returns the cached value of `key`, or calls `read` on a miss. Keys that are not eligible for
+    /// the cache always go to `read`.
     pub(super) fn get(
         &self,
         key: &[u8],
         read: impl FnOnce() -> Result<Option<Vec<u8>>, StorageError>,
     ) -> Result<Option<Vec<u8>>, StorageError> {
-        if !is_cached(key) {
+        if !is_cacheable(key) {
             return read();
         }
         if let Some(value) = self.0.read().values.get(key) {
@@ -85,7 +86,8 @@ impl RegistryCache {
         Ok(value)
     }
 
-    /// Returns the result of any prefix scan, from `read` unless it is cached.
+    /// Returns the cached result of a prefix scan, or calls `read` on a miss. Scans outside the
+    /// registry always go to `read`.
     pub(super) fn scan(
         &self,
         prefix: &[u8],
@@ -101,17 +103,17 @@ impl RegistryCache {
             return Ok(page.clone());
         }
         let page = read()?;
-        let sizes = page.iter().map(|(key, value)| ENTRY_BYTES + key.len() + value.len());
+        let sizes = page.iter().map(|(key, value)| ENTRY_OVERHEAD_BYTES + key.len() + value.len());
         self.add(prefix.len() + lower.len() + sizes.sum::<usize>(), |entries| {
             entries.scans.insert(range, page.clone());
         });
         Ok(page)
     }
 
-    /// Calls `insert` for an entry of `bytes`, after emptying the cache if it is full. Skips an
-    /// entry that is larger than the whole cache.
+    /// Calls `insert` to add an entry of size `bytes`. Empties the cache first if the entry would
+    /// not fit. Skips an entry that is larger than the whole cache.
     fn add(&self, bytes: usize, insert: impl FnOnce(&mut Entries)) {
-        let bytes = ENTRY_BYTES + bytes;
+        let bytes = ENTRY_OVERHEAD_BYTES + bytes;
         if bytes > MAX_BYTES {
             return;
         }
@@ -140,8 +142,8 @@ mod tests {
         for number in 1..10 {
             cache.get(&key(number), || Ok(value.clone())).unwrap();
             assert_eq!(cache.get(&key(number), failing).unwrap(), value);
-            let held: usize = cache.0.read().values.values().flatten().map(Vec::len).sum();
-            assert!(held <= MAX_BYTES);
+            let cached_bytes: usize = cache.0.read().values.values().flatten().map(Vec::len).sum();
+            assert!(cached_bytes <= MAX_BYTES);
         }
     }
 }

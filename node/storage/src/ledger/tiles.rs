@@ -12,19 +12,21 @@ use precinto_protocol::{hash::Hash, log::node_hash};
 
 use crate::error::StorageError;
 
-/// Levels of one tile.
+/// Number of tree levels in one tile.
 const HEIGHT: u8 = 4;
 
-/// Hashes in the lowest level of a full tile.
+/// Number of hashes in the lowest level of a full tile.
 pub(super) const WIDTH: u64 = 1 << HEIGHT;
 
-/// Number of cached tiles, of about 1 KB each, for each group of four levels. The groups have
-/// separate slots, so the many low tiles cannot evict the upper ones.
+/// Number of cache slots for each group of four tree levels. A slot holds one tile of about 1 KB.
+/// Each group has its own slots, so the many tiles near the leaves cannot evict the tiles near the
+/// root.
 const SLOTS: u64 = 512;
 
 struct Tile {
     number: u64,
-    /// The hashes of each level, from the lowest. A tile at the end of the log has fewer.
+    /// The hashes of each level, lowest level first. A tile at the end of the log may be only
+    /// partly filled.
     levels: [Vec<Hash>; HEIGHT as usize],
 }
 
@@ -39,7 +41,7 @@ impl Tile {
     }
 }
 
-/// Tiles by their lowest level and their slot.
+/// The cached tiles, keyed by (lowest level, slot).
 #[derive(Default)]
 pub(super) struct Tiles(Mutex<BTreeMap<(u8, u64), Tile>>);
 
@@ -53,19 +55,19 @@ impl Tiles {
         read: impl FnOnce(u8, u64) -> Result<Vec<Hash>, StorageError>,
     ) -> Result<Option<Hash>, StorageError> {
         let height = level % HEIGHT;
-        let lowest = level - level % HEIGHT;
+        let lowest_level = level - level % HEIGHT;
         let number = index / (WIDTH >> height);
         let offset = index % (WIDTH >> height);
-        let hash = |tile: &Tile| {
+        let hash_in_tile = |tile: &Tile| {
             let hashes = &tile.levels[usize::from(height)];
             hashes.get(offset as usize).copied().filter(|_| tile.number == number)
         };
-        let slot = (lowest, number % SLOTS);
-        if let Some(known) = self.0.lock().get(&slot).and_then(hash) {
-            return Ok(Some(known));
+        let slot = (lowest_level, number % SLOTS);
+        if let Some(cached_hash) = self.0.lock().get(&slot).and_then(hash_in_tile) {
+            return Ok(Some(cached_hash));
         }
-        let tile = Tile::new(number, read(lowest, number * WIDTH)?);
-        let found = hash(&tile);
+        let tile = Tile::new(number, read(lowest_level, number * WIDTH)?);
+        let found = hash_in_tile(&tile);
         self.0.lock().insert(slot, tile);
         Ok(found)
     }

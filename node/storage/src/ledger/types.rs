@@ -89,7 +89,7 @@ pub struct RecordLogAppend {
     pub first: u64,
     /// The new entries, in order.
     pub entries: Vec<Vec<u8>>,
-    /// The commitment (the protocol's frontier encoding) after the append.
+    /// The record log's Merkle frontier after the append, in the protocol's encoding.
     pub commitment: Vec<u8>,
 }
 
@@ -99,7 +99,7 @@ pub struct RecordLogHead {
     /// Number of entries.
     #[n(0)]
     pub count: u64,
-    /// The protocol's frontier encoding.
+    /// The record log's Merkle frontier, in the protocol's encoding.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub commitment: Vec<u8>,
@@ -125,9 +125,10 @@ pub struct BlockBatch {
     pub commit_index: u64,
     /// The encoded block.
     pub block: Vec<u8>,
-    /// Plain state entries set (`Some`) or removed (`None`), each key once.
+    /// The plain state entries that the block set (`Some`) or removed (`None`). Each key appears
+    /// once.
     pub state_writes: Vec<(Vec<u8>, Option<Vec<u8>>)>,
-    /// Record logs that grew, each once.
+    /// The appends to record logs, at most one for each log.
     pub record_logs: Vec<RecordLogAppend>,
     /// The log's new leaves; the last one's index is `summary.log_size - 1`.
     pub leaves: Vec<Vec<u8>>,

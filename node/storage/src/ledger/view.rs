@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Maximum number of items that one call reads, regardless of its `limit`. This bounds the memory
-/// of a request. Callers read the next page from the last item.
+/// of a request. To read more, call again, starting after the last item.
 pub const MAX_READ_ITEMS: usize = 4096;
 
 /// Key and value of a plain state entry.
@@ -40,7 +40,8 @@ pub type RecordLogs<'a> =
 #[derive(Clone)]
 pub struct LedgerView {
     pub(super) view: View,
-    /// `None` if every read goes to the tables, as in checks and repairs.
+    /// The in-memory caches. Verification and repair use `None`, so that every read goes to the
+    /// tables.
     pub(super) cached: Option<Arc<ViewCache>>,
 }
 
@@ -114,7 +115,7 @@ impl LedgerView {
         }
     }
 
-    /// Every plain entry, to build the state tree from.
+    /// Iterates over all plain state entries. Used to build the state tree.
     pub fn state_entries(&self) -> StateEntries<'_> {
         self.view.scan_all(Table::State)
     }
@@ -125,7 +126,7 @@ impl LedgerView {
         bytes.map(|bytes| decode(Table::RecordLogs, key, &bytes)).transpose()
     }
 
-    /// Every record log, to build the state tree from.
+    /// Iterates over all record logs. Used to build the state tree.
     pub fn record_logs(&self) -> RecordLogs<'_> {
         Box::new(self.view.scan_all(Table::RecordLogs).map(|pair| {
             let (key, bytes) = pair?;
@@ -202,7 +203,7 @@ impl LedgerView {
         pages::get(&self.view, Table::Leaves, &[], index)
     }
 
-    /// Up to `limit` leaves, from `index` on without a gap.
+    /// Returns up to `limit` consecutive leaves, starting at `index`.
     pub fn leaves(&self, index: u64, limit: usize) -> Result<Vec<Vec<u8>>, StorageError> {
         let limit = limit.min(MAX_READ_ITEMS);
         let items = pages::read(&self.view, Table::Leaves, (&[], index), None, limit)?;
@@ -211,14 +212,14 @@ impl LedgerView {
 
     /// Returns the log's frontier at `size` leaves, or `None` if this ledger starts later.
     pub(crate) fn frontier(&self, size: u64) -> Result<Option<Frontier>, StorageError> {
-        let mut failed = None;
+        let mut read_error = None;
         let nodes = log::subtrees(size, |level, index| {
             self.log_node(level, index).unwrap_or_else(|error| {
-                failed = Some(error);
+                read_error = Some(error);
                 None
             })
         });
-        match failed {
+        match read_error {
             Some(error) => Err(error),
             None => Ok(nodes.ok().and_then(|nodes| Frontier::of(size, nodes))),
         }
@@ -240,12 +241,13 @@ impl LedgerView {
         let cached = self.cached.as_ref().map(|cached| cached.tiles.node((level, index), read));
         match cached.transpose()?.flatten() {
             Some(hash) => Ok(Some(hash)),
-            // A ledger that started from a snapshot has some nodes without their children.
+            // Read the node directly: a ledger that started from a snapshot may lack the children
+            // from which the cache computes it.
             None => self.log_node(level, index),
         }
     }
 
-    /// Up to `limit` complete nodes of a level, from `index` on without a gap.
+    /// Returns up to `limit` consecutive complete nodes of `level`, starting at `index`.
     pub fn log_nodes(
         &self,
         level: u8,
@@ -302,7 +304,7 @@ impl LedgerView {
             .collect()
     }
 
-    /// Up to `limit` events from the cursor on, across blocks.
+    /// Returns up to `limit` events, starting at `from` and continuing into later blocks.
     pub fn events(&self, from: Position, limit: usize) -> Result<Vec<StoredEvent>, StorageError> {
         let limit = limit.min(MAX_READ_ITEMS);
         let recent =

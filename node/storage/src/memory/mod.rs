@@ -54,16 +54,16 @@ impl Contents {
     fn set(&mut self, table: Table, key: &[u8], value: Option<&Vec<u8>>, undo: &mut Undo) {
         let key = Bytes::from(key);
         let rows = self.table(table);
-        let before = match value {
+        let previous_value = match value {
             Some(value) => rows.insert(key.clone(), Bytes::from(&value[..])),
             None => rows.remove(&key),
         };
-        undo.push((table, key, before));
+        undo.push((table, key, previous_value));
     }
 
     fn revert(&mut self, undo: Undo) {
-        for (table, key, before) in undo.into_iter().rev() {
-            match before {
+        for (table, key, previous_value) in undo.into_iter().rev() {
+            match previous_value {
                 Some(value) => self.table(table).insert(key, value),
                 None => self.table(table).remove(&key),
             };
@@ -131,12 +131,12 @@ impl MemoryDisk {
         self.disk.lock().pending.len()
     }
 
-    /// Simulates a power failure that only the first `survivors` of the pending writes survive.
-    /// Stores that were opened before must be opened again. Also ends injected write failures.
+    /// Simulates a power failure. The oldest `survivors` pending writes are kept, and the rest are
+    /// lost. Any open store must be reopened afterwards. Also ends injected write failures.
     pub fn crash(&self, survivors: usize) {
         let mut disk = self.disk.lock();
-        let kept = survivors.min(disk.pending.len());
-        for undo in disk.pending.split_off(kept).into_iter().rev() {
+        let surviving_writes = survivors.min(disk.pending.len());
+        for undo in disk.pending.split_off(surviving_writes).into_iter().rev() {
             disk.current.revert(undo);
         }
         disk.pending.clear();

@@ -23,7 +23,7 @@ struct DirectoryEntries {
 /// its disks and files together.
 #[derive(Clone, Default)]
 pub struct MemoryVolume {
-    names: Arc<Mutex<DirectoryEntries>>,
+    entries: Arc<Mutex<DirectoryEntries>>,
     faults: SharedFaults,
 }
 
@@ -35,19 +35,19 @@ impl MemoryVolume {
 
     /// Whether the directory has no files and no databases.
     pub fn is_empty(&self) -> bool {
-        let names = self.names.lock();
-        names.files.is_empty() && names.disks.is_empty()
+        let entries = self.entries.lock();
+        entries.files.is_empty() && entries.disks.is_empty()
     }
 
     /// Returns the number of unsynced writes, which a power failure could lose.
     pub fn pending_writes(&self) -> usize {
-        self.names.lock().disks.values().map(MemoryDisk::pending_writes).sum()
+        self.entries.lock().disks.values().map(MemoryDisk::pending_writes).sum()
     }
 
     /// Simulates a power failure. For each database, `survivors` receives the number of pending
     /// writes, and returns how many of the oldest survive. Also ends injected write failures.
     pub fn crash(&self, mut survivors: impl FnMut(usize) -> usize) {
-        for disk in self.names.lock().disks.values() {
+        for disk in self.entries.lock().disks.values() {
             disk.crash(survivors(disk.pending_writes()));
         }
         self.stop_failing();
@@ -68,22 +68,22 @@ impl MemoryVolume {
     /// Flips one bit of one value in one database. `database`, `row` and `bit` wrap around. Returns
     /// `false` if that database is empty, or if there is none.
     pub fn flip_bit(&self, database: usize, row: usize, bit: usize) -> bool {
-        let names = self.names.lock();
-        let count = names.disks.len().max(1);
-        names.disks.values().nth(database % count).is_some_and(|disk| disk.flip_bit(row, bit))
+        let entries = self.entries.lock();
+        let count = entries.disks.len().max(1);
+        entries.disks.values().nth(database % count).is_some_and(|disk| disk.flip_bit(row, bit))
     }
 
     /// Locks the directory entries for a change, or returns an injected failure.
     fn lock_for_change(&self) -> io::Result<MutexGuard<'_, DirectoryEntries>> {
         self.faults.lock().check().map_err(io::Error::other)?;
-        Ok(self.names.lock())
+        Ok(self.entries.lock())
     }
 }
 
 impl fmt::Debug for MemoryVolume {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = self.names.lock();
-        f.debug_set().entries(names.files.keys()).entries(names.disks.keys()).finish()
+        let entries = self.entries.lock();
+        f.debug_set().entries(entries.files.keys()).entries(entries.disks.keys()).finish()
     }
 }
 
@@ -97,16 +97,16 @@ impl Volume for MemoryVolume {
     }
 
     fn exists(&self, name: &str) -> bool {
-        let names = self.names.lock();
-        names.files.contains_key(name) || names.disks.contains_key(name)
+        let entries = self.entries.lock();
+        entries.files.contains_key(name) || entries.disks.contains_key(name)
     }
 
     fn directories(&self) -> io::Result<Vec<String>> {
-        Ok(self.names.lock().disks.keys().cloned().collect())
+        Ok(self.entries.lock().disks.keys().cloned().collect())
     }
 
     fn read(&self, name: &str) -> io::Result<String> {
-        let bytes = self.names.lock().files.get(name).cloned().ok_or(io::ErrorKind::NotFound)?;
+        let bytes = self.entries.lock().files.get(name).cloned().ok_or(io::ErrorKind::NotFound)?;
         String::from_utf8(bytes).map_err(io::Error::other)
     }
 
@@ -126,24 +126,24 @@ impl Volume for MemoryVolume {
     }
 
     fn publish(&self, temporary: &str, name: &str) -> io::Result<()> {
-        let mut names = self.lock_for_change()?;
-        let disk = names.disks.remove(temporary).ok_or(io::ErrorKind::NotFound)?;
-        names.disks.insert(name.into(), disk);
+        let mut entries = self.lock_for_change()?;
+        let disk = entries.disks.remove(temporary).ok_or(io::ErrorKind::NotFound)?;
+        entries.disks.insert(name.into(), disk);
         Ok(())
     }
 
     fn create_store(&self, name: &str, _: &'static [Table]) -> Result<Store, StorageError> {
-        let mut names = self.lock_for_change()?;
-        if names.disks.contains_key(name) {
+        let mut entries = self.lock_for_change()?;
+        if entries.disks.contains_key(name) {
             return Err(StorageError::Exists { path: memory_path().join(name) });
         }
         let disk = MemoryDisk::failing_with(&self.faults);
-        names.disks.insert(name.into(), disk.clone());
+        entries.disks.insert(name.into(), disk.clone());
         Ok(Store::new(disk))
     }
 
     fn open_store(&self, name: &str, _: &'static [Table]) -> Result<Store, StorageError> {
-        let disk = self.names.lock().disks.get(name).cloned();
+        let disk = self.entries.lock().disks.get(name).cloned();
         let disk = disk.ok_or_else(|| StorageError::Missing { path: memory_path().join(name) })?;
         Ok(Store::new(disk))
     }

@@ -73,15 +73,17 @@ impl Extent {
         let term = self.term(index).expect("only entries of the log are compacted");
         assert!(index <= self.hard_state.commit, "only committed Raft log entries are compacted");
         self.mark = SnapshotMark { index, term };
-        let covered = self.term_starts.partition_point(|start| start.index <= index + 1);
-        self.term_starts.drain(..covered.saturating_sub(1));
+        let started_terms = self.term_starts.partition_point(|start| start.index <= index + 1);
+        self.term_starts.drain(..started_terms.saturating_sub(1));
     }
 
     /// Empties the log, because a snapshot covers everything up to `mark`.
     ///
-    /// The snapshot's source had committed up to the mark, in the mark's term or a later one, so a
-    /// lower hard state is raised to match. Clearing the vote is safe: a vote is synced before it
-    /// is sent, so a node whose stored term is below the mark's has not voted in the mark's term.
+    /// The sender of the snapshot had committed all entries up to `mark.index`, and its term was at
+    /// least `mark.term`. The stored commit index and term are therefore raised to these values.
+    ///
+    /// Raising the term clears the vote. This is safe: a vote is synced before it is sent, so a
+    /// node with a lower stored term cannot have voted in `mark.term`.
     pub(super) fn restart_after(&mut self, mark: SnapshotMark) {
         assert!(mark.index >= self.hard_state.commit, "a snapshot never takes back a commit");
         let mut hard_state = self.hard_state;

@@ -44,7 +44,8 @@ pub struct HardState {
     /// The candidate that the node voted for in that term, or 0 if it has not voted.
     #[n(1)]
     pub vote: NodeId,
-    /// The highest index known to be committed. May lag behind.
+    /// The highest index known to be committed. The stored value may lag behind Raft's actual
+    /// commit index.
     #[n(2)]
     pub commit: u64,
 }
@@ -137,7 +138,7 @@ impl RaftLog {
         Self::open(Store::new(disk.clone()), memory_path(), node, genesis)
     }
 
-    /// Creates a log in an empty database, synced.
+    /// Creates a log in an empty database, and syncs it to disk.
     ///
     /// # Errors
     /// I/O errors.
@@ -215,8 +216,9 @@ impl RaftLog {
 
     /// Durably records that the ledger is about to be replaced by the snapshot at `mark`.
     ///
-    /// If the process stops between the replacement and the [`LogBatch`] with the same mark, the
-    /// ledger is ahead of the log. This announcement distinguishes that case from a lost log.
+    /// The process may stop after the ledger is replaced, but before a [`LogBatch`] resets the log.
+    /// The ledger is then ahead of the log. Without this announcement, that would look like a loss
+    /// of log entries.
     ///
     /// # Errors
     /// I/O errors, as [`append`](RaftLog::append).
@@ -267,7 +269,8 @@ impl RaftLog {
         self.extent(|extent| extent.hard_state)
     }
 
-    /// Returns the index and term after which the log starts.
+    /// Returns the log's *mark*: the index and term of the entry just before the first stored
+    /// entry.
     pub fn mark(&self) -> SnapshotMark {
         self.extent(|extent| extent.mark)
     }
@@ -284,7 +287,7 @@ impl RaftLog {
         self.extent(|extent| extent.last)
     }
 
-    /// The term of the entry at `index`, or of the mark.
+    /// Returns the term of the entry at `index`, which may also be the index of the log's mark.
     ///
     /// # Errors
     /// [`StorageError::Compacted`] and [`StorageError::Unavailable`].
@@ -338,7 +341,7 @@ impl RaftLog {
 }
 
 fn stage(extent: &mut Extent, writes: &mut Batch, batch: &LogBatch) {
-    let before = extent.hard_state;
+    let old_hard_state = extent.hard_state;
     if let Some(mark) = batch.snapshot {
         if !mutated("keep-log-at-install") {
             drop_entries(writes, extent.first(), extent.last);
@@ -362,7 +365,7 @@ fn stage(extent: &mut Extent, writes: &mut Batch, batch: &LogBatch) {
     if let Some(hard_state) = batch.hard_state {
         extent.set_hard_state(hard_state);
     }
-    if extent.hard_state != before {
+    if extent.hard_state != old_hard_state {
         writes.put(Table::RaftMeta, meta::HARD_STATE, &cbor::encode(&extent.hard_state));
     }
 }

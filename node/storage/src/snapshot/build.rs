@@ -25,12 +25,12 @@ pub(crate) const UNFINISHED: &str = "building.tmp";
 /// fetching.
 const RETAINED_SNAPSHOTS: usize = 2;
 
-/// Cuts the state that `view` shows into chunks, hands each to `sink` in order and returns the
-/// manifest. One chunk is in memory at a time.
+/// Splits the state in `view` into chunks, passes them to `sink` in order, and returns the
+/// manifest. Only one chunk is in memory at a time.
 ///
 /// # Errors
-/// [`StorageError::BadSnapshot`] if the ledger is empty or too large; errors of reading and of
-/// `sink`.
+/// [`StorageError::BadSnapshot`] if the ledger is empty or too large; read errors; any error that
+/// `sink` returns.
 pub fn build(
     view: &LedgerView,
     mut sink: impl FnMut(&[u8]) -> Result<(), StorageError>,
@@ -91,8 +91,8 @@ impl Packer {
     /// Adds an item. If it does not fit, returns the full chunk and starts a new one with the item.
     fn push(&mut self, item: &Item) -> Option<Vec<u8>> {
         let bytes = cbor::encode(item);
-        let full = ARRAY_HEAD_BYTES + self.items.len() + bytes.len() > SNAPSHOT_CHUNK_BYTES;
-        let chunk = if full { self.take() } else { None };
+        let is_full = ARRAY_HEAD_BYTES + self.items.len() + bytes.len() > SNAPSHOT_CHUNK_BYTES;
+        let chunk = if is_full { self.take() } else { None };
         self.items.extend_from_slice(&bytes);
         self.count += 1;
         chunk
@@ -103,8 +103,8 @@ impl Packer {
             return None;
         }
         let mut chunk = Vec::with_capacity(ARRAY_HEAD_BYTES + self.items.len());
-        let head = minicbor::Encoder::new(&mut chunk).array(self.count).is_ok();
-        assert!(head, "encoding into a vector does not fail");
+        let is_header_written = minicbor::Encoder::new(&mut chunk).array(self.count).is_ok();
+        assert!(is_header_written, "encoding into a vector does not fail");
         chunk.append(&mut self.items);
         self.count = 0;
         Some(chunk)
@@ -127,8 +127,8 @@ impl SnapshotFiles {
         Self::build_within(parent, view, |_| true)
     }
 
-    /// Builds a snapshot like `build`, but first asks `has_disk_space` whether the disk has space
-    /// for each chunk's size in bytes. After a failure, removes the unfinished snapshot.
+    /// Like `build`, but calls `has_disk_space` before writing each chunk, with the chunk's size in
+    /// bytes. After a failure, removes the unfinished snapshot.
     ///
     /// # Errors
     /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if `has_disk_space` returns `false`.
@@ -137,12 +137,12 @@ impl SnapshotFiles {
         view: &LedgerView,
         has_disk_space: impl Fn(u64) -> bool,
     ) -> Result<SnapshotFiles, StorageError> {
-        let built = Self::write(parent, view, has_disk_space);
-        if built.is_err() {
+        let result = Self::write(parent, view, has_disk_space);
+        if result.is_err() {
             // If the removal fails, the next start removes the directory.
             let _ = files::remove_directory(&parent.join(UNFINISHED));
         }
-        built
+        result
     }
 
     fn write(
@@ -173,13 +173,13 @@ impl SnapshotFiles {
         Ok(SnapshotFiles { directory, manifest })
     }
 
-    /// Removes all snapshots in `parent` except the newest `kept`.
+    /// Removes old snapshots from `parent`, so that at most `retain_count` remain.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn remove_old(parent: &Path, kept: usize) -> Result<(), StorageError> {
-        let mut names = names(parent)?;
-        names.truncate(names.len().saturating_sub(kept));
+    pub fn remove_old(parent: &Path, retain_count: usize) -> Result<(), StorageError> {
+        let mut names = snapshot_names(parent)?;
+        names.truncate(names.len().saturating_sub(retain_count));
         for name in names {
             files::remove_directory(&parent.join(name))?;
         }
@@ -191,7 +191,7 @@ impl SnapshotFiles {
     /// # Errors
     /// [`StorageError::BadSnapshot`] and I/O errors.
     pub fn open_newest(parent: &Path) -> Result<Option<SnapshotFiles>, StorageError> {
-        let Some(name) = names(parent)?.pop() else {
+        let Some(name) = snapshot_names(parent)?.pop() else {
             return Ok(None);
         };
         let directory = parent.join(name);
@@ -208,7 +208,8 @@ impl SnapshotFiles {
         &self.manifest
     }
 
-    /// Chunk `number`, checked against the manifest; `None` beyond the last one.
+    /// Reads the chunk with index `number`, and checks it against the manifest. Returns `None` if
+    /// there is no such chunk.
     ///
     /// # Errors
     /// [`StorageError::BadSnapshot`] if the file was damaged, and I/O errors.
@@ -234,7 +235,7 @@ fn directory_name(index: u64) -> String {
 }
 
 /// The snapshots below `parent`, oldest first.
-fn names(parent: &Path) -> Result<Vec<String>, StorageError> {
+fn snapshot_names(parent: &Path) -> Result<Vec<String>, StorageError> {
     let listing = match fs::read_dir(parent) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         listing => listing?,

@@ -23,8 +23,8 @@ use crate::{
 pub struct SnapshotLoader {
     store: Store,
     manifest: Manifest,
-    loaded: usize,
-    last: Option<(Kind, Vec<u8>)>,
+    loaded_chunks: usize,
+    last_key: Option<(Kind, Vec<u8>)>,
     entries: EntryCheck,
 }
 
@@ -52,7 +52,7 @@ impl SnapshotLoader {
     ) -> Result<SnapshotLoader, StorageError> {
         identity.write(&store, Table::Meta)?;
         let entries = EntryCheck::default();
-        Ok(SnapshotLoader { store, manifest, loaded: 0, last: None, entries })
+        Ok(SnapshotLoader { store, manifest, loaded_chunks: 0, last_key: None, entries })
     }
 
     /// Returns the manifest of the snapshot that is being loaded.
@@ -60,9 +60,10 @@ impl SnapshotLoader {
         &self.manifest
     }
 
-    /// Returns the number of the next chunk to put, or `None` when all chunks are loaded.
+    /// Returns the index of the chunk that [`SnapshotLoader::put_chunk`] expects next, or `None`
+    /// when all chunks are loaded.
     pub fn next_chunk(&self) -> Option<usize> {
-        (self.loaded < self.manifest.chunks.len()).then_some(self.loaded)
+        (self.loaded_chunks < self.manifest.chunks.len()).then_some(self.loaded_chunks)
     }
 
     /// Writes the [next](SnapshotLoader::next_chunk) chunk. A chunk that does not match the
@@ -72,12 +73,17 @@ impl SnapshotLoader {
     /// [`StorageError::BadSnapshot`] if the chunk is not the one that the manifest lists, or if the
     /// listed chunks do not form a valid snapshot; I/O errors.
     pub fn put_chunk(&mut self, chunk: &[u8]) -> Result<(), StorageError> {
-        let bad = |reason: &str| StorageError::BadSnapshot(reason.into());
-        let hash = self.manifest.chunks.get(self.loaded).ok_or_else(|| bad("surplus chunk"))?;
+        let bad_snapshot = |reason: &str| StorageError::BadSnapshot(reason.into());
+        let hash = self
+            .manifest
+            .chunks
+            .get(self.loaded_chunks)
+            .ok_or_else(|| bad_snapshot("surplus chunk"))?;
         if chunk.len() > SNAPSHOT_CHUNK_BYTES || chunk_hash(chunk) != *hash {
-            return Err(bad("a chunk does not match the manifest"));
+            return Err(bad_snapshot("a chunk does not match the manifest"));
         }
-        let items: Vec<Item> = cbor::decode(chunk).map_err(|error| bad(&error.to_string()))?;
+        let items: Vec<Item> =
+            cbor::decode(chunk).map_err(|error| bad_snapshot(&error.to_string()))?;
         let mut batch = Batch::default();
         for Item { kind, key, value } in items {
             if kind == Kind::RecordEntry {
@@ -85,16 +91,16 @@ impl SnapshotLoader {
             }
             batch.put(kind.table(), key.as_slice(), &value);
             let item = Some((kind, key));
-            if item <= self.last {
-                return Err(bad("items are out of order"));
+            if item <= self.last_key {
+                return Err(bad_snapshot("items are out of order"));
             }
-            self.last = item;
+            self.last_key = item;
         }
         self.store.write(batch, Durability::Buffered)?;
-        // Record log heads precede all entries, so the heads of the finished logs are stored by
-        // now.
+        // Check each fully read record log against its head. The head is already stored, because a
+        // snapshot lists all heads before any entry.
         self.entries.check_finished(&self.store.view())?;
-        self.loaded += 1;
+        self.loaded_chunks += 1;
         Ok(())
     }
 
@@ -204,7 +210,8 @@ impl EntryCheck {
     fn finish(&mut self, view: &View) -> Result<(), StorageError> {
         self.finished.extend(self.current.take());
         self.check_finished(view)?;
-        // Every log with entries was counted, so any further log has no entries, which is invalid.
+        // `self.logs` counts only the record logs that have entries. A larger number of heads means
+        // that some log is empty, which is invalid.
         if view.scan_all(Table::RecordLogs).count() != self.logs {
             return Err(StorageError::BadSnapshot("a record log has no entries".into()));
         }

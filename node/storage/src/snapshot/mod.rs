@@ -52,7 +52,7 @@ pub struct Manifest {
     /// The newest Raft entry that was applied.
     #[n(2)]
     pub applied: SnapshotMark,
-    /// The log before its last leaf.
+    /// The log's frontier just before `block_leaf` was appended.
     #[n(3)]
     pub log_before: Frontier,
     /// The block's own leaf, which is the last leaf of the log. Every state proof depends on it.
@@ -81,27 +81,28 @@ impl Manifest {
     /// # Errors
     /// [`StorageError::BadSnapshot`].
     pub fn decode(bytes: &[u8]) -> Result<Manifest, StorageError> {
-        let bad = |reason: &str| StorageError::BadSnapshot(reason.into());
+        let bad_snapshot = |reason: &str| StorageError::BadSnapshot(reason.into());
         if bytes.len() > MAX_MANIFEST_BYTES {
-            return Err(bad("manifest too long"));
+            return Err(bad_snapshot("manifest too long"));
         }
-        let manifest: Manifest = cbor::decode(bytes).map_err(|error| bad(&error.to_string()))?;
+        let manifest: Manifest =
+            cbor::decode(bytes).map_err(|error| bad_snapshot(&error.to_string()))?;
         let Manifest { version, block, applied, log_before, block_leaf, chunks, .. } = &manifest;
         if *version != SNAPSHOT_VERSION {
-            return Err(bad("this release does not support the snapshot's version"));
+            return Err(bad_snapshot("this release does not support the snapshot's version"));
         }
         if chunks.len() > MAX_SNAPSHOT_CHUNKS {
-            return Err(bad("too many chunks"));
+            return Err(bad_snapshot("too many chunks"));
         }
         let last = block.log_size.checked_sub(1);
         if block_leaf.is_some() != last.is_some() || log_before.size() != last.unwrap_or_default() {
-            return Err(bad("the log size does not match the block"));
+            return Err(bad_snapshot("the log size does not match the block"));
         }
         if block.log_size > MAX_TREE_SIZE || manifest.log().0.root() != block.log_root {
-            return Err(bad("the log does not match the block's log root"));
+            return Err(bad_snapshot("the log does not match the block's log root"));
         }
         if applied.index < block.raft_index || applied.term < block.raft_term {
-            return Err(bad("the newest entry is older than the newest block"));
+            return Err(bad_snapshot("the newest entry is older than the newest block"));
         }
         Ok(manifest)
     }

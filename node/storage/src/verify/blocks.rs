@@ -43,9 +43,9 @@ pub(super) fn check(
     let ledger = context.ledger;
     let mut summaries = NumberedScan::new(ledger, Table::Summaries);
     let mut blocks = NumberedScan::new(ledger, Table::Blocks);
-    let leaders = leaders(ledger);
+    let leaders = leader_keys(ledger);
     let mut rows = 0;
-    let mut before = None;
+    let mut previous = None;
     for height in begins_at..=head.height {
         let key = keys::number(height);
         let summary = match summaries.at(height, context.findings)? {
@@ -64,16 +64,16 @@ pub(super) fn check(
         let block = blocks.at(height, context.findings)?;
         rows += 2;
         if let Some(summary) = &summary {
-            check_order(context, summary, before.as_ref());
+            check_order(context, summary, previous.as_ref());
             // A ledger that started from a snapshot has only the summary of the snapshot's block.
-            let without_bytes = height == begins_at && begins_at > 0;
+            let is_snapshot_block = height == begins_at && begins_at > 0;
             match block {
                 Lookup::Present(bytes) => {
                     let expected =
-                        Expectation { summary, before: before.as_ref(), leaders: &leaders };
+                        Expectation { summary, previous: previous.as_ref(), leaders: &leaders };
                     check_block(context, expected, &bytes)?;
                 }
-                Lookup::Absent if !without_bytes => {
+                Lookup::Absent if !is_snapshot_block => {
                     context.findings.add(
                         Problem::Missing,
                         Table::Blocks,
@@ -84,7 +84,7 @@ pub(super) fn check(
                 Lookup::Absent | Lookup::Unreadable => {}
             }
         }
-        before = summary;
+        previous = summary;
     }
     summaries.finish(context.findings)?;
     blocks.finish(context.findings)?;
@@ -107,14 +107,14 @@ fn read_summary(context: &mut CheckContext<'_>, height: u64, bytes: &[u8]) -> Op
 fn check_order(
     context: &mut CheckContext<'_>,
     summary: &BlockSummary,
-    before: Option<&BlockSummary>,
+    previous: Option<&BlockSummary>,
 ) {
-    let Some(before) = before else { return };
-    let follows = summary.raft_index > before.raft_index
-        && summary.raft_term >= before.raft_term
-        && summary.time_ms > before.time_ms
-        && summary.log_size >= before.log_size;
-    if !follows {
+    let Some(previous) = previous else { return };
+    let is_in_order = summary.raft_index > previous.raft_index
+        && summary.raft_term >= previous.raft_term
+        && summary.time_ms > previous.time_ms
+        && summary.log_size >= previous.log_size;
+    if !is_in_order {
         let detail = "index, term, time or log size is inconsistent with the previous block";
         let key = keys::number(summary.height);
         context.findings.add(Problem::OutOfOrder, Table::Summaries, &key, detail);
@@ -124,7 +124,7 @@ fn check_order(
 /// The data against which a block is checked.
 struct Expectation<'a> {
     summary: &'a BlockSummary,
-    before: Option<&'a BlockSummary>,
+    previous: Option<&'a BlockSummary>,
     leaders: &'a BTreeMap<KeyId, PublicKey>,
 }
 
@@ -133,7 +133,7 @@ fn check_block(
     expected: Expectation<'_>,
     bytes: &[u8],
 ) -> Result<(), StorageError> {
-    let Expectation { summary, before, leaders } = expected;
+    let Expectation { summary, previous, leaders } = expected;
     let key = keys::number(summary.height);
     let mut report =
         |problem, detail: &str| context.findings.add(problem, Table::Blocks, &key, detail);
@@ -153,7 +153,7 @@ fn check_block(
     };
     let header = &block.header;
     if header.origin.channel != context.genesis
-        || before.is_some_and(|before| before.content != header.previous)
+        || previous.is_some_and(|previous| previous.content != header.previous)
     {
         report(Problem::BrokenChain, "the block does not link to the previous block");
     }
@@ -202,7 +202,7 @@ pub(super) fn nodes(ledger: &View) -> impl Iterator<Item = Node> {
 }
 
 /// Returns the keys of all possible leaders: the identity keys of all nodes ever registered.
-fn leaders(ledger: &View) -> BTreeMap<KeyId, PublicKey> {
+fn leader_keys(ledger: &View) -> BTreeMap<KeyId, PublicKey> {
     let keys = nodes(ledger).filter_map(|node| PublicKey::from_bytes(&node.identity_key).ok());
     keys.map(|key| (key.key_id(), key)).collect()
 }

@@ -20,12 +20,13 @@ pub(super) fn check(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
 ) -> Result<u64, StorageError> {
-    let key = |node: precinto_protocol::registry::Node| {
+    let signer_key = |node: precinto_protocol::registry::Node| {
         Some((node.id, PublicKey::from_bytes(&node.attestation_key).ok()?))
     };
-    let signers: BTreeMap<NodeId, PublicKey> = nodes(context.ledger).filter_map(key).collect();
+    let signers: BTreeMap<NodeId, PublicKey> =
+        nodes(context.ledger).filter_map(signer_key).collect();
     let mut rows = 0;
-    let mut own = None;
+    let mut largest_own_checkpoint = None;
     for row in context.ledger.rows(Table::Checkpoints, Vec::new(), None) {
         let row = row?;
         rows += 1;
@@ -44,7 +45,7 @@ pub(super) fn check(
                 check_checkpoint(context, (node, size), &record, signers.get(&node));
                 check_root(context, head, (Table::Checkpoints, &row.key), (size, record.root));
                 if node == context.node {
-                    own = Some(LastSigned { size, root: record.root });
+                    largest_own_checkpoint = Some(LastSigned { size, root: record.root });
                 }
             }
             Err(error) => {
@@ -52,7 +53,7 @@ pub(super) fn check(
             }
         }
     }
-    check_signed(context, head, own);
+    check_signed(context, head, largest_own_checkpoint);
     Ok(rows + check_evidence(context)?)
 }
 
@@ -88,44 +89,57 @@ fn check_checkpoint(
 fn check_root(
     context: &mut CheckContext<'_>,
     head: &HeadRecord,
-    at: (Table, &[u8]),
+    location: (Table, &[u8]),
     (size, root): (u64, Hash),
 ) {
     if size > head.frontier.size() {
         let detail = format!("the log has {} leaves", head.frontier.size());
-        context.findings.add(Problem::CheckpointAboveLog, at.0, at.1, detail);
+        context.findings.add(Problem::CheckpointAboveLog, location.0, location.1, detail);
         return;
     }
     let Some(begins_at) = context.earlier.begins_at else { return };
-    // The root is unknown if the size precedes the snapshot, or if a summary is damaged.
+    // Skip the check if the log's root at this size is unknown. That happens if the ledger started
+    // from a later snapshot, or if a summary is damaged.
     let Some(boundary) = boundary(context.ledger, (begins_at, head.height), size) else { return };
     if (boundary.log_size, boundary.log_root) != (size, root) {
         let detail =
             format!("the checkpoint does not match the log root at block {}", boundary.height);
-        context.findings.add(Problem::CheckpointBesideLog, at.0, at.1, detail);
+        context.findings.add(Problem::CheckpointBesideLog, location.0, location.1, detail);
     }
 }
 
-/// Checks that the last signed size and root match the log, and that this node has no larger
-/// checkpoint.
-fn check_signed(context: &mut CheckContext<'_>, head: &HeadRecord, own: Option<LastSigned>) {
-    let at = (Table::Meta, meta::SIGNED);
+/// Checks the record of this node's last signed checkpoint. Its size and root must match the log,
+/// and no stored checkpoint of this node may be larger.
+fn check_signed(
+    context: &mut CheckContext<'_>,
+    head: &HeadRecord,
+    largest_own_checkpoint: Option<LastSigned>,
+) {
+    let location = (Table::Meta, meta::SIGNED);
     // `Check::Values` reports a damaged value.
-    let Ok(stored) = context.ledger.get(at.0, at.1) else { return };
-    let signed = match stored.map(|bytes| decode::<LastSigned>(at.0, at.1, &bytes)).transpose() {
+    let Ok(stored) = context.ledger.get(location.0, location.1) else { return };
+    let signed = match stored
+        .map(|bytes| decode::<LastSigned>(location.0, location.1, &bytes))
+        .transpose()
+    {
         Ok(signed) => signed,
         Err(error) => {
-            return context.findings.add_as(Severity::Promise, Problem::Undecodable, at, error);
+            return context.findings.add_as(
+                Severity::Promise,
+                Problem::Undecodable,
+                location,
+                error,
+            );
         }
     };
     if let Some(signed) = signed {
-        check_root(context, head, at, (signed.size, signed.root));
+        check_root(context, head, location, (signed.size, signed.root));
     }
-    if let Some(own) = own
-        && signed.is_none_or(|signed| signed.size < own.size)
+    if let Some(largest_own_checkpoint) = largest_own_checkpoint
+        && signed.is_none_or(|signed| signed.size < largest_own_checkpoint.size)
     {
-        let detail = format!("a checkpoint of {} leaves was signed", own.size);
-        context.findings.add(Problem::WrongSigned, at.0, at.1, detail);
+        let detail = format!("a checkpoint of {} leaves was signed", largest_own_checkpoint.size);
+        context.findings.add(Problem::WrongSigned, location.0, location.1, detail);
     }
 }
 

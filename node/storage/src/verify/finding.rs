@@ -78,7 +78,7 @@ pub enum Problem {
     Missing,
     /// An item exists, although no other data refers to it.
     Surplus,
-    /// A number, term or time that does not follow the one before.
+    /// An index, term, time or log size is out of sequence.
     OutOfOrder,
     /// The Raft log ends before the commit index.
     LogTailLost,
@@ -231,7 +231,8 @@ impl Findings {
         self.add_as(problem.severity(table), problem, (table, key), detail);
     }
 
-    /// Adds a finding with an explicit severity, such as for signed data in a ledger table.
+    /// Adds a finding with an explicit severity, instead of deriving the severity from the problem
+    /// and the table.
     pub(super) fn add_as(
         &mut self,
         severity: Severity,
@@ -274,7 +275,7 @@ impl Findings {
     }
 }
 
-/// Formats a key for people. A page is identified by its first item.
+/// Formats a key for display. A page's key shows the index of the page's first item.
 fn describe(table: Table, key: &[u8]) -> String {
     let number = |key: &[u8]| keys::parse_number(key).map(|number| number.to_string());
     let page = |key: &[u8]| {

@@ -11,19 +11,20 @@ use crate::{engine::Table, error::StorageError, keys, pages};
 
 /// Checks the outcomes and the transaction index, and returns the total number of entries in both.
 pub(super) fn outcomes(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
-    let walked = per_block(context, Table::Outcomes, |summary| summary.outcomes, check_outcome)?;
-    Ok(walked + transactions(context)?)
+    let outcome_count =
+        check_block_items(context, Table::Outcomes, |summary| summary.outcomes, check_outcome)?;
+    Ok(outcome_count + check_transaction_index(context)?)
 }
 
 /// Checks the events, and returns their number.
 pub(super) fn events(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
-    per_block(context, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
+    check_block_items(context, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
 }
 
 type CheckItem = fn(&mut CheckContext<'_>, (u64, u64), &[u8]) -> Result<(), StorageError>;
 
-/// Scans a paged table, and checks that each block has as many items as its summary counts.
-fn per_block(
+/// Scans a paged table, and checks that each block has the number of items stated in its summary.
+fn check_block_items(
     context: &mut CheckContext<'_>,
     table: Table,
     count: fn(&crate::BlockSummary) -> u32,
@@ -33,7 +34,8 @@ fn per_block(
     let Some(head) = context.earlier.head.as_ref() else { return Ok(0) };
     let mut summaries = NumberedScan::new(context.ledger, Table::Summaries);
     let mut items = PageScan::new(context.ledger, table, &[]);
-    // The block of a snapshot has no outcomes or events in the ledger.
+    // If the ledger started from a snapshot, skip the snapshot's block: its outcomes and events are
+    // not stored.
     let from = if begins_at == 0 { 0 } else { begins_at + 1 };
     for height in from..=head.height {
         let prefix = keys::number(height);
@@ -78,17 +80,17 @@ fn check_outcome(
     };
     // `Check::Log` reports a missing leaf.
     if let Ok(Some(leaf)) = pages::get(context.ledger, Table::Leaves, &[], record.leaf) {
-        let same = cbor::decode::<OutcomeLeaf>(&leaf).is_ok_and(|leaf| {
+        let matches_leaf = cbor::decode::<OutcomeLeaf>(&leaf).is_ok_and(|leaf| {
             (leaf.transaction.0, leaf.height, leaf.index) == (id, height, record.index)
                 && leaf.outcome == record.outcome
                 && record.height == height
         });
-        if !same {
+        if !matches_leaf {
             let detail = format!("leaf {} does not match this outcome", record.leaf);
             context.findings.add(Problem::WrongLeaf, Table::Outcomes, &key, detail);
         }
     }
-    // `transactions` checks that the index entry points to the right outcome.
+    // Check only that the index entry exists. `check_transaction_index` checks where it points.
     if matches!(context.ledger.get(Table::Transactions, id.as_bytes()), Ok(None)) {
         let detail = format!("outcome {index} of block {height}");
         context.findings.add(Problem::Missing, Table::Transactions, id.as_bytes(), detail);
@@ -97,7 +99,7 @@ fn check_outcome(
 }
 
 /// Checks that each index entry points to an outcome of its transaction.
-fn transactions(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
+fn check_transaction_index(context: &mut CheckContext<'_>) -> Result<u64, StorageError> {
     let mut rows = 0;
     for row in context.ledger.rows(Table::Transactions, Vec::new(), None) {
         let row = row?;

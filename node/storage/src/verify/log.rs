@@ -29,10 +29,10 @@ pub(super) fn check(
     let Some(begins_at) = context.earlier.begins_at else { return Ok(0) };
     let ledger = context.ledger;
     let mut summaries = NumberedScan::new(ledger, Table::Summaries);
-    let begin = summary(&mut summaries, begins_at)?
+    let first_summary = summary(&mut summaries, begins_at)?
         .ok_or_else(|| corrupt_summary(begins_at, "failed to read the first block summary"))?;
-    let mut scan = TreeScan::begin(context, &begin)?;
-    scan.check_block(context, &begin)?;
+    let mut scan = TreeScan::begin(context, &first_summary)?;
+    scan.check_block(context, &first_summary)?;
     let mut checked_head = begins_at == head.height;
     for height in begins_at + 1..=head.height {
         // Other checks report an unreadable summary. Continue at the next block boundary.
@@ -54,7 +54,8 @@ fn corrupt_summary(height: u64, reason: &str) -> StorageError {
     StorageError::corrupt(Table::Summaries.name(), &keys::number(height), reason)
 }
 
-/// Returns the summary at `height`, if it is readable. Other checks report one that is not.
+/// Returns the summary at `height`, or `None` if it is missing or unreadable. Other checks report
+/// those cases.
 pub(super) fn summary(
     summaries: &mut NumberedScan<'_>,
     height: u64,
@@ -83,7 +84,8 @@ impl<'a> TreeScan<'a> {
         let ledger = context.ledger;
         let mut nodes: Vec<_> =
             levels.map(|level| PageScan::new(ledger, Table::LogNodes, &[level])).collect();
-        // A snapshot includes the leaf of its block.
+        // Start one leaf before the end of the first block: a snapshot includes only that last
+        // leaf.
         let size = begin.log_size.saturating_sub(1);
         let mut subtrees = Vec::new();
         for level in (0..u64::BITS as u8).rev().filter(|level| size >> level & 1 == 1) {
@@ -186,10 +188,10 @@ impl<'a> TreeScan<'a> {
             context.findings.add(Problem::WrongRoot, Table::Summaries, &key, detail);
         }
         let Some(leaf) = leaf else { return };
-        let index = keys::page(&[], self.frontier.size() - 1);
+        let leaf_key = keys::page(&[], self.frontier.size() - 1);
         let Ok(leaf) = cbor::decode::<BlockLeaf>(leaf) else {
             let detail = "the block's last leaf is not a block leaf";
-            context.findings.add(Problem::WrongLeaf, Table::Leaves, &index, detail);
+            context.findings.add(Problem::WrongLeaf, Table::Leaves, &leaf_key, detail);
             return;
         };
         let from_leaf = (leaf.height, leaf.content, leaf.time_ms, leaf.term, leaf.state_root);

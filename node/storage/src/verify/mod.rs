@@ -219,10 +219,9 @@ impl Examination {
         keys::parse_number(&summaries.map_while(Result::ok).last()?.key)
     }
 
-    /// Returns the committed block at `height`: the first block after Raft entry `after`, which
-    /// must link to the content hash `previous`. Reads it from the ledger, or from the Raft log if
-    /// the ledger has no matching block. Returns `None` if neither has it. Run [`Check::RaftLog`]
-    /// first.
+    /// Returns the committed block at `height`. The block must link to the content hash `previous`.
+    /// Tries the ledger first, and then the first block in the Raft log after index `after`.
+    /// Returns `None` if neither matches. Run [`Check::RaftLog`] first.
     ///
     /// # Errors
     /// I/O errors.
@@ -232,13 +231,13 @@ impl Examination {
         after: u64,
         previous: &Hash,
     ) -> Result<Option<Vec<u8>>, StorageError> {
-        let follows = |bytes: &Vec<u8>| {
+        let links_to_previous = |bytes: &Vec<u8>| {
             Block::decode(bytes).is_ok_and(|block| block.header.previous == *previous)
         };
         let stored =
             self.ledger.as_ref().map(|view| view.get(Table::Blocks, &keys::number(height)));
         if let Some(Ok(Some(bytes))) = stored
-            && follows(&bytes)
+            && links_to_previous(&bytes)
         {
             return Ok(Some(bytes));
         }
@@ -254,7 +253,7 @@ impl Examination {
             let (key, body) = pair?;
             let payload = decode_entry(&key, body)?.payload;
             if Block::decode(&payload).is_ok() {
-                return Ok(follows(&payload).then_some(payload));
+                return Ok(links_to_previous(&payload).then_some(payload));
             }
         }
         Ok(None)
@@ -286,7 +285,7 @@ impl Examination {
     fn raft_log(&mut self, findings: &mut Findings) -> Outcome {
         self.earlier.head = self.read_head(findings);
         self.earlier.begins_at = self.ledger.as_ref().and_then(first_height);
-        let raft = self.raft.as_ref().ok_or_else(|| not_open("raft"))?;
+        let raft = self.raft.as_ref().ok_or_else(|| not_open_error("raft"))?;
         let (summary, rows) = raft::check(raft, findings)?;
         if let Some(head) = &self.earlier.head {
             raft::check_ledger(&summary, head, findings);
@@ -310,9 +309,9 @@ impl Examination {
     }
 
     fn ledger_check(&mut self, check: Check, findings: &mut Findings) -> Outcome {
-        let ledger = self.ledger.as_ref().ok_or_else(|| not_open("ledger"))?;
+        let ledger = self.ledger.as_ref().ok_or_else(|| not_open_error("ledger"))?;
         let Some(head) = &self.earlier.head else {
-            return without_head(ledger);
+            return check_without_head(ledger);
         };
         let mut context = CheckContext {
             genesis: self.identity.genesis,
@@ -350,8 +349,9 @@ fn reason(error: &StorageError) -> String {
     }
 }
 
-/// Checks a ledger without a readable head: valid before the genesis, and an error otherwise.
-fn without_head(ledger: &View) -> Outcome {
+/// Checks a ledger that has no readable head. This is valid only if the genesis has not been
+/// committed yet.
+fn check_without_head(ledger: &View) -> Outcome {
     let blocks = ledger.rows(Table::Summaries, Vec::new(), None).next();
     let absent = matches!(ledger.get(Table::Meta, meta::HEAD), Ok(None));
     if absent && blocks.is_none() {
@@ -360,7 +360,7 @@ fn without_head(ledger: &View) -> Outcome {
     Err(StorageError::corrupt(Table::Meta.name(), meta::HEAD, "the ledger's head cannot be read"))
 }
 
-fn not_open(store: &str) -> StorageError {
+fn not_open_error(store: &str) -> StorageError {
     StorageError::Io(format!("the store {store} could not be opened"))
 }
 
@@ -371,14 +371,14 @@ fn identify_store(
     name: &'static str,
     findings: &mut Findings,
 ) -> Result<Option<(Store, StorageIdentity)>, StorageError> {
-    let read = opened.and_then(|store| {
+    let result = opened.and_then(|store| {
         let identity = StorageIdentity::read(&store, table)?;
         Ok((store, identity))
     });
-    match read {
+    match result {
         Ok(store) => Ok(Some(store)),
         Err(error @ StorageError::InUse { .. }) => Err(error),
-        // A store that this user may not open is not damaged.
+        // A permission error does not mean damage, so return it instead of adding a finding.
         Err(error) if error.is_permission_denied() => Err(error),
         Err(error @ StorageError::Missing { .. }) => {
             findings.add_store(Problem::StoreMissing, table, name, error);

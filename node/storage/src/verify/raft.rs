@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Maximum size of an entry that is not a block. A Raft membership change takes a few bytes.
-const MAX_CHANGE_BYTES: usize = 64;
+const MAX_MEMBERSHIP_CHANGE_BYTES: usize = 64;
 
 /// The bounds, commit index and terms that a scan of the Raft log found.
 #[derive(Default)]
@@ -51,9 +51,9 @@ pub(super) fn check(
     view: &View,
     findings: &mut Findings,
 ) -> Result<(RaftLogSummary, u64), StorageError> {
-    let mark: SnapshotMark = read(view, meta::MARK, findings).unwrap_or_default();
-    let hard_state: HardState = read(view, meta::HARD_STATE, findings).unwrap_or_default();
-    let announced = read(view, meta::INSTALLING, findings);
+    let mark: SnapshotMark = read_meta(view, meta::MARK, findings).unwrap_or_default();
+    let hard_state: HardState = read_meta(view, meta::HARD_STATE, findings).unwrap_or_default();
+    let announced = read_meta(view, meta::INSTALLING, findings);
     let last = mark.index;
     let committed = hard_state.commit;
     let mut summary = RaftLogSummary { mark, last, committed, announced, term_starts: Vec::new() };
@@ -155,13 +155,13 @@ fn check_payload(index: u64, term: u64, payload: &[u8]) -> Result<(), String> {
     match Block::decode(payload) {
         Ok(block) if (block.header.raft_index, block.header.term) == (index, term) => Ok(()),
         Ok(_) => Err("the block was signed for a different Raft index or term".into()),
-        Err(_) if payload.len() <= MAX_CHANGE_BYTES => Ok(()),
+        Err(_) if payload.len() <= MAX_MEMBERSHIP_CHANGE_BYTES => Ok(()),
         Err(error) => Err(error.to_string()),
     }
 }
 
 /// Reads a value of the Raft log's meta table. `Check::Values` reports a damaged value.
-fn read<T>(view: &View, key: &[u8], findings: &mut Findings) -> Option<T>
+fn read_meta<T>(view: &View, key: &[u8], findings: &mut Findings) -> Option<T>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {

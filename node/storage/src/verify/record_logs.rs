@@ -1,4 +1,5 @@
-//! Checks that each record log has all entries up to its count, and that they match its commitment.
+//! Checks each record log against its stored head: the entries must match both the count and the
+//! commitment.
 
 use precinto_protocol::{
     cbor,
@@ -35,7 +36,7 @@ pub(super) fn check(context: &mut CheckContext<'_>) -> Result<u64, StorageError>
             continue;
         };
         if current.as_ref().is_none_or(|log| log.key != key) {
-            logs += finish(context, current.take());
+            logs += check_head(context, current.take());
             let key = key.to_vec();
             let entries = Frontier::new();
             current = Some(Log { key, next: 0, entries, is_intact: true });
@@ -53,12 +54,12 @@ pub(super) fn check(context: &mut CheckContext<'_>) -> Result<u64, StorageError>
             Err(_) => log.is_intact = false,
         }
     }
-    logs += finish(context, current);
-    Ok(rows + without_entries(context, logs)?)
+    logs += check_head(context, current);
+    Ok(rows + report_empty_logs(context, logs)?)
 }
 
 /// Compares a fully read record log with its stored head. Returns 1 if it has a head, otherwise 0.
-fn finish(context: &mut CheckContext<'_>, log: Option<Log>) -> u64 {
+fn check_head(context: &mut CheckContext<'_>, log: Option<Log>) -> u64 {
     let Some(log) = log else { return 0 };
     let table = Table::RecordLogs;
     let stored = match context.ledger.get(table, &log.key) {
@@ -101,13 +102,16 @@ fn finish(context: &mut CheckContext<'_>, log: Option<Log>) -> u64 {
 }
 
 /// Reports the record logs that have no entries, and returns the number of all record logs.
-fn without_entries(context: &mut CheckContext<'_>, with_entries: u64) -> Result<u64, StorageError> {
+fn report_empty_logs(
+    context: &mut CheckContext<'_>,
+    non_empty_count: u64,
+) -> Result<u64, StorageError> {
     let mut rows = 0;
     for row in context.ledger.rows(Table::RecordLogs, Vec::new(), None) {
         row?;
         rows += 1;
     }
-    if rows == with_entries {
+    if rows == non_empty_count {
         return Ok(rows);
     }
     for row in context.ledger.rows(Table::RecordLogs, Vec::new(), None) {

@@ -28,7 +28,8 @@ const DETERMINISTIC_TABLES: [Table; 9] = [
 ];
 
 /// Compares a ledger, row by row, with the ledger that a replay of its blocks produced. Returns the
-/// number of rows, the number of differences, and the [retained](super::MAX_FINDINGS) differences.
+/// number of rows, the number of differences, and up to [`MAX_FINDINGS`](super::MAX_FINDINGS) of
+/// the differences.
 ///
 /// Both ledgers must start at the genesis and have the same height.
 ///
@@ -53,69 +54,77 @@ fn compare(
     replayed: &LedgerView,
     findings: &mut Findings,
 ) -> Result<u64, StorageError> {
-    let mut left = rows_of(stored.tables(), table);
-    let mut right = rows_of(replayed.tables(), table);
-    let mut ours = left.next().transpose()?;
-    let mut theirs = right.next().transpose()?;
+    let mut stored_rows = comparable_rows(stored.tables(), table);
+    let mut replayed_rows = comparable_rows(replayed.tables(), table);
+    let mut stored_row = stored_rows.next().transpose()?;
+    let mut replayed_row = replayed_rows.next().transpose()?;
     let mut rows = 0;
     loop {
-        let order = match (&ours, &theirs) {
+        let order = match (&stored_row, &replayed_row) {
             (None, None) => return Ok(rows),
             (Some(_), None) => Ordering::Less,
             (None, Some(_)) => Ordering::Greater,
-            (Some(ours), Some(theirs)) => ours.key.cmp(&theirs.key),
+            (Some(stored_row), Some(replayed_row)) => stored_row.key.cmp(&replayed_row.key),
         };
         rows += 1;
-        match (order, &ours, &theirs) {
-            (Ordering::Less, Some(ours), _) => {
+        match (order, &stored_row, &replayed_row) {
+            (Ordering::Less, Some(stored_row), _) => {
                 findings.add(
                     Problem::Surplus,
                     table,
-                    &ours.key,
+                    &stored_row.key,
                     "replaying the blocks does not produce this row",
                 );
             }
-            (Ordering::Greater, _, Some(theirs)) => {
+            (Ordering::Greater, _, Some(replayed_row)) => {
                 findings.add(
                     Problem::Missing,
                     table,
-                    &theirs.key,
+                    &replayed_row.key,
                     "replaying the blocks produces this row, but the row is not stored",
                 );
             }
-            (Ordering::Equal, Some(ours), Some(theirs)) if differ(ours, theirs) => {
+            (Ordering::Equal, Some(stored_row), Some(replayed_row))
+                if differ(stored_row, replayed_row) =>
+            {
                 let detail = "replaying the blocks produces a different value";
-                findings.add(Problem::DiffersFromReplay, table, &ours.key, detail);
+                findings.add(Problem::DiffersFromReplay, table, &stored_row.key, detail);
             }
             _ => {}
         }
         if order.is_le() {
-            ours = left.next().transpose()?;
+            stored_row = stored_rows.next().transpose()?;
         }
         if order.is_ge() {
-            theirs = right.next().transpose()?;
+            replayed_row = replayed_rows.next().transpose()?;
         }
     }
 }
 
-/// Returns the rows of a table. Each outcome becomes a separate row without its message, because no
-/// hash covers the message and a later release may reword it. A message of a different length would
-/// also move the later outcomes to other pages.
-fn rows_of(view: &View, table: Table) -> Rows<'_> {
+/// Returns a table's rows in a form that can be compared.
+///
+/// The messages of outcomes are removed, because no hash covers them and a later release may reword
+/// them. Pages of outcomes are split into one row per outcome, because a reworded message can shift
+/// the page boundaries.
+fn comparable_rows(view: &View, table: Table) -> Rows<'_> {
     let rows = view.rows(table, Vec::new(), None);
     if table != Table::Outcomes {
         return rows;
     }
     Box::new(rows.flat_map(|row| -> Vec<Result<Row, StorageError>> {
         match row {
-            Ok(page) => outcomes(&page).unwrap_or_else(|| vec![page]).into_iter().map(Ok).collect(),
+            Ok(page) => split_outcome_page(&page)
+                .unwrap_or_else(|| vec![page])
+                .into_iter()
+                .map(Ok)
+                .collect(),
             Err(error) => vec![Err(error)],
         }
     }))
 }
 
 /// Splits a page of outcomes into one row per outcome. Returns `None` if the page is unreadable.
-fn outcomes(page: &Row) -> Option<Vec<Row>> {
+fn split_outcome_page(page: &Row) -> Option<Vec<Row>> {
     let (prefix, first) = keys::parse_page(&page.key)?;
     let items = pages::decode(Table::Outcomes, &page.key, page.body.as_ref().ok()?).ok()?;
     let row =
@@ -131,6 +140,6 @@ fn without_message(outcome: Vec<u8>) -> Vec<u8> {
 }
 
 /// Whether both values are readable and differ. `Check::Values` reports an unreadable value.
-fn differ(ours: &Row, theirs: &Row) -> bool {
-    matches!((&ours.body, &theirs.body), (Ok(ours), Ok(theirs)) if ours != theirs)
+fn differ(stored_row: &Row, replayed_row: &Row) -> bool {
+    matches!((&stored_row.body, &replayed_row.body), (Ok(stored_row), Ok(replayed_row)) if stored_row != replayed_row)
 }

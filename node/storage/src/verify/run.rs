@@ -37,7 +37,7 @@ impl<'a> NumberedScan<'a> {
         findings: &mut Findings,
     ) -> Result<Lookup<Vec<u8>>, StorageError> {
         let key = keys::number(number);
-        self.surplus_below(Some(&key), findings)?;
+        self.report_surplus_below(Some(&key), findings)?;
         if !matches!(self.rows.peek(), Some(Ok(row)) if row.key == key) {
             return Ok(Lookup::Absent);
         }
@@ -49,10 +49,10 @@ impl<'a> NumberedScan<'a> {
 
     /// Reports all remaining rows as surplus.
     pub(super) fn finish(mut self, findings: &mut Findings) -> Result<(), StorageError> {
-        self.surplus_below(None, findings)
+        self.report_surplus_below(None, findings)
     }
 
-    fn surplus_below(
+    fn report_surplus_below(
         &mut self,
         key: Option<&[u8]>,
         findings: &mut Findings,
@@ -76,7 +76,8 @@ pub(super) struct PageScan<'a> {
     /// The remaining items of the current page. Each is paired with a key that consists of the
     /// run's prefix and the item's index.
     items: VecDeque<(Vec<u8>, Vec<u8>)>,
-    /// Whether an unreadable page was skipped since the last item. An absent item may be in it.
+    /// Whether an unreadable page was skipped since the last item. If so, an item that seems to be
+    /// missing may be in that page.
     unreadable: bool,
     /// Number of items returned so far.
     pub(super) count: u64,
@@ -89,7 +90,7 @@ impl<'a> PageScan<'a> {
         PageScan { table, rows, items: VecDeque::new(), unreadable: false, count: 0 }
     }
 
-    /// The item at `index` of the run `prefix`.
+    /// Advances to the item with this `prefix` and `index`, and returns it.
     pub(super) fn at(
         &mut self,
         prefix: &[u8],
@@ -112,7 +113,7 @@ impl<'a> PageScan<'a> {
         Ok(if self.unreadable { Lookup::Unreadable } else { Lookup::Absent })
     }
 
-    /// Skips the items of `prefix`. Used when their expected number is unknown.
+    /// Skips all items with this `prefix`. Used when the caller does not know how many to expect.
     pub(super) fn skip(
         &mut self,
         prefix: &[u8],

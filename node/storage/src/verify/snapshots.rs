@@ -10,23 +10,24 @@ pub(super) fn check(
     directory: &ChannelDirectory,
     findings: &mut Findings,
 ) -> Result<u64, StorageError> {
-    let mut rows = 0;
-    let read = (|| {
+    let mut chunk_count = 0;
+    let result = (|| {
         let Some(files) = SnapshotFiles::open_newest(&directory.snapshots())? else {
             return Ok(());
         };
-        while files.chunk(rows)?.is_some() {
-            rows += 1;
+        while files.chunk(chunk_count)?.is_some() {
+            chunk_count += 1;
         }
         Ok(())
     })();
-    match read {
+    match result {
         Err(error @ StorageError::BadSnapshot(_)) => {
-            // Snapshots are in no table, so pass the table that they are built from.
+            // `add_store` needs a table. Snapshots are files, so pass the table that they are built
+            // from.
             findings.add_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
         }
         Err(error) => return Err(error),
         Ok(()) => {}
     }
-    Ok(rows as u64)
+    Ok(chunk_count as u64)
 }

@@ -26,7 +26,7 @@ pub(super) fn check(
     let summary: Option<BlockSummary> =
         summary.map(|bytes| decode(Table::Summaries, &key, &bytes)).transpose()?;
     let expected = summary.map(|summary| summary.state_root);
-    let (root, rows) = match root(context)? {
+    let (root, rows) = match build_tree(context)? {
         Ok(tree) => (tree.root(), tree.len()),
         Err(key) => {
             let detail = "a plain value and a record log have the same key";
@@ -41,13 +41,14 @@ pub(super) fn check(
     Ok(rows)
 }
 
-/// Builds the state tree, or returns the key that occurs twice. Fails at an unreadable value.
-fn root(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
+/// Builds the state tree. The inner `Err` holds a key that occurs twice, and the outer `Err`
+/// reports an unreadable value.
+fn build_tree(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
     let entries = |table| context.ledger.rows(table, Vec::new(), None);
     let mut plain = entries(Table::State).map(plain_entry).peekable();
     let mut logs = entries(Table::RecordLogs).map(log_entry).peekable();
-    let mut failed = None;
-    let mut last = Vec::new();
+    let mut read_error = None;
+    let mut last_key = Vec::new();
     let merged = std::iter::from_fn(|| {
         let next = match (plain.peek(), logs.peek()) {
             (Some(Ok((plain, _))), Some(Ok((log, _)))) if log < plain => logs.next(),
@@ -56,19 +57,19 @@ fn root(context: &CheckContext<'_>) -> Result<Result<Trie, Vec<u8>>, StorageErro
         };
         match next? {
             Ok((key, entry)) => {
-                last = key.as_bytes().to_vec();
+                last_key = key.as_bytes().to_vec();
                 Some((key, entry))
             }
             Err(error) => {
-                failed = Some(error);
+                read_error = Some(error);
                 None
             }
         }
     });
     let tree = Trie::from_sorted(merged);
-    match failed {
+    match read_error {
         Some(error) => Err(error),
-        None => Ok(tree.map_err(|_| last)),
+        None => Ok(tree.map_err(|_| last_key)),
     }
 }
 

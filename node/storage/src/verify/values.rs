@@ -19,13 +19,13 @@ pub(super) fn check(raft: Option<&View>, ledger: Option<&View>, findings: &mut F
 
 fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
     let mut rows = 0;
-    let mut last = Vec::new();
+    let mut last_key = Vec::new();
     for row in view.rows(table, Vec::new(), None) {
         let row = match row {
             Ok(row) => row,
             Err(error) => {
                 let detail = format!("failed to read the rest of the table: {}", reason(&error));
-                findings.add(Problem::TableUnreadable, table, &last, detail);
+                findings.add(Problem::TableUnreadable, table, &last_key, detail);
                 return rows;
             }
         };
@@ -36,13 +36,14 @@ fn check_table(view: &View, table: Table, findings: &mut Findings) -> u64 {
                 _ => Problem::BadValue,
             };
             if (table, row.key.as_slice()) == (Table::Meta, meta::SIGNED) {
-                // A rebuilt ledger could not recover the last signed size and root.
+                // Use the highest severity: rebuilding the ledger cannot restore the record of this
+                // node's last signed checkpoint.
                 findings.add_as(Severity::Promise, problem, (table, &row.key), reason(&error));
             } else {
                 findings.add(problem, table, &row.key, reason(&error));
             }
         }
-        last = row.key;
+        last_key = row.key;
     }
     rows
 }

@@ -61,15 +61,18 @@ impl Words {
         // Keep the guess for other scripts, which have long or frequent runs of non-ASCII bytes,
         // and for Vietnamese, which uses combining accents.
         let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);
-        let high = runs().sum::<usize>();
-        let single = runs().filter(|it| *it == 1).count();
-        let all: usize = self.words.iter().map(Vec::len).sum();
-        if high * 5 > all * 2 || single * 3 < high || guess == Charset::Web(WINDOWS_1258) {
+        let non_ascii_bytes = runs().sum::<usize>();
+        let isolated_bytes = runs().filter(|it| *it == 1).count();
+        let total_bytes: usize = self.words.iter().map(Vec::len).sum();
+        if non_ascii_bytes * 5 > total_bytes * 2
+            || isolated_bytes * 3 < non_ascii_bytes
+            || guess == Charset::Web(WINDOWS_1258)
+        {
             return guess;
         }
         self.words.retain(|it| it.iter().any(u8::is_ascii));
         let count = self.words.len();
-        let to_beat = self.score(guess, true).0;
+        let guess_score = self.score(guess, true).0;
         let central = Charset::Web(WINDOWS_1250);
         let candidates = [
             Charset::Web(WINDOWS_1252),
@@ -81,31 +84,34 @@ impl Words {
         let scored = candidates.into_iter().rev().map(|it| (self.score(it, false), it));
         // Most Western words also look plausible in windows-1250, so that encoding wins only if all
         // its plausible words fit one language.
-        let better = scored.filter(|((plausible, alike, _), it)| {
-            *plausible > to_beat
+        let better = scored.filter(|((plausible, same_language, _), charset)| {
+            *plausible > guess_score
                 && plausible * 5 >= count * 4
-                && (*it != central || alike == plausible)
+                && (*charset != central || same_language == plausible)
         });
         better.max_by_key(|it| it.0).map_or(guess, |it| it.1)
     }
 
-    /// Returns the number of plausible words, the number of words in the best-fitting language, and
-    /// that language's rank (higher is more common).
+    /// Scores the words as decoded with `charset`. Returns how many words are plausible in any
+    /// language, how many fit the best-matching language, and that language's rank (higher is more
+    /// common).
     fn score(&self, charset: Charset, is_guess: bool) -> (usize, usize, usize) {
         let words: Vec<String> = self.words.iter().map(|it| charset.decode(it)).collect();
-        // Hungarian `ő` is `õ` in windows-1252. Estonian has that letter, but no acute accents.
+        // Rule out Estonian if any word has an acute accent. Otherwise Hungarian text could pass as
+        // Estonian, because windows-1252 decodes `ő` as the Estonian `õ`.
         let has_acute =
             words.iter().any(|it| it.to_lowercase().contains(['á', 'é', 'í', 'ó', 'ú']));
         let mut plausible = 0;
         let mut counts = [0; ALPHABETS.len()];
         for word in words.iter().filter(|it| is_well_formed(it, is_guess)) {
             let word = word.to_lowercase();
-            let fits = ALPHABETS.map(|it| is_spelled(&word, it) && !(it == ESTONIAN && has_acute));
+            let fits =
+                ALPHABETS.map(|it| fits_language(&word, it) && !(it == ESTONIAN && has_acute));
             plausible += usize::from(fits.contains(&true));
             counts.iter_mut().zip(fits).for_each(|(count, fits)| *count += usize::from(fits));
         }
-        let (alike, rank) = counts.into_iter().rev().zip(0..).max().unwrap_or_default();
-        (plausible, alike, rank)
+        let (same_language, rank) = counts.into_iter().rev().zip(0..).max().unwrap_or_default();
+        (plausible, same_language, rank)
     }
 }
 
@@ -116,22 +122,23 @@ fn is_letter(it: char) -> bool {
 /// Whether a word has capitals and punctuation in their usual places.
 fn is_well_formed(word: &str, is_guess: bool) -> bool {
     let chars: Vec<char> = word.chars().collect();
-    chars.iter().enumerate().filter(|it| !it.1.is_ascii()).all(|(at, &it)| {
-        let before = &chars[..at];
-        let after = &chars[at + 1..];
+    chars.iter().enumerate().filter(|it| !it.1.is_ascii()).all(|(index, &character)| {
+        let before = &chars[..index];
+        let after = &chars[index + 1..];
         let is_edge = |side: &[char]| !side.iter().any(|it| is_letter(*it));
-        match it {
+        match character {
             '’' | '´' | '·' | '…' | 'º' | 'ª' | '°' | '×' | 'ß' | '\u{a0}' | '\u{ad}' => {
                 true
             }
             '–' | '—' => after.len() > 2 || !after.first().is_some_and(|it| it.is_lowercase()),
             '¿' | '¡' | '„' | 'µ' => is_edge(before),
-            _ if !is_letter(it) => {
-                "«»‘“”€£¥§©®™•²³½¼¾±".contains(it) && (is_edge(before) || is_edge(after))
+            _ if !is_letter(character) => {
+                "«»‘“”€£¥§©®™•²³½¼¾±".contains(character) && (is_edge(before) || is_edge(after))
             }
-            // Some databases change the case of ASCII letters only: `MUñOZ`.
+            // For the detector's guess, accept these letters in either case. Some databases convert
+            // only ASCII letters to upper case, as in `MUñOZ`.
             'À'..='ÿ' if is_guess => true,
-            _ if it.is_uppercase() => !before.last().is_some_and(|it| it.is_lowercase()),
+            _ if character.is_uppercase() => !before.last().is_some_and(|it| it.is_lowercase()),
             _ => {
                 let follows_capitals =
                     before.len() > 1 && before.iter().all(|it| it.is_uppercase());
@@ -142,7 +149,7 @@ fn is_well_formed(word: &str, is_guess: bool) -> bool {
 }
 
 /// Whether a word in lower case can belong to the language with this alphabet.
-fn is_spelled(word: &str, alphabet: &str) -> bool {
+fn fits_language(word: &str, alphabet: &str) -> bool {
     let only_in = |letter: char, groups: &[&str]| {
         !word.contains(letter) || groups.iter().any(|it| word.contains(it))
     };

@@ -14,11 +14,11 @@ use crate::{
 };
 
 /// Maximum number of non-ASCII chunks to pass to the detector, which is slow.
-const DETECTED_CHUNKS: usize = 4;
+const MAX_DETECTOR_CHUNKS: usize = 4;
 /// Maximum number of bytes to examine in one run of non-ASCII bytes.
 const MAX_RUN_BYTES: usize = 240;
 /// Usual non-ASCII characters of Spanish, Portuguese, French and German text, in lower case.
-const WESTERN: &str = "áàâãäçéèêëíîïñóôõöúùûüßœ¿¡ºª°«»‘’“”–—…€£§©®´·\u{a0}";
+const WESTERN_CHARACTERS: &str = "áàâãäçéèêëíîïñóôõöúùûüßœ¿¡ºª°«»‘’“”–—…€£§©®´·\u{a0}";
 
 /// An encoding from `encoding_rs`, or a DOS code page, which that crate lacks.
 #[derive(Clone, Copy, PartialEq)]
@@ -39,8 +39,8 @@ impl Charset {
         }
     }
 
-    /// Decodes whole characters, and replaces invalid bytes. In a DOS code page, every byte is a
-    /// valid character.
+    /// Decodes `bytes`, which must not end in the middle of a character. Invalid bytes become
+    /// replacement characters. In a DOS code page, every byte is valid.
     pub(crate) fn decode(self, bytes: &[u8]) -> String {
         let text = match self {
             Charset::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
@@ -52,15 +52,16 @@ impl Charset {
     }
 }
 
-/// Returns an encoding in which the whole file is valid, and whether it is a guess. `marked` is the
-/// encoding that the file's first bytes identify, such as by a byte order mark.
+/// Returns an encoding in which the whole file is valid, and whether it is a guess.
+/// `marked_encoding` is the encoding that the file's first bytes identify, such as by a byte order
+/// mark.
 pub(crate) fn choose(
     input: &mut dyn Input,
-    marked: Option<&'static Encoding>,
+    marked_encoding: Option<&'static Encoding>,
     options: &Options,
 ) -> Result<(Charset, bool), Error> {
-    let named = options.encoding.as_deref().map(by_label).transpose()?;
-    if let Some(encoding) = marked.map(Charset::Web).or(named) {
+    let user_encoding = options.encoding.as_deref().map(by_label).transpose()?;
+    if let Some(encoding) = marked_encoding.map(Charset::Web).or(user_encoding) {
         return Ok((check(input, encoding)?, false));
     }
     if let Ok(encoding) = check(input, Charset::Web(UTF_8)) {
@@ -72,18 +73,18 @@ pub(crate) fn choose(
 
 fn by_label(label: &str) -> Result<Charset, Error> {
     let find = |label: &str| Encoding::for_label_no_replacement(label.as_bytes());
-    let plain = crate::fold(label);
-    let page = ["cp", "ibm", "dos", "oem", "windows", "win"]
+    let folded_label = crate::fold(label);
+    let code_page = ["cp", "ibm", "dos", "oem", "windows", "win"]
         .iter()
-        .find_map(|it| plain.strip_prefix(it))
-        .unwrap_or(&plain);
-    match page {
+        .find_map(|it| folded_label.strip_prefix(it))
+        .unwrap_or(&folded_label);
+    match code_page {
         "437" => return Ok(Charset::Dos437),
         "850" => return Ok(Charset::Dos850),
         "852" => return Ok(Charset::Dos852),
         _ => {}
     }
-    let alias = match plain.as_str() {
+    let alias = match folded_label.as_str() {
         "utf8sig" | "utf8bom" => "utf-8",
         "utf16le" => "utf-16le",
         "utf16be" => "utf-16be",
@@ -94,7 +95,7 @@ fn by_label(label: &str) -> Result<Charset, Error> {
         "macroman" | "macosroman" => "macintosh",
         other => other,
     };
-    let found = find(label).or_else(|| find(alias)).or_else(|| find(&format!("cp{page}")));
+    let found = find(label).or_else(|| find(alias)).or_else(|| find(&format!("cp{code_page}")));
     found
         .map(Charset::Web)
         .ok_or_else(|| encoding_error("bad-option", format!("the encoding {label:?} is unknown")))
@@ -120,25 +121,26 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     let mut chunk = Vec::new();
     let mut run = Vec::new();
     let mut words = latin::Words::default();
-    let mut fed = 0;
-    let mut before = b' ';
+    let mut chunks_fed = 0;
+    let mut previous_ascii = b' ';
     loop {
         chunk.clear();
         if (&mut *input).take(CHUNK_BYTES).read_to_end(&mut chunk).map_err(Error::io)? == 0 {
             break;
         }
-        if fed < DETECTED_CHUNKS && !(chunk.is_ascii() && run.is_empty()) {
+        if chunks_fed < MAX_DETECTOR_CHUNKS && !(chunk.is_ascii() && run.is_empty()) {
             detector.feed(&chunk, false);
-            fed += 1;
+            chunks_fed += 1;
         }
         for &byte in &chunk {
             if byte.is_ascii() {
                 if !run.is_empty() {
-                    let in_word = before.is_ascii_alphabetic() || byte.is_ascii_alphabetic();
+                    let in_word =
+                        previous_ascii.is_ascii_alphabetic() || byte.is_ascii_alphabetic();
                     runs.count(&run, in_word, lines.current());
                     run.clear();
                 }
-                before = byte;
+                previous_ascii = byte;
             } else if run.len() < MAX_RUN_BYTES {
                 run.push(byte);
             }
@@ -147,12 +149,15 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
         }
     }
     if !run.is_empty() {
-        runs.count(&run, before.is_ascii_alphabetic(), lines.current());
+        runs.count(&run, previous_ascii.is_ascii_alphabetic(), lines.current());
     }
-    // The detector is unreliable on the few accents of a Western table.
-    let western = runs.western > 0 && runs.western * 4 >= runs.legacy * 3;
-    let encoding = if western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
-    // Short words in a multi-byte encoding are sometimes valid UTF-8 by accident.
+    // If most non-ASCII bytes look Western European, assume windows-1252. Such a table has too few
+    // accented letters for the detector to be reliable.
+    let is_western = runs.western > 0 && runs.western * 4 >= runs.legacy * 3;
+    let encoding =
+        if is_western { WINDOWS_1252 } else { detector.guess(None, Utf8Detection::Deny) };
+    // Refuse a file that mixes UTF-8 with another encoding. With a multi-byte encoding, require
+    // more evidence, because its short words are sometimes valid UTF-8 by accident.
     if runs.utf8 > 0 && (encoding.is_single_byte() || runs.utf8 >= runs.legacy || runs.long_utf8) {
         let message = format!(
             "the file mixes encodings: this line is not valid UTF-8, but line {} has UTF-8 text",
@@ -164,15 +169,16 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     Ok(if as_stored || runs.utf8 > 0 { guess } else { words.improve(guess) })
 }
 
-/// Counts of the runs of non-ASCII bytes in a file.
+/// Statistics about a file's *runs*: sequences of consecutive non-ASCII bytes. A *legacy* run is
+/// one that is not valid UTF-8.
 #[derive(Default)]
 struct Runs {
     utf8: u64,
-    /// Whether a run of UTF-8 is too long to be an accident.
+    /// Whether some run is too long to be valid UTF-8 by accident.
     long_utf8: bool,
     first_utf8: Option<u64>,
     legacy: u64,
-    /// Legacy runs that look like accents or punctuation in windows-1252.
+    /// Number of legacy runs that look like accents or punctuation in windows-1252.
     western: u64,
     first_legacy: Option<u64>,
 }
@@ -194,7 +200,8 @@ impl Runs {
                 self.first_legacy.get_or_insert(line);
                 if run.len() == 1 || (run.len() <= 3 && in_word) {
                     let text = WINDOWS_1252.decode_without_bom_handling(run).0.to_lowercase();
-                    self.western += u64::from(text.chars().all(|it| WESTERN.contains(it)));
+                    self.western +=
+                        u64::from(text.chars().all(|it| WESTERN_CHARACTERS.contains(it)));
                 }
             }
         }

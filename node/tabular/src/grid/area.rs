@@ -20,8 +20,8 @@ impl Area {
     pub(crate) fn parse(name: &str) -> Option<Area> {
         let corner = |name: &str| {
             let (letters, digits) = name.split_at(name.find(|it: char| it.is_ascii_digit())?);
-            let column = letters.trim_matches('$').chars().try_fold(0_u32, |sum, it| {
-                sum.checked_mul(26)?.checked_add(it.to_digit(36)? - 9)
+            let column = letters.trim_matches('$').chars().try_fold(0_u32, |sum, letter| {
+                sum.checked_mul(26)?.checked_add(letter.to_digit(36)? - 9)
             })?;
             Some((digits.parse::<u32>().ok()?.checked_sub(1)?, column.checked_sub(1)?))
         };

@@ -7,8 +7,8 @@ use crate::{Cell, Row, RowKind, fold};
 /// data.
 const MAX_NOTES: usize = 100;
 const MAX_NOTE_BYTES: usize = 8192;
-/// First words of a row of totals, folded.
-const TOTALS: [&str; 14] = [
+/// Labels that start a row of totals, normalized with [`fold`].
+const TOTAL_LABELS: [&str; 14] = [
     "total",
     "totals",
     "totales",
@@ -30,75 +30,80 @@ const TOTALS: [&str; 14] = [
 pub(crate) struct Body {
     headings: Headings,
     /// Number of columns up to the last one that has a heading.
-    named: usize,
+    heading_width: usize,
     may_be_short: bool,
     finds_notes: bool,
-    /// Last line of the previous row.
-    previous: Option<u64>,
-    waiting: Vec<Row>,
+    /// The line number on which the previous row ended.
+    previous_row_end: Option<u64>,
+    buffered_rows: Vec<Row>,
 }
 
 impl Body {
     pub(crate) fn new(headings: Headings, may_be_short: bool, as_stored: bool) -> Body {
-        // In a single column, a note looks like any row.
+        // Detect notes only in tables with several columns. In a single column, a note looks like
+        // any other row.
         let finds_notes =
             !as_stored && headings.names.iter().filter(|it| !it.is_empty()).count() > 1;
         Body {
-            named: headings.named(),
+            heading_width: headings.named(),
             headings,
             may_be_short,
             finds_notes,
-            previous: None,
-            waiting: Vec::new(),
+            previous_row_end: None,
+            buffered_rows: Vec::new(),
         }
     }
 
-    /// Takes a line of the file, and passes on the rows whose kind is known.
+    /// Processes the next line of the file. Calls `emit` for each row as soon as it is clear
+    /// whether that row is data or a note.
     pub(crate) fn add<E>(
         &mut self,
         line: Line,
-        mut pass: impl FnMut(Row) -> Result<(), E>,
+        mut emit: impl FnMut(Row) -> Result<(), E>,
     ) -> Result<(), E> {
         let texts = || line.cells[..line.width()].iter().map(Cell::text);
         if line.number <= self.headings.line || self.headings.rows.iter().any(|it| texts().eq(it)) {
             return Ok(());
         }
         let is_in_margin = line.width() <= self.headings.names.len()
-            && line.cells.iter().take(self.named).all(Cell::is_empty);
-        if is_in_margin && self.named < self.headings.names.len() {
-            let row = Row { kind: RowKind::Note, ..self.fit(line, true) };
-            // The rows stay in the order of the file.
-            if self.waiting.is_empty() || self.waiting.len() == MAX_NOTES {
-                return pass(row);
+            && line.cells.iter().take(self.heading_width).all(Cell::is_empty);
+        if is_in_margin && self.heading_width < self.headings.names.len() {
+            let row = Row { kind: RowKind::Note, ..self.align_row(line, true) };
+            // Queue this note behind any buffered rows to preserve the file's order, unless the
+            // buffer is full.
+            if self.buffered_rows.is_empty() || self.buffered_rows.len() == MAX_NOTES {
+                return emit(row);
             }
-            self.waiting.push(row);
+            self.buffered_rows.push(row);
             return Ok(());
         }
         let is_note = self.finds_notes && self.is_note(&line);
-        self.previous = Some(line.number + line.breaks);
-        let row = self.fit(line, is_note);
-        if !is_note || self.waiting.len() == MAX_NOTES {
-            self.waiting.drain(..).try_for_each(&mut pass)?;
+        self.previous_row_end = Some(line.number + line.breaks);
+        let row = self.align_row(line, is_note);
+        if !is_note || self.buffered_rows.len() == MAX_NOTES {
+            self.buffered_rows.drain(..).try_for_each(&mut emit)?;
         }
         if !is_note {
-            return pass(row);
+            return emit(row);
         }
-        self.waiting.push(row);
+        self.buffered_rows.push(row);
         Ok(())
     }
 
     /// Returns the notes at the end of the file.
     pub(crate) fn notes(self) -> impl Iterator<Item = Row> {
-        self.waiting.into_iter().map(|row| Row { kind: RowKind::Note, ..row })
+        self.buffered_rows.into_iter().map(|row| Row { kind: RowKind::Note, ..row })
     }
 
-    /// Whether a line looks like a closing note. It must be mostly empty, and be a total, a
-    /// labelled text, or prose that is set apart from the table.
+    /// Whether a line looks like a note below the table. At most half of its cells may be filled.
+    /// It must also be a total, text with a label such as `Source:`, or prose that is set apart
+    /// from the table.
     fn is_note(&self, line: &Line) -> bool {
         let filled = line.filled();
-        let columns = self.named;
+        let columns = self.heading_width;
         let mut values = line.cells.iter().take(columns).filter(|it| !it.is_empty());
-        let (Some(previous), Some(Cell::Text(text))) = (self.previous, values.next()) else {
+        let (Some(previous), Some(Cell::Text(text))) = (self.previous_row_end, values.next())
+        else {
             return false;
         };
         if filled * 2 > columns
@@ -108,8 +113,8 @@ impl Body {
         {
             return false;
         }
-        if TOTALS.contains(&fold(text).as_str()) {
-            let is_sum = |it: &Cell| match it {
+        if TOTAL_LABELS.contains(&fold(text).as_str()) {
+            let is_sum = |cell: &Cell| match cell {
                 Cell::Text(text) => {
                     !text.contains(|it: char| it.is_alphabetic() || "/-".contains(it))
                 }
@@ -118,24 +123,26 @@ impl Body {
             return columns > 2 && values.all(is_sum);
         }
         let is_apart =
-            line.number > previous + 1 || !line.spans.is_empty() || !self.waiting.is_empty();
-        // Directly below a row, text in a later column continues that row's cell.
-        let first = self.headings.names.iter().position(|it| !it.is_empty()).unwrap_or(0);
-        if !is_apart && line.cells.iter().take(first + 1).all(Cell::is_empty) {
+            line.number > previous + 1 || !line.spans.is_empty() || !self.buffered_rows.is_empty();
+        // A line with an empty first column directly below a row is not a note. It continues a cell
+        // of that row.
+        let first_column = self.headings.names.iter().position(|it| !it.is_empty()).unwrap_or(0);
+        if !is_apart && line.cells.iter().take(first_column + 1).all(Cell::is_empty) {
             return false;
         }
-        // A label can have a cell of its own, and an unquoted note is split at its commas.
+        // A note that is set apart may fill up to three cells: its label can be in a separate cell,
+        // and unquoted text is split at commas.
         if filled > if is_apart { 3 } else { 1 } {
             return false;
         }
         let words = text.split_whitespace().count();
         let has_label = text.contains(": ") || text.contains('：') || text.ends_with(':');
-        let has_sign = words > 1 && text.starts_with(['*', '#', '(', '※', '©']);
+        let has_note_marker = words > 1 && text.starts_with(['*', '#', '(', '※', '©']);
         let is_prose = filled == 1 && is_apart && (words > 2 || !line.spans.is_empty());
-        text.contains(char::is_alphabetic) && (has_label || has_sign || is_prose)
+        text.contains(char::is_alphabetic) && (has_label || has_note_marker || is_prose)
     }
 
-    fn fit(&self, mut line: Line, is_note: bool) -> Row {
+    fn align_row(&self, mut line: Line, is_note: bool) -> Row {
         let names = &self.headings.names;
         let width = line.width();
         let expected = names.len();
@@ -151,23 +158,26 @@ impl Body {
         let mut kind = RowKind::Data;
         line.cells.resize(expected, Cell::Empty);
         for span in &line.spans {
-            // The value may be meant for each of the columns, or only for the first.
-            for at in
-                span.columns().skip(1).filter(|at| names.get(*at).is_some_and(|it| !it.is_empty()))
+            // Mark the other columns of a merged cell as errors. It is unclear whether the value
+            // applies to all columns or only to the first.
+            for column in span
+                .columns()
+                .skip(1)
+                .filter(|column| names.get(*column).is_some_and(|it| !it.is_empty()))
             {
                 if is_title || is_note {
                     kind = if is_title { RowKind::Title } else { kind };
                     problem = Some(format!("the row has a title in the merged cells {span}"));
                     break;
                 }
-                line.cells[at] = Cell::Error(format!(
+                line.cells[column] = Cell::Error(format!(
                     "the cells {span} are merged across columns; unmerge them"
                 ));
             }
         }
         let Line { number, cells, hidden, mut struck, mut copies, .. } = line;
-        struck.retain(|at| *at < expected);
-        copies.retain(|at| *at < expected);
+        struck.retain(|column| *column < expected);
+        copies.retain(|column| *column < expected);
         Row { line: number, position: 0, cells, problem, kind, hidden, struck, copies }
     }
 }

@@ -10,10 +10,10 @@ pub(crate) use body::Body;
 
 use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options, Remedy};
 
-/// Number of non-empty lines among which the headings are sought.
+/// The search for the heading row examines at most this many non-empty lines.
 const SAMPLE_LINES: usize = 100;
-/// Maximum number of full-width title lines above the headings. If more precede a line with one
-/// known heading, that word is taken as data.
+/// Guards against mistaking data for headings. A line with only one recognized heading is rejected
+/// if more than this many lines above it have at least as many values.
 const MAX_WIDE_TITLES: usize = 10;
 
 /// The cells of a line, before the headings are known.
@@ -24,9 +24,10 @@ pub(crate) struct Line {
     /// Number of line breaks inside the cells, in a text file.
     pub(crate) breaks: u64,
     pub(crate) hidden: bool,
-    /// The columns of [`Row::struck`](crate::Row::struck), in order.
+    /// Indexes of the columns whose value is struck through, in ascending order.
     pub(crate) struck: Vec<usize>,
-    /// The columns of [`Row::copies`](crate::Row::copies), in order.
+    /// Indexes of the columns whose value was copied from a merged cell in an earlier row, in
+    /// ascending order.
     pub(crate) copies: Vec<usize>,
     /// The non-empty merged ranges that span several columns. Each has its value in its first
     /// column.
@@ -62,16 +63,16 @@ pub(crate) struct Headings {
     pub(crate) names: Vec<String>,
     groups: Vec<String>,
     titles: Vec<(u64, String)>,
-    /// The heading rows as the file has them.
+    /// The original text of each heading row, used to skip repeated headings.
     rows: Vec<Vec<String>>,
-    /// Number of headings that the caller knows.
+    /// Number of headings that the caller's `is_known` function recognizes.
     pub(crate) known: usize,
     /// Number of sampled lines with as many cells as the heading row, or 0 for a single column.
     pub(crate) alike: usize,
 }
 
 impl Headings {
-    /// Adds columns without a heading, up to this number of columns.
+    /// Appends unnamed columns until there are at least `width` columns.
     pub(crate) fn widen(&mut self, width: usize) {
         self.names.resize(width.max(self.names.len()), String::new());
         if !self.groups.is_empty() {
@@ -98,13 +99,14 @@ impl Headings {
     }
 }
 
-/// The first non-empty lines of a table, from just above the heading row if the user named it.
+/// The first non-empty lines of a table. If the user specified the heading row, the sample starts
+/// just above that row.
 pub(crate) struct Sample {
     heading_row: Option<u64>,
     as_stored: bool,
     lines: Vec<Line>,
     bytes: usize,
-    /// The lines above the sample, up to the same limits as `lines`.
+    /// The title lines above the sample. Their count and size are limited like those of `lines`.
     above: Vec<Line>,
     above_bytes: usize,
 }
@@ -136,7 +138,8 @@ impl Sample {
         self.lines.len() < SAMPLE_LINES && self.bytes < MAX_ROW_BYTES
     }
 
-    /// Adds a line that cannot hold headings, and returns whether it was within the limits.
+    /// Adds a title line from above the sample. Returns `false`, and drops the line, if a limit is
+    /// reached.
     pub(crate) fn add_title(&mut self, line: Line) -> bool {
         self.above_bytes += line.bytes() + line.cells.len();
         let fits = self.above.len() < SAMPLE_LINES && self.above_bytes < MAX_ROW_BYTES;
@@ -145,7 +148,7 @@ impl Sample {
     }
 
     pub(crate) fn headings(&self, is_known: &dyn Fn(&str) -> bool) -> Result<Headings, Error> {
-        let count = |line: &Line| {
+        let count_known = |line: &Line| {
             line.cells.iter().filter(|it| !it.is_empty() && is_known(it.text())).count()
         };
         let line = match self.heading_row {
@@ -155,54 +158,66 @@ impl Sample {
                     .with(Remedy::open("heading_row"))
             })?,
             None => {
-                let known: Vec<usize> = self.lines.iter().map(count).collect();
-                self.by_names(&known).or_else(|| self.by_shape()).ok_or_else(Error::empty)?
+                let known_counts: Vec<usize> = self.lines.iter().map(count_known).collect();
+                self.find_by_names(&known_counts)
+                    .or_else(|| self.find_by_shape())
+                    .ok_or_else(Error::empty)?
             }
         };
-        let alike = |it: &&Line| line.filled() > 1 && it.cells.len() == line.cells.len();
+        let has_same_width = |it: &&Line| line.filled() > 1 && it.cells.len() == line.cells.len();
         let mut headings = Headings {
             line: line.number,
             names: line.texts(),
             groups: Vec::new(),
             titles: Vec::new(),
             rows: vec![line.texts()],
-            known: count(line),
-            alike: self.lines.iter().filter(alike).count(),
+            known: count_known(line),
+            alike: self.lines.iter().filter(has_same_width).count(),
         };
         if !self.as_stored {
-            let at = self.lines.partition_point(|it| it.number < line.number);
-            tiers::join(&mut headings, &self.lines, at, is_known);
+            let index = self.lines.partition_point(|it| it.number < line.number);
+            tiers::join(&mut headings, &self.lines, index, is_known);
         }
-        let top = headings.line + 1 - headings.rows.len() as u64;
-        for line in self.above.iter().chain(&self.lines).take_while(|it| it.number < top) {
+        let first_heading_line = headings.line + 1 - headings.rows.len() as u64;
+        for line in
+            self.above.iter().chain(&self.lines).take_while(|it| it.number < first_heading_line)
+        {
             let is_group =
-                |at: usize| headings.groups.get(at).is_some_and(|it| it == line.text(at));
-            let own = (0..line.width()).filter(|at| !line.text(*at).is_empty() && !is_group(*at));
-            headings.titles.extend(own.map(|at| (line.number, line.text(at).to_owned())));
+                |index: usize| headings.groups.get(index).is_some_and(|it| it == line.text(index));
+            let title_columns = (0..line.width())
+                .filter(|index| !line.text(*index).is_empty() && !is_group(*index));
+            headings
+                .titles
+                .extend(title_columns.map(|index| (line.number, line.text(index).to_owned())));
         }
         Ok(headings)
     }
 
-    /// Returns the first line with more than half as many known headings as the best line. Choosing
-    /// the best line would lose the rows above a second, better spelled heading row.
-    fn by_names(&self, known: &[usize]) -> Option<&Line> {
-        let best = *known.iter().max()?;
-        let mut good = self.lines.iter().zip(known).filter(|it| it.1 * 2 > best).map(|it| it.0);
-        let first = good.next()?;
-        // A title can consist of one known word.
+    /// Finds the heading row by its text. `known_counts` holds the number of recognized headings in
+    /// each line.
+    ///
+    /// Returns the first line whose count exceeds half of the highest count. The line with the
+    /// highest count may be a later repetition of the headings, and choosing it would lose the rows
+    /// above it.
+    fn find_by_names(&self, known_counts: &[usize]) -> Option<&Line> {
+        let best = *known_counts.iter().max()?;
+        let mut candidates =
+            self.lines.iter().zip(known_counts).filter(|it| it.1 * 2 > best).map(|it| it.0);
+        let first = candidates.next()?;
+        // Prefer a line with several values, because a single recognized word may be a title.
         let line = if first.filled() == 1 {
-            good.find(|it| it.filled() > 1).unwrap_or(first)
+            candidates.find(|it| it.filled() > 1).unwrap_or(first)
         } else {
             first
         };
         let above = self.lines.iter().take_while(|it| it.number < line.number);
-        let wide = above.filter(|it| it.filled() >= line.filled()).count();
-        (best > 1 || wide <= MAX_WIDE_TITLES).then_some(line)
+        let wide_lines_above = above.filter(|it| it.filled() >= line.filled()).count();
+        (best > 1 || wide_lines_above <= MAX_WIDE_TITLES).then_some(line)
     }
 
-    /// Returns the first line that is not a comment and is more than half as full as the median
-    /// line.
-    fn by_shape(&self) -> Option<&Line> {
+    /// Finds the heading row by its shape: the first line that has more than half the median number
+    /// of values. Comment lines are ignored.
+    fn find_by_shape(&self) -> Option<&Line> {
         let is_comment =
             |line: &Line| line.cells.first().is_some_and(|it| it.text().starts_with("# "));
         let mut lines = self.lines.iter().filter(|it| !is_comment(it));

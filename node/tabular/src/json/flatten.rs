@@ -14,26 +14,26 @@ use crate::{Cell, MAX_COLUMNS, values};
 const MAX_DEPTH: usize = 32;
 const MAX_HEADING_BYTES: usize = 1024;
 
-/// Returns the headings and cells of an object, or its problem. Stops after more than
-/// [`MAX_COLUMNS`] cells.
+/// Returns an object's (heading, cell) pairs, or an error message. Stops collecting once there are
+/// more than [`MAX_COLUMNS`] cells.
 pub(super) fn flatten(text: &str) -> Result<Vec<(String, Cell)>, String> {
     if !text.starts_with('{') {
         return Err("the row is not a JSON object".into());
     }
     let mut cells = Vec::new();
-    add(text, "", 0, &mut cells)?;
+    add_cells(text, "", 0, &mut cells)?;
     let mut seen = BTreeSet::new();
     match cells.iter().find(|it| !seen.insert(it.0.as_str())) {
-        Some((heading, _)) => Err(repeated(heading)),
+        Some((heading, _)) => Err(duplicate_key_message(heading)),
         None => Ok(cells),
     }
 }
 
-fn repeated(heading: &str) -> String {
+fn duplicate_key_message(heading: &str) -> String {
     format!("the key {heading:?} appears twice")
 }
 
-fn add(
+fn add_cells(
     text: &str,
     path: &str,
     depth: usize,
@@ -58,9 +58,9 @@ fn add(
             for (key, value) in &members {
                 let key = crate::table::trim(key);
                 let path = if depth == 0 { key.to_owned() } else { [path, key].join("/") };
-                add(value.get(), &path, depth + 1, cells)?;
+                add_cells(value.get(), &path, depth + 1, cells)?;
                 if !seen.insert(key) {
-                    return Err(repeated(&path));
+                    return Err(duplicate_key_message(&path));
                 }
             }
             return Ok(());
@@ -68,8 +68,9 @@ fn add(
         Some(b'[') => {
             let elements: Vec<&RawValue> = serde_json::from_str(text).map_err(invalid)?;
             let mut elements = elements.iter().enumerate();
-            return elements
-                .try_for_each(|(at, it)| add(it.get(), &format!("{path}/{at}"), depth + 1, cells));
+            return elements.try_for_each(|(index, it)| {
+                add_cells(it.get(), &format!("{path}/{index}"), depth + 1, cells)
+            });
         }
         Some(b'"') => Cell::of_text(&serde_json::from_str::<String>(text).map_err(invalid)?),
         Some(b'n') => Cell::Empty,

@@ -1,5 +1,5 @@
-//! JSON and JSON Lines. A table takes two passes: one for the union of the keys, and one for the
-//! rows.
+//! JSON and JSON Lines. A table is read in two passes: the first collects all keys as headings, and
+//! the second reads the rows.
 
 mod flatten;
 mod scan;
@@ -27,7 +27,7 @@ enum Layout {
     Wrapped,
 }
 
-/// Whether the file begins like JSON, and not like a title in brackets.
+/// Whether the file starts like JSON. A CSV title in brackets, such as `[Report]`, does not count.
 pub(crate) fn begins(source: &mut Source<'_>) -> Result<bool, Error> {
     let mut text = source.text()?;
     if text.next_visible()? == Some(b'{') {
@@ -39,7 +39,7 @@ pub(crate) fn begins(source: &mut Source<'_>) -> Result<bool, Error> {
 pub(crate) fn documents(source: &mut Source<'_>) -> Result<Vec<Value>, Error> {
     let layout = layout(source)?;
     let mut documents = Vec::new();
-    each(source, layout, MAX_DOCUMENT_BYTES, |value| {
+    for_each_value(source, layout, MAX_DOCUMENT_BYTES, |value| {
         documents.push(value);
         Ok::<(), Error>(())
     })?;
@@ -50,7 +50,7 @@ pub(crate) fn read<S, E: From<Error>>(
     source: &mut Source<'_>,
     is_known: &dyn Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
-    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
+    mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
     let mut layout = layout(source)?;
     if layout == Layout::Objects && is_wrapper(source, is_known)? {
@@ -61,32 +61,32 @@ pub(crate) fn read<S, E: From<Error>>(
     let format = if layout == Layout::Lines { Format::JsonLines } else { Format::Json };
     let encoding = Some(source.encoding.name());
     let mut state = start(Head { format, encoding, ..head })?;
-    each(source, layout, MAX_ROW_BYTES, |(line, text)| {
+    for_each_value(source, layout, MAX_ROW_BYTES, |(line, text)| {
         let mut cells = vec![Cell::Empty; columns.len()];
-        let problem = flatten(&text).map(|found| {
-            for (heading, cell) in found {
-                if let Some(at) = columns.get(&heading) {
-                    cells[*at] = cell;
+        let result = flatten(&text).map(|fields| {
+            for (heading, cell) in fields {
+                if let Some(column) = columns.get(&heading) {
+                    cells[*column] = cell;
                 }
             }
         });
-        if problem.is_ok() && cells.iter().all(Cell::is_empty) {
+        if result.is_ok() && cells.iter().all(Cell::is_empty) {
             return Ok(());
         }
-        row(&mut state, Row { line, cells, problem: problem.err(), ..Row::default() })
+        visit_row(&mut state, Row { line, cells, problem: result.err(), ..Row::default() })
     })?;
     Ok(state)
 }
 
 /// Returns the line of the first row, and the headings of all rows in order of appearance.
 fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
-    // The position of each heading, and whether the column has a value.
+    // Maps each heading to its position, and to `true` if any row has a value for it.
     let mut seen = BTreeMap::<String, (usize, bool)>::new();
     let mut first_line = None;
     let mut first_problem = None;
     let mut last_line = None;
     let mut shares_lines = false;
-    each(source, layout, MAX_ROW_BYTES, |(line, text)| {
+    for_each_value(source, layout, MAX_ROW_BYTES, |(line, text)| {
         first_line.get_or_insert(line);
         shares_lines |= last_line.replace(line) == Some(line);
         let cells = flatten(&text).unwrap_or_else(|problem| {
@@ -100,7 +100,8 @@ fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
         }
         if seen.len() > MAX_COLUMNS { Err(Error::wide_row(line)) } else { Ok(()) }
     })?;
-    // A null in place of an object or array is not a column of its own.
+    // Drop an empty column `a` if there is also a column such as `a/b`. The empty column comes from
+    // a `null` in place of an object or array.
     let is_parent = |heading: &str| {
         let prefix = format!("{heading}/");
         seen.range(prefix.clone()..).next().is_some_and(|it| it.0.starts_with(&prefix))
@@ -118,7 +119,7 @@ fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
     }
 }
 
-fn each<E: From<Error>>(
+fn for_each_value<E: From<Error>>(
     source: &mut Source<'_>,
     layout: Layout,
     limit: usize,
@@ -138,7 +139,8 @@ fn each<E: From<Error>>(
             }
         }
         Layout::Wrapped => {
-            // `is_wrapper` has checked the syntax of the whole file.
+            // Skip to the array, and ignore what follows it. `is_wrapper` has already checked the
+            // syntax of the whole file.
             scanner.expect(b'{')?;
             scanner.key()?;
             while scanner.text.peek()? != Some(b'[') {
@@ -165,30 +167,32 @@ fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
         return Ok(Layout::Array);
     }
     text.until(&mut start, 2 * MAX_ROW_BYTES, |_| false)?;
-    let is_whole = text.peek()?.is_none();
+    let is_entire_file = text.peek()?.is_none();
     let start = String::from_utf8_lossy(&start);
     let lines: Vec<&str> =
         start.split(['\r', '\n']).map(str::trim).filter(|it| !it.is_empty()).take(100).collect();
-    let Some((first, others)) = lines.split_first() else { return Ok(Layout::Objects) };
-    let is_lines = if serde_json::from_str::<IgnoredAny>(first).is_ok() {
-        !others.is_empty()
-    } else if others.is_empty() {
+    let Some((first, other_lines)) = lines.split_first() else { return Ok(Layout::Objects) };
+    let is_json_lines = if serde_json::from_str::<IgnoredAny>(first).is_ok() {
+        !other_lines.is_empty()
+    } else if other_lines.is_empty() {
         start.len() <= MAX_ROW_BYTES
     } else {
-        let is_broken =
-            serde_json::from_str::<IgnoredAny>(&start).is_err_and(|it| is_whole || !it.is_eof());
-        let objects =
-            others.iter().filter(|it| it.starts_with('{') && !it.ends_with([',', '{'])).count();
-        is_broken && !first.ends_with(['[', '{']) && objects * 2 > others.len()
+        let is_broken = serde_json::from_str::<IgnoredAny>(&start)
+            .is_err_and(|it| is_entire_file || !it.is_eof());
+        let objects = other_lines
+            .iter()
+            .filter(|it| it.starts_with('{') && !it.ends_with([',', '{']))
+            .count();
+        is_broken && !first.ends_with(['[', '{']) && objects * 2 > other_lines.len()
     };
-    Ok(if is_lines { Layout::Lines } else { Layout::Objects })
+    Ok(if is_json_lines { Layout::Lines } else { Layout::Objects })
 }
 
 /// Whether the file is a wrapper object whose only array holds the rows. Otherwise the object is a
 /// single row, and the array is one of its fields.
 fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Result<bool, Error> {
     let mut scanner = Scanner { text: source.text()?, limit: MAX_ROW_BYTES };
-    let mut array = None;
+    let mut array_key = None;
     let mut first_element = None;
     let mut members = 0_u64;
     let mut has_known_member = false;
@@ -199,7 +203,7 @@ fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Resul
         if scanner.text.peek()? != Some(b'[') {
             has_known_member |= is_known(&key);
             scanner.value()?;
-        } else if array.replace(key).is_some() {
+        } else if array_key.replace(key).is_some() {
             return Ok(false);
         } else {
             scanner.elements(|(_, text)| {
@@ -208,10 +212,12 @@ fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Resul
             })?;
         }
     }
-    let (Some(array), None) = (array, scanner.text.next_visible()?) else { return Ok(false) };
+    let (Some(array_key), None) = (array_key, scanner.text.next_visible()?) else {
+        return Ok(false);
+    };
     let Some(element) = first_element else { return Ok(!has_known_member) };
     let cells = flatten(&element).unwrap_or_default();
-    let is_list = cells.iter().any(|it| is_known(&format!("{array}/0/{}", it.0)));
-    let is_rows = !has_known_member || cells.iter().any(|it| is_known(&it.0));
-    Ok(element.starts_with('{') && (members == 1 || (is_rows && !is_list)))
+    let is_list_field = cells.iter().any(|it| is_known(&format!("{array_key}/0/{}", it.0)));
+    let holds_rows = !has_known_member || cells.iter().any(|it| is_known(&it.0));
+    Ok(element.starts_with('{') && (members == 1 || (holds_rows && !is_list_field)))
 }

@@ -1,4 +1,4 @@
-//! Splits a stream of JSON into values, and reports syntax errors at their lines.
+//! Splits a stream of JSON into values, and reports syntax errors with their line numbers.
 
 use serde::de::IgnoredAny;
 
@@ -34,7 +34,7 @@ impl Scanner<'_> {
         Ok(None)
     }
 
-    /// Returns the next value, which is valid JSON.
+    /// Reads the next value, and checks that it is valid JSON.
     pub(super) fn value(&mut self) -> Result<Value, Error> {
         self.text.next_visible()?;
         let line = self.text.line();
@@ -68,19 +68,23 @@ impl Scanner<'_> {
         })?;
         match serde_json::from_slice::<IgnoredAny>(&bytes) {
             Err(error) if !error.is_eof() || bytes.len() <= self.limit => {
-                // serde_json counts only LF, and its column is that of the last byte that it read.
-                let above =
+                // Convert the error's position to a byte offset and count the lines again, because
+                // serde_json treats only LF as a line end. Its column points to the last byte that
+                // it read.
+                let earlier_lines =
                     bytes.split_inclusive(|it| *it == b'\n').take(error.line().saturating_sub(1));
-                let read = above.map(<[u8]>::len).sum::<usize>() + error.column();
-                let (good, bad) = bytes.split_at(read.saturating_sub(1).min(bytes.len()));
-                let (good, cause) = match (good.trim_ascii_end(), bad.first()) {
-                    (good @ [.., b','], Some(b'}' | b']')) if !error.is_eof() => {
-                        (good, "trailing comma".into())
+                let bytes_read = earlier_lines.map(<[u8]>::len).sum::<usize>() + error.column();
+                let (valid_prefix, remainder) =
+                    bytes.split_at(bytes_read.saturating_sub(1).min(bytes.len()));
+                let (valid_prefix, cause) = match (valid_prefix.trim_ascii_end(), remainder.first())
+                {
+                    (valid_prefix @ [.., b','], Some(b'}' | b']')) if !error.is_eof() => {
+                        (valid_prefix, "trailing comma".into())
                     }
-                    _ => (good, cause(&error)),
+                    _ => (valid_prefix, cause(&error)),
                 };
                 let mut lines = Lines::default();
-                lines.pass(good);
+                lines.pass(valid_prefix);
                 Err(syntax(&cause, line + lines.current() - 1))
             }
             _ if bytes.len() > self.limit => Err(Error::long_row(line, self.limit)),

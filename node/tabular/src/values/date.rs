@@ -16,8 +16,9 @@ pub(super) const SERIAL: &str = "excel";
 /// The values of the option `days` that settle an ambiguous date.
 const DAY_ORDERS: [&str; 2] = ["day-first", "month-first"];
 
-/// Folded month names in English, Spanish, Portuguese, French, German, Italian, Turkish and
-/// Russian. Names match by prefix, so a name that is a prefix of a listed one is omitted.
+/// Month names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian,
+/// normalized with [`fold`]. Input is matched as a prefix, so `januar` needs no entry beside
+/// `january`.
 const MONTHS: [&str; 12] = [
     "january enero janeiro janvier janner gennaio ocak январь января",
     "february febrero fevereiro fevrier febbraio subat февраль февраля",
@@ -52,8 +53,9 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     if text.len() == 8 && is_digits(text) {
         return build(&text[..4], &text[4..6], &text[6..]).ok_or_else(invalid);
     }
-    let whole = text.split_once(['.', ',']).filter(|it| is_digits(it.1)).map_or(text, |it| it.0);
-    if whole.len() == 5 && is_digits(whole) {
+    let integer_part =
+        text.split_once(['.', ',']).filter(|it| is_digits(it.1)).map_or(text, |it| it.0);
+    if integer_part.len() == 5 && is_digits(integer_part) {
         let hint = "format the column as dates before saving, or read serial numbers";
         return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint)
             .coded("serial-date")
@@ -61,34 +63,37 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     }
     let words = words(text).ok_or_else(invalid)?;
     let [first, second, third] = &words[..] else { return Err(invalid()) };
-    let by_name = |year: &str, name: &str, day: &str| build(year, &month(name)?.to_string(), day);
+    let with_month_name =
+        |year: &str, name: &str, day: &str| build(year, &month(name)?.to_string(), day);
     let found = if first.len() == 4 && is_digits(first) {
-        build(first, second, third).or_else(|| by_name(first, second, third))
+        build(first, second, third).or_else(|| with_month_name(first, second, third))
     } else if third.len() == 2 && is_digits(third) {
         let hint = "write the year with four digits, or name the pattern";
-        let sign = text.chars().find(|it| "-./".contains(*it)).unwrap_or(' ');
+        let separator = text.chars().find(|it| "-./".contains(*it)).unwrap_or(' ');
         let orders: &[[&str; 2]] = match (is_digits(first), is_digits(second)) {
             (true, true) => &[["%d", "%m"], ["%m", "%d"]],
             (true, false) => &[["%d", "%b"]],
             (false, _) => &[["%b", "%d"]],
         };
-        let patterns: Vec<String> =
-            orders.iter().map(|[one, other]| format!("{one}{sign}{other}{sign}%y")).collect();
+        let patterns: Vec<String> = orders
+            .iter()
+            .map(|[one, other]| format!("{one}{separator}{other}{separator}%y"))
+            .collect();
         return Err(Misread::new("has a two-digit year", hint)
             .coded("two-digit-year")
             .with(Remedy::new("date_format", &patterns)));
     } else if !is_digits(first) || !is_digits(second) {
-        by_name(third, second, first).or_else(|| by_name(third, first, second))
+        with_month_name(third, second, first).or_else(|| with_month_name(third, first, second))
     } else {
-        let contradicts = |name| {
+        let wrong_order_error = |name| {
             let reason = format!("is not a valid date with the {name} first");
             Err(Misread::new(reason, "correct the date, or change the order or the pattern")
                 .coded("bad-date")
                 .with(Remedy::new("days", &DAY_ORDERS)))
         };
         match (order, build(third, second, first), build(third, first, second)) {
-            (DayOrder::DayFirst, None, Some(_)) => return contradicts("day"),
-            (DayOrder::MonthFirst, Some(_), None) => return contradicts("month"),
+            (DayOrder::DayFirst, None, Some(_)) => return wrong_order_error("day"),
+            (DayOrder::MonthFirst, Some(_), None) => return wrong_order_error("month"),
             (DayOrder::YearFirst, Some(one), Some(other)) if one != other => {
                 return Err(Misread::new(
                     "is ambiguous: the day or the month can come first",
@@ -114,7 +119,7 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     })
 }
 
-/// Splits a date into folded runs of digits and of letters.
+/// Splits a date into numbers and words, and normalizes each with [`fold`].
 fn words(text: &str) -> Option<Vec<String>> {
     let mut words = Vec::new();
     for mut part in
@@ -151,7 +156,8 @@ fn build(year: &str, month: &str, day: &str) -> Option<Date> {
 
 /// Converts a spreadsheet's count of days, rounded to milliseconds.
 pub(crate) fn serial_date(days: f64, is_1904: bool) -> Option<DateTime> {
-    // The 1900 system counts 29 February 1900, which did not exist, as day 60.
+    // Excel's 1900 date system treats day 60 as 29 February 1900, a date that never existed. Reject
+    // that day, and shift the epoch for later days.
     let epoch = match days {
         1.0..3e6 if is_1904 => date(1904, 1, 1),
         1.0..60.0 => date(1899, 12, 31),
@@ -162,13 +168,13 @@ pub(crate) fn serial_date(days: f64, is_1904: bool) -> Option<DateTime> {
     epoch.at(0, 0, 0, 0).checked_add(elapsed).ok()
 }
 
-/// Checks that a date format gives a date, and returns the order of day and month that the format
-/// implies.
+/// Checks that `pattern` describes a complete date, and returns its order of day and month.
 pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
     if pattern == SERIAL {
         return Ok(DayOrder::YearFirst);
     }
-    // 22 November 2033 has different digits in each part.
+    // Format 22 November 2033 with the pattern. The positions of `22`, `11` and `33` in the result
+    // show the order.
     let example = Timestamp::from_second(2_016_230_400).ok().and_then(|it| {
         let text = strtime::format(pattern, &it.to_zoned_datetime(TimeZone::UTC)).ok()?;
         let parsed = BrokenDownTime::parse(pattern, &text).ok()?;

@@ -16,16 +16,16 @@ pub struct Evidence {
     decimal: Examples,
     /// Evidence for day-first (index 0) and for month-first (index 1) dates.
     days: Examples,
-    /// A number with a decimal comma in a column that need not hold numbers.
+    /// The first number with a decimal comma that was passed to [`Evidence::other`].
     stray_comma: Option<Example>,
 }
 
 /// A decision about a file's conventions that the user should check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The convention by which `value` is read: `day-first`, `month-first`, `decimal-point` or
-    /// `decimal-comma`. Or else `mixed-dates` or `mixed-decimals`: the file shows two conventions,
-    /// so values with two readings are refused.
+    /// The convention used to read `value`: `day-first`, `month-first`, `decimal-point` or
+    /// `decimal-comma`. If the file mixes two conventions, this is `mixed-dates` or
+    /// `mixed-decimals`, and ambiguous values are refused.
     pub cause: &'static str,
     /// A value to which the finding applies.
     pub value: String,
@@ -56,9 +56,9 @@ impl fmt::Display for Example {
     }
 }
 
-/// Examples for a choice between two conventions. `only` has the first value that fits only the
-/// convention with that index. `ambiguous` has the first value that fits both, with different
-/// results.
+/// Example values that help to choose between two conventions. `only[i]` is the first value that is
+/// valid under convention `i` alone. `ambiguous` is the first value that is valid under both, with
+/// different results.
 #[derive(Debug, Default)]
 struct Examples {
     only: [Option<Example>; 2],
@@ -77,15 +77,15 @@ impl Examples {
     }
 
     /// Returns the convention that the values support, unless they support both or neither. Adds a
-    /// finding to `notes` if they conflict, or if the choice affects an ambiguous value.
+    /// finding to `findings` if they conflict, or if the choice affects an ambiguous value.
     ///
-    /// Each convention is given as `(value, description, cause)`. `mixed` is the [`Finding::cause`]
-    /// for a conflict.
+    /// Each convention is given as `(value, description, cause)`. `conflict_cause` is the
+    /// [`Finding::cause`] for a conflict.
     fn decide<T: Copy>(
         &self,
         conventions: [(T, &str, &'static str); 2],
-        mixed: &'static str,
-        notes: &mut Vec<Finding>,
+        conflict_cause: &'static str,
+        findings: &mut Vec<Finding>,
     ) -> Option<T> {
         let ((convention, name, cause), example) = match &self.only {
             [None, None] => return None,
@@ -96,12 +96,12 @@ impl Examples {
                 let detail = format!(
                     "{one} is written with {first}, but {other} with {second}; values with two readings are refused"
                 );
-                notes.push(other.finding(mixed, detail));
+                findings.push(other.finding(conflict_cause, detail));
                 return None;
             }
         };
         if let Some(it) = &self.ambiguous {
-            notes.push(it.finding(cause, format!("{it} is read with {name}, like {example}")));
+            findings.push(it.finding(cause, format!("{it} is read with {name}, like {example}")));
         }
         Some(convention)
     }
@@ -112,7 +112,7 @@ pub(super) fn text_of(cell: &Cell) -> Option<&str> {
 }
 
 impl Evidence {
-    /// Starts with the conventions that the user specified, which no evidence changes.
+    /// Creates a collector. Conventions that the user specified in `spelling` are never overridden.
     pub fn new(spelling: Spelling) -> Evidence {
         Evidence {
             spelling,
@@ -143,8 +143,9 @@ impl Evidence {
         }
     }
 
-    /// Adds a cell of any column. An amount such as `1.250,50` does not decide the decimal sign
-    /// here, but it stops the reader from assuming a decimal point because of the file's format.
+    /// Adds a cell from a column of any type. Such a cell never decides the decimal sign. However,
+    /// a value such as `1.250,50` turns off the assumption that JSON and comma-separated files use
+    /// a decimal point.
     pub fn other(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
         if text.contains(',') && number::readings(&ascii(text)) == [false, true] {
@@ -155,25 +156,25 @@ impl Evidence {
     /// Returns the conventions of the file, and the findings that explain them to the user.
     pub fn decide(self) -> (Spelling, Vec<Finding>) {
         let Evidence { mut spelling, decimal, days, stray_comma } = self;
-        let mut notes = Vec::new();
+        let mut findings = Vec::new();
         let orders = [
             (DayOrder::DayFirst, "the day first", "day-first"),
             (DayOrder::MonthFirst, "the month first", "month-first"),
         ];
-        spelling.days = days.decide(orders, "mixed-dates", &mut notes).unwrap_or(spelling.days);
+        spelling.days = days.decide(orders, "mixed-dates", &mut findings).unwrap_or(spelling.days);
         if spelling.decimal.is_some() {
-            return (spelling, notes);
+            return (spelling, findings);
         }
         let signs = [
             (DecimalSign::Point, "a decimal point", "decimal-point"),
             (DecimalSign::Comma, "a decimal comma", "decimal-comma"),
         ];
-        spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut notes);
+        spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut findings);
         spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
         if let Some(value) =
             decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.text.contains('.'))
         {
-            notes.push(match &stray_comma {
+            findings.push(match &stray_comma {
     Some(other) => value.finding("mixed-decimals", format!("{value} is ambiguous, because {other} may have a decimal comma")),
     None => {
         let detail = format!("{value} is read with a decimal point, although the point may separate thousands");
@@ -182,6 +183,6 @@ impl Evidence {
 });
         }
         spelling.point_is_decimal &= stray_comma.is_none();
-        (spelling, notes)
+        (spelling, findings)
     }
 }

@@ -49,11 +49,11 @@ pub fn fold(text: &str) -> String {
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(text.chars());
     // Keep the voicing marks of kana, which distinguish words. Drop combining accents explicitly,
     // because Unicode classifies a few as alphabetic.
-    let kept = |it: &char| {
+    let should_keep = |it: &char| {
         matches!(it, '\u{3099}' | '\u{309a}')
             || (it.is_alphanumeric() && !matches!(it, '\u{300}'..='\u{36f}'))
     };
-    let folded = decomposed.flat_map(char::to_lowercase).filter(kept);
+    let folded = decomposed.flat_map(char::to_lowercase).filter(should_keep);
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize_iter(folded).collect()
 }
 
@@ -63,7 +63,8 @@ pub fn composed(text: &str) -> String {
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
 }
 
-/// The zeros of the Arabic, Persian, Devanagari, Bengali, Thai, Lao, Myanmar and Khmer digits.
+/// The code point of the digit zero in Arabic, Persian, Devanagari, Bengali, Thai, Lao, Myanmar and
+/// Khmer.
 const ZEROS: [u32; 8] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0xed0, 0x1040, 0x17e0];
 
 /// Converts the digits of other scripts and full-width characters to ASCII, and removes direction
@@ -72,7 +73,7 @@ pub fn ascii(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return text.into();
     }
-    let plain = |it: char| match u32::from(it) {
+    let to_ascii = |it: char| match u32::from(it) {
         0x61c | 0x200e | 0x200f | 0x202a..=0x202e | 0x2066..=0x2069 => None,
         0x3000 => Some(' '),
         wide @ 0xff01..=0xff5e => char::from_u32(wide - 0xfee0),
@@ -81,7 +82,7 @@ pub fn ascii(text: &str) -> Cow<'_, str> {
             .find_map(|zero| char::from_digit(code.checked_sub(*zero)?, 10))
             .or(Some(it)),
     };
-    text.chars().filter_map(plain).collect()
+    text.chars().filter_map(to_ascii).collect()
 }
 
 pub(crate) fn is_digits(text: &str) -> bool {
@@ -92,8 +93,7 @@ pub(crate) fn is_digits(text: &str) -> bool {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DayOrder {
-    /// No order is specified. A date that ends with the year is accepted if it has only one
-    /// reading.
+    /// No order is specified. A date that ends with the year is accepted only if it is unambiguous.
     #[default]
     YearFirst,
     /// `24/10/2025`
@@ -115,7 +115,7 @@ pub enum DecimalSign {
 /// A reason why a value was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misread {
-    /// Stable name of the cause, by which a client can translate it.
+    /// Stable error code, which clients use to translate the message.
     pub code: &'static str,
     /// The text that follows the value in a message, such as "is not a valid date".
     pub reason: String,
@@ -151,9 +151,10 @@ pub struct Spelling {
     date_format: Option<String>,
     zone: Option<TimeZone>,
     decimal: Option<DecimalSign>,
-    /// The sign that the file's unambiguous numbers have.
+    /// The decimal sign inferred from the file's unambiguous numbers.
     inferred_decimal: Option<DecimalSign>,
-    /// Whether the file's format makes the point of `24.000` a decimal point.
+    /// Whether to assume that the point in an ambiguous number such as `24.000` is a decimal point.
+    /// This depends on the file's format.
     point_is_decimal: bool,
 }
 
@@ -172,9 +173,10 @@ impl Spelling {
         zone: Option<&str>,
         decimal: Option<DecimalSign>,
     ) -> Result<Spelling, Error> {
-        let implied = date_format.map(date::order_of_pattern).transpose()?.unwrap_or_default();
+        let implied_order =
+            date_format.map(date::order_of_pattern).transpose()?.unwrap_or_default();
         Ok(Spelling {
-            days: if days == DayOrder::YearFirst { implied } else { days },
+            days: if days == DayOrder::YearFirst { implied_order } else { days },
             date_format: date_format.map(str::to_owned),
             zone: zone.map(time::zone).transpose()?,
             decimal,
@@ -202,7 +204,8 @@ impl Spelling {
             "0.0" | "0,0" => "0",
             text => text.strip_suffix('.').unwrap_or(text),
         };
-        // Folding would turn `-1` and `yes?` into a clear yes.
+        // Refuse text with punctuation. `fold` removes it, so `-1` and `yes?` would otherwise be
+        // read as yes.
         let is_word =
             text.chars().all(|it| it.is_alphanumeric() || matches!(it, '\u{300}'..='\u{36f}'));
         match fold(text).as_str() {

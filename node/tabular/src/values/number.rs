@@ -4,12 +4,13 @@ use super::{DecimalSign, Misread, Spelling, ascii, is_digits};
 use crate::{Cell, Remedy};
 
 /// The values of the option `decimal`.
-const SIGNS: [&str; 2] = ["point", "comma"];
+const DECIMAL_SIGNS: [&str; 2] = ["point", "comma"];
 
-/// Largest exponent that is expanded.
+/// Largest supported exponent in scientific notation, as an absolute value.
 const MAX_EXPONENT: u16 = 100;
-/// Signs that can only group digits.
-const GROUPING: [char; 7] = [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '\u{2019}', '\u{66c}'];
+/// Thousands separators that are never used as a decimal sign.
+const GROUP_SEPARATORS: [char; 7] =
+    [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '\u{2019}', '\u{66c}'];
 /// The Arabic decimal sign, which never groups digits.
 const ARABIC_DECIMAL: char = '\u{66b}';
 
@@ -43,22 +44,22 @@ impl Spelling {
         };
         let (is_negative, digits, exponent) = split(&text).ok_or_else(invalid)?;
         let read = |sign| {
-            let (whole, fraction) = parts(digits, sign)?;
-            Some(plain(is_negative, &whole, fraction, exponent.unwrap_or(0)))
+            let (integer_part, fraction) = split_at_decimal(digits, sign)?;
+            Some(format_plain(is_negative, &integer_part, fraction, exponent.unwrap_or(0)))
         };
         if digits.contains(ARABIC_DECIMAL) {
             return read(ARABIC_DECIMAL).ok_or_else(invalid);
         }
-        let contradicts = |name| {
+        let wrong_sign_error = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
             Err(Misread::new(reason, "correct the value, or change the decimal sign")
                 .coded("bad-number")
-                .with(Remedy::new("decimal", &SIGNS)))
+                .with(Remedy::new("decimal", &DECIMAL_SIGNS)))
         };
         match (self.decimal, read('.'), read(',')) {
             (_, None, None) => Err(invalid()),
-            (Some(DecimalSign::Point), None, _) => contradicts("point"),
-            (Some(DecimalSign::Comma), _, None) => contradicts("comma"),
+            (Some(DecimalSign::Point), None, _) => wrong_sign_error("point"),
+            (Some(DecimalSign::Comma), _, None) => wrong_sign_error("comma"),
             (Some(DecimalSign::Point), Some(value), _)
             | (Some(DecimalSign::Comma), _, Some(value))
             | (None, Some(value), None)
@@ -83,7 +84,7 @@ impl Spelling {
                     );
                     Err(Misread::new(reason, hint)
                         .coded("ambiguous-number")
-                        .with(Remedy::new("decimal", &SIGNS)))
+                        .with(Remedy::new("decimal", &DECIMAL_SIGNS)))
                 }
             }
         }
@@ -100,12 +101,12 @@ impl Spelling {
             return Err(Misread::new(reason, "write all digits of the number")
                 .coded("changed-by-spreadsheet"));
         }
-        let whole = without_zero_fraction(&value);
-        if whole.contains('.') {
+        let integer_part = without_zero_fraction(&value);
+        if integer_part.contains('.') {
             return Err(Misread::new("is not a whole number", "write a number without decimals")
                 .coded("not-integer"));
         }
-        whole.parse().map_err(|_| {
+        integer_part.parse().map_err(|_| {
             Misread::new("is too large", "write a number of at most 18 digits")
                 .coded("out-of-range")
         })
@@ -117,26 +118,32 @@ impl Spelling {
 pub(super) fn readings(text: &str) -> [bool; 2] {
     match split(text) {
         Some((_, digits, None)) if digits.contains(['.', ',']) => {
-            ['.', ','].map(|sign| parts(digits, sign).is_some())
+            ['.', ','].map(|sign| split_at_decimal(digits, sign).is_some())
         }
         _ => [false; 2],
     }
 }
 
-/// Converts a number in JSON's syntax.
+/// Converts a number that is written in JSON syntax to a cell.
 pub fn typed_number(text: &str) -> Cell {
     let Some((is_negative, digits, exponent)) = split(text) else {
         return Cell::Error(format!("a number with an exponent beyond {MAX_EXPONENT}"));
     };
-    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+    let (integer_part, fraction) = digits.split_once('.').unwrap_or((digits, ""));
     Cell::Number(
-        without_zero_fraction(&plain(is_negative, whole, fraction, exponent.unwrap_or(0))).into(),
+        without_zero_fraction(&format_plain(
+            is_negative,
+            integer_part,
+            fraction,
+            exponent.unwrap_or(0),
+        ))
+        .into(),
     )
 }
 
 fn without_zero_fraction(value: &str) -> &str {
     match value.split_once('.') {
-        Some((whole, fraction)) if fraction.bytes().all(|it| it == b'0') => whole,
+        Some((integer_part, fraction)) if fraction.bytes().all(|it| it == b'0') => integer_part,
         _ => value,
     }
 }
@@ -152,40 +159,40 @@ fn split(text: &str) -> Option<(bool, &str, Option<i16>)> {
     Some((negated.is_some(), digits, Some(exponent)))
 }
 
-/// Returns the digits before and after the decimal `sign`, if the other separators form valid
-/// groups.
-fn parts(digits: &str, sign: char) -> Option<(String, &str)> {
-    let (whole, fraction) = match digits.split_once(sign) {
+/// Returns the digits before and after the decimal `sign`, without thousands separators. Returns
+/// `None` if the digits or their grouping are invalid.
+fn split_at_decimal(digits: &str, sign: char) -> Option<(String, &str)> {
+    let (integer_part, fraction) = match digits.split_once(sign) {
         Some((_, fraction)) if !is_digits(fraction) => return None,
         Some(("", fraction)) => ("0", fraction),
         Some(both) => both,
         None => (digits, ""),
     };
-    let Some(grouping) = whole.chars().find(|it| !it.is_ascii_digit()) else {
-        return is_digits(whole).then(|| (whole.to_owned(), fraction));
+    let Some(grouping) = integer_part.chars().find(|it| !it.is_ascii_digit()) else {
+        return is_digits(integer_part).then(|| (integer_part.to_owned(), fraction));
     };
-    let mut groups = whole.split(grouping);
-    let is_valid = (matches!(grouping, '.' | ',') || GROUPING.contains(&grouping))
+    let mut groups = integer_part.split(grouping);
+    let is_valid = (matches!(grouping, '.' | ',') || GROUP_SEPARATORS.contains(&grouping))
         && groups.next().is_some_and(|it| (1..=3).contains(&it.len()) && !it.starts_with('0'))
         && groups.all(|it| it.len() == 3 && is_digits(it));
-    is_valid.then(|| (whole.replace(grouping, ""), fraction))
+    is_valid.then(|| (integer_part.replace(grouping, ""), fraction))
 }
 
 /// Writes a number without an exponent or leading zeros.
-fn plain(is_negative: bool, whole: &str, fraction: &str, exponent: i16) -> String {
+fn format_plain(is_negative: bool, integer_part: &str, fraction: &str, exponent: i16) -> String {
     let zeros = "0".repeat(exponent.unsigned_abs().into());
     let (digits, point) = if exponent < 0 {
-        ([&zeros, whole, fraction].concat(), whole.len())
+        ([&zeros, integer_part, fraction].concat(), integer_part.len())
     } else {
         let padding = zeros.get(fraction.len()..).unwrap_or("");
-        ([whole, fraction, padding].concat(), whole.len() + zeros.len())
+        ([integer_part, fraction, padding].concat(), integer_part.len() + zeros.len())
     };
-    let (whole, fraction) = digits.split_at(point);
-    let whole = whole.trim_start_matches('0');
+    let (integer_part, fraction) = digits.split_at(point);
+    let integer_part = integer_part.trim_start_matches('0');
     let sign = if is_negative && digits.bytes().any(|it| it != b'0') { "-" } else { "" };
     [
         sign,
-        if whole.is_empty() { "0" } else { whole },
+        if integer_part.is_empty() { "0" } else { integer_part },
         if fraction.is_empty() { "" } else { "." },
         fraction,
     ]

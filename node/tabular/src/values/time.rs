@@ -12,20 +12,21 @@ use crate::{Cell, Error, Remedy};
 /// Longest text that is examined, in bytes.
 const MAX_BYTES: usize = 200;
 
-/// A date and time as a cell has it.
+/// The date and time parsed from a cell.
 struct ParsedTime {
-    /// Midnight if the cell has no time of day.
-    at: DateTime,
-    /// The digits after the seconds.
+    /// The local date and time. The time is midnight if the cell holds only a date.
+    date_time: DateTime,
+    /// The digits of the fractional seconds.
     fraction: String,
     /// The offset in RFC 3339's form.
     offset: Option<String>,
 }
 
 impl ParsedTime {
-    fn new(at: DateTime, offset: Option<String>) -> ParsedTime {
-        let fraction = format!("{:09}", at.subsec_nanosecond()).trim_end_matches('0').to_owned();
-        ParsedTime { at, fraction, offset }
+    fn new(date_time: DateTime, offset: Option<String>) -> ParsedTime {
+        let fraction =
+            format!("{:09}", date_time.subsec_nanosecond()).trim_end_matches('0').to_owned();
+        ParsedTime { date_time, fraction, offset }
     }
 }
 
@@ -36,10 +37,10 @@ impl Spelling {
     /// # Errors
     /// If the cell is not a date, is ambiguous, or has another time of day.
     pub fn date(&self, cell: &Cell) -> Result<String, Misread> {
-        let ParsedTime { at, fraction, .. } = self.parse_date_time(cell, self.days)?;
-        match (at.hour(), at.minute(), at.second()) {
-            (0, 0, 0) if fraction.bytes().all(|it| it == b'0') => Ok(at.date().to_string()),
-            (23, 59, 59) => Ok(at.date().to_string()),
+        let ParsedTime { date_time, fraction, .. } = self.parse_date_time(cell, self.days)?;
+        match (date_time.hour(), date_time.minute(), date_time.second()) {
+            (0, 0, 0) if fraction.bytes().all(|it| it == b'0') => Ok(date_time.date().to_string()),
+            (23, 59, 59) => Ok(date_time.date().to_string()),
             _ => Err(Misread::new(
                 "has a time of day, but the field is a date",
                 "write only the date",
@@ -55,31 +56,31 @@ impl Spelling {
     /// If the cell is not a time, or if it has no offset and the time zone does not determine a
     /// unique offset.
     pub fn time(&self, cell: &Cell) -> Result<String, Misread> {
-        let ParsedTime { at, offset, .. } = self.parse_date_time(cell, self.days)?;
-        let (at, offset) = match offset {
-            Some(offset) => (at, offset),
-            None => self.in_zone(at)?,
+        let ParsedTime { date_time, offset, .. } = self.parse_date_time(cell, self.days)?;
+        let (date_time, offset) = match offset {
+            Some(offset) => (date_time, offset),
+            None => self.in_zone(date_time)?,
         };
-        let date = at.date();
-        let hour = at.hour();
-        let minute = at.minute();
-        let second = at.second();
+        let date = date_time.date();
+        let hour = date_time.hour();
+        let minute = date_time.minute();
+        let second = date_time.second();
         let time = format!("{date}T{hour:02}:{minute:02}:{second:02}{offset}");
         Ok(if time.eq_ignore_ascii_case(cell.text()) { cell.text().into() } else { time })
     }
 
     /// Returns the date and the time of day as they are written, with the offset if there is one.
     pub fn local_time(&self, cell: &Cell) -> Option<String> {
-        let ParsedTime { at, offset, .. } = self.parse_date_time(cell, self.days).ok()?;
-        Some(format!("{at}{}", offset.unwrap_or_default()))
+        let ParsedTime { date_time, offset, .. } = self.parse_date_time(cell, self.days).ok()?;
+        Some(format!("{date_time}{}", offset.unwrap_or_default()))
     }
 
-    /// Returns the day that a cell has with this order of day and month.
+    /// Parses a cell's date, assuming the given order of day and month.
     pub(super) fn day(&self, cell: &Cell, order: DayOrder) -> Option<Date> {
-        self.parse_date_time(cell, order).ok().map(|it| it.at.date())
+        self.parse_date_time(cell, order).ok().map(|it| it.date_time.date())
     }
 
-    fn in_zone(&self, mut at: DateTime) -> Result<(DateTime, String), Misread> {
+    fn in_zone(&self, mut date_time: DateTime) -> Result<(DateTime, String), Misread> {
         let Some(zone) = &self.zone else {
             let hint =
                 "add an offset such as -03:00, or name the zone, such as America/Montevideo or UTC";
@@ -87,18 +88,19 @@ impl Spelling {
                 .coded("no-zone")
                 .with(Remedy::open("zone")));
         };
-        let mut offset = zone.to_ambiguous_timestamp(at).offset();
-        // Databases write a date as its midnight, which a clock change can skip or repeat.
-        if at.time() == Time::midnight()
-            && let Ok(first) = zone.to_timestamp(at)
-            && zone.to_datetime(first).date() == at.date()
+        let mut offset = zone.to_ambiguous_timestamp(date_time).offset();
+        // Treat midnight as the first instant of its day, even if a clock change skips or repeats
+        // it. Databases often write a plain date as midnight.
+        if date_time.time() == Time::midnight()
+            && let Ok(day_start) = zone.to_timestamp(date_time)
+            && zone.to_datetime(day_start).date() == date_time.date()
         {
-            at = zone.to_datetime(first);
-            offset = AmbiguousOffset::Unambiguous { offset: zone.to_offset(first) };
+            date_time = zone.to_datetime(day_start);
+            offset = AmbiguousOffset::Unambiguous { offset: zone.to_offset(day_start) };
         }
         let reason = match offset {
             AmbiguousOffset::Unambiguous { offset } => match format_offset(offset) {
-                Some(offset) => return Ok((at, offset)),
+                Some(offset) => return Ok((date_time, offset)),
                 None => "is earlier than the zone's standard time",
             },
             AmbiguousOffset::Gap { .. } => {
@@ -124,10 +126,11 @@ impl Spelling {
         if text.len() > MAX_BYTES || matches!(cell, Cell::Error(_)) {
             return Err(date::invalid());
         }
-        if let Some(written) = self.date_format.as_deref().and_then(|it| by_pattern(it, text))
+        if let Some(parsed_time) =
+            self.date_format.as_deref().and_then(|it| parse_with_pattern(it, text))
             && !matches!(cell, Cell::Time(_))
         {
-            return Ok(written);
+            return Ok(parsed_time);
         }
         let Some(colon) = text.find(':') else {
             return Ok(ParsedTime::new(
@@ -146,11 +149,11 @@ impl Spelling {
             )
             .coded("bad-time")
         })?;
-        Ok(ParsedTime { at: day.to_datetime(time), fraction, offset })
+        Ok(ParsedTime { date_time: day.to_datetime(time), fraction, offset })
     }
 }
 
-fn by_pattern(pattern: &str, text: &str) -> Option<ParsedTime> {
+fn parse_with_pattern(pattern: &str, text: &str) -> Option<ParsedTime> {
     if pattern == date::SERIAL {
         return Some(ParsedTime::new(
             date::serial_date(text.replace(',', ".").parse().ok()?, false)?,
@@ -158,18 +161,18 @@ fn by_pattern(pattern: &str, text: &str) -> Option<ParsedTime> {
         ));
     }
     let parsed = BrokenDownTime::parse(pattern, text).ok()?;
-    let written = match (parsed.timestamp(), parsed.offset()) {
+    let parsed_time = match (parsed.timestamp(), parsed.offset()) {
         (Some(instant), _) => ParsedTime::new(Offset::UTC.to_datetime(instant), Some("Z".into())),
         (None, Some(offset)) => {
             ParsedTime::new(parsed.to_datetime().ok()?, Some(format_offset(offset)?))
         }
         (None, None) => ParsedTime::new(parsed.to_datetime().ok()?, None),
     };
-    // `%Y` also matches a two-digit year.
-    (written.at.year() >= 1000).then_some(written)
+    // Reject years below 1000, because `%Y` also matches a two-digit year.
+    (parsed_time.date_time.year() >= 1000).then_some(parsed_time)
 }
 
-/// Reads a time of day, the digits after its seconds, and its offset.
+/// Parses a time of day. Also returns the digits of its fractional seconds, and its UTC offset.
 fn read_clock(text: &str) -> Option<(Time, String, Option<String>)> {
     let end =
         text.find(|it: char| !it.is_ascii_digit() && !":.,".contains(it)).unwrap_or(text.len());
@@ -187,16 +190,17 @@ fn read_clock(text: &str) -> Option<(Time, String, Option<String>)> {
         return None;
     }
     let rest = rest.replace(char::is_whitespace, "").to_ascii_lowercase();
-    let halves = [("am", 0), ("a.m.", 0), ("pm", 12), ("p.m.", 12)];
-    let half = halves.iter().find_map(|(name, hours)| Some((rest.strip_prefix(name)?, hours)));
-    let (hour, rest) = match (hour.parse::<i8>().ok()?, half) {
+    let am_pm_suffixes = [("am", 0), ("a.m.", 0), ("pm", 12), ("p.m.", 12)];
+    let am_pm =
+        am_pm_suffixes.iter().find_map(|(name, hours)| Some((rest.strip_prefix(name)?, hours)));
+    let (hour, rest) = match (hour.parse::<i8>().ok()?, am_pm) {
         (hour, None) => (hour, rest.as_str()),
         (hour @ 1..=12, Some((rest, hours))) => (hour % 12 + hours, rest),
         _ => return None,
     };
     let offset = match rest {
         "" => None,
-        // RFC 3339 distinguishes these two from `Z`.
+        // Keep these offsets as written instead of normalizing them to `Z`.
         "+00:00" | "-00:00" => Some(rest.to_owned()),
         _ => Some(format_offset(read_offset(rest)?)?),
     };

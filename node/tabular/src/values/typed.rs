@@ -20,17 +20,18 @@ use crate::{Cell, Error, Remedy};
 pub enum TypedDates {
     /// The dates are right.
     Keep,
-    /// Day and month are swapped back, in each column that shows the conversion.
+    /// Swap day and month back, in each column with evidence of a wrong conversion.
     Swap,
 }
 
-/// The user's decision about typed numbers whose decimal sign may have separated thousands.
+/// The user's decision about typed numbers in which a thousands separator may have been misread as
+/// a decimal sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TypedNumbers {
     /// The numbers are right.
     Keep,
-    /// The number 24.5 is 24500, in each column that shows the conversion.
+    /// Multiply by 1000 (24.5 becomes 24500), in each column with evidence of a wrong conversion.
     Thousands,
 }
 
@@ -43,11 +44,11 @@ pub struct ConversionEvidence {
     /// A typed value that has another meaning under the other convention.
     typed: Option<Example>,
     /// A typed whole number, which may have been `12.000` or `1,250`.
-    whole: Option<Example>,
+    typed_integer: Option<Example>,
     /// Whether a text cell has a date that a spreadsheet could have converted.
     has_convertible_text: bool,
-    /// Whether a typed date has a day above 12. Such a date cannot come from a swap, so a person
-    /// entered it, and may have entered other dates that must not be swapped.
+    /// Whether a typed date has a day above 12. A swap cannot produce such a date, so a person
+    /// entered it. The column may then hold other correct dates, and must not be swapped.
     has_late_day: bool,
     /// Whether the column holds dates.
     has_dates: bool,
@@ -60,31 +61,31 @@ struct Conversion {
     option: &'static str,
     /// The option's two values: the first keeps the cells, and the second undoes the conversion.
     choices: [&'static str; 2],
-    doubt: &'static str,
-    /// The cause and the text of the finding about repaired values.
-    undone: (&'static str, &'static str),
-    /// The cause of the finding about values that stay.
-    kept: &'static str,
+    suspected_error: &'static str,
+    /// The cause code and the message to report when values are repaired.
+    repair_finding: (&'static str, &'static str),
+    /// The cause code to report when values are left unchanged.
+    unchanged_cause: &'static str,
 }
 
 const DATES: Conversion = Conversion {
     option: "typed_dates",
     choices: ["keep", "swap"],
-    doubt: "swapped day and month",
-    undone: ("swapped-dates", "have their day and month swapped back"),
-    kept: "kept-dates",
+    suspected_error: "swapped day and month",
+    repair_finding: ("swapped-dates", "have their day and month swapped back"),
+    unchanged_cause: "kept-dates",
 };
 
 const NUMBERS: Conversion = Conversion {
     option: "typed_numbers",
     choices: ["keep", "thousands"],
-    doubt: "confused the decimal sign with the sign between thousands",
-    undone: ("restored-thousands", "are multiplied by 1000"),
-    kept: "kept-numbers",
+    suspected_error: "confused the decimal sign with the sign between thousands",
+    repair_finding: ("restored-thousands", "are multiplied by 1000"),
+    unchanged_cause: "kept-numbers",
 };
 
 /// Returns the year, month, day and time of a typed date.
-fn parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
+fn date_parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
     let Cell::Time(text) = cell else { return None };
     Some((
         text.get(..4)?,
@@ -94,8 +95,8 @@ fn parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
     ))
 }
 
-/// Returns the stored value of a typed number that no format scales.
-fn stored(cell: &Cell) -> Option<&str> {
+/// Returns the stored value of a typed number, or `None` if its display format scales it.
+fn unscaled_value(cell: &Cell) -> Option<&str> {
     match cell {
         Cell::Number(value) => Some(value),
         Cell::Shown(it) if it.scale == 0 => Some(&it.value),
@@ -124,10 +125,12 @@ fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
 /// Whether a number's decimal point may originally have been a thousands separator.
 fn may_be_thousands(value: &str) -> bool {
     let parts = value.trim_start_matches('-').split_once('.');
-    parts.is_some_and(|(whole, decimals)| whole != "0" && whole.len() <= 3 && decimals.len() <= 3)
+    parts.is_some_and(|(integer_part, decimals)| {
+        integer_part != "0" && integer_part.len() <= 3 && decimals.len() <= 3
+    })
 }
 
-fn keep(example: &mut Option<Example>, text: &str, line: u64) {
+fn record_first_example(example: &mut Option<Example>, text: &str, line: u64) {
     example.get_or_insert_with(|| Example { text: text.into(), line });
 }
 
@@ -135,20 +138,20 @@ impl ConversionEvidence {
     /// Adds a cell of a column of dates or times.
     pub fn date(&mut self, cell: &Cell, line: u64) {
         self.has_dates = true;
-        if let Some((_, month, day, _)) = parts(cell) {
+        if let Some((_, month, day, _)) = date_parts(cell) {
             self.has_late_day |= day > 12;
             if month != day {
-                keep(&mut self.typed, cell.text(), line);
+                record_first_example(&mut self.typed, cell.text(), line);
             }
         }
         if let Some((text, is_convertible, _)) = text_date(cell) {
-            keep(&mut self.text, text, line);
+            record_first_example(&mut self.text, text, line);
             self.has_convertible_text |= is_convertible;
         }
     }
 
-    /// Adds a cell of a column that is not read as dates. A date that stayed text there shows a
-    /// conversion too.
+    /// Adds a cell from a column that is not imported as dates. A date that remained text in such a
+    /// column is also evidence of a partial conversion.
     pub fn other(&mut self, cell: &Cell, line: u64) {
         if text_date(cell).is_some_and(|(_, _, has_year)| has_year) {
             self.date(cell, line);
@@ -157,34 +160,36 @@ impl ConversionEvidence {
 
     /// Adds a cell of a column of numbers.
     pub fn number(&mut self, cell: &Cell, line: u64) {
-        match stored(cell).map(|it| (it, it.split_once('.'))) {
+        match unscaled_value(cell).map(|it| (it, it.split_once('.'))) {
             Some((value, Some((_, decimals)))) if decimals.len() <= 3 => {
-                keep(&mut self.typed, value, line)
+                record_first_example(&mut self.typed, value, line)
             }
-            Some((value, None)) if value != "0" => keep(&mut self.whole, value, line),
+            Some((value, None)) if value != "0" => {
+                record_first_example(&mut self.typed_integer, value, line)
+            }
             _ => {}
         }
         let Some(text) = text_of(cell) else { return };
-        // Numbers with a decimal point are often stored as text, so such a text counts only if
-        // commas group it.
+        // Text with a decimal point counts as evidence only if it also has commas as thousands
+        // separators. Plain text such as `12.5` is common even without a conversion.
         let readings = number::readings(&ascii(text));
         if readings == [false, true] || (readings == [true, false] && text.contains(',')) {
-            keep(&mut self.text, text, line);
+            record_first_example(&mut self.text, text, line);
         }
     }
 
-    /// Decides how to read the date columns of one file, each given with its heading. `others` has
-    /// the evidence from the file's other cells. Returns findings for the user to check.
+    /// Decides how to read the date columns of one file, each given with its heading. `other_cells`
+    /// has the evidence from the file's other cells. Returns findings for the user to check.
     ///
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column
     /// cannot be swapped.
     pub fn settle_dates(
         columns: &mut [(&str, &mut ConversionEvidence)],
-        others: &ConversionEvidence,
+        other_cells: &ConversionEvidence,
         decision: Option<TypedDates>,
     ) -> Result<Vec<Finding>, Error> {
-        settle(columns, others, &DATES, decision.map(|it| it == TypedDates::Swap))
+        settle(columns, other_cells, &DATES, decision.map(|it| it == TypedDates::Swap))
     }
 
     /// Decides how to read the number columns of one file, like
@@ -196,8 +201,8 @@ impl ConversionEvidence {
         columns: &mut [(&str, &mut ConversionEvidence)],
         decision: Option<TypedNumbers>,
     ) -> Result<Vec<Finding>, Error> {
-        let undoes = decision.map(|it| it == TypedNumbers::Thousands);
-        settle(columns, &ConversionEvidence::default(), &NUMBERS, undoes)
+        let should_undo = decision.map(|it| it == TypedNumbers::Thousands);
+        settle(columns, &ConversionEvidence::default(), &NUMBERS, should_undo)
     }
 
     /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell
@@ -209,10 +214,10 @@ impl ConversionEvidence {
         if !self.is_repaired {
             return Ok(None);
         }
-        if let Some((year, month, day, time)) = parts(cell).filter(|_| self.has_dates) {
+        if let Some((year, month, day, time)) = date_parts(cell).filter(|_| self.has_dates) {
             return Ok(Some(Cell::Time(format!("{year}-{day:02}-{month:02}{time}"))));
         }
-        let Some(value) = stored(cell).filter(|it| !self.has_dates && *it != "0") else {
+        let Some(value) = unscaled_value(cell).filter(|it| !self.has_dates && *it != "0") else {
             return Ok(None);
         };
         if may_be_thousands(value) {
@@ -224,36 +229,37 @@ impl ConversionEvidence {
     }
 }
 
-/// Applies the user's decision `undoes` to each column with typed values. Fails if the file shows a
-/// partial conversion and the user has not decided.
+/// Applies the user's decision to each column with typed values. `should_undo` is `None` if the
+/// user has not decided; evidence of a partial conversion is then an error.
 fn settle(
     columns: &mut [(&str, &mut ConversionEvidence)],
-    others: &ConversionEvidence,
+    other_cells: &ConversionEvidence,
     conversion: &Conversion,
-    undoes: Option<bool>,
+    should_undo: Option<bool>,
 ) -> Result<Vec<Finding>, Error> {
     // The evidence may be in another column. For example, start dates on the 1st of a month are all
     // converted, while end dates on the 31st all stay text.
-    let all = columns.iter().map(|it| &*it.1).chain([others]);
-    let left_over = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
+    let all = columns.iter().map(|it| &*it.1).chain([other_cells]);
+    let unconverted_text = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
     let mut findings = Vec::new();
     for (heading, column) in columns {
-        let Some(typed) = column.typed.as_ref().or(column.whole.as_ref()) else { continue };
-        let text = column.text.as_ref().or(left_over.as_ref().filter(|_| column.typed.is_some()));
+        let Some(typed) = column.typed.as_ref().or(column.typed_integer.as_ref()) else { continue };
+        let text =
+            column.text.as_ref().or(unconverted_text.as_ref().filter(|_| column.typed.is_some()));
         let is_reversible = column.typed.is_some() && !column.has_late_day;
         let values = format!("the typed values of {heading:?}, such as {typed},");
-        match (text, undoes) {
+        match (text, should_undo) {
             (Some(_), Some(true)) if is_reversible => {
-                let (cause, repair) = conversion.undone;
+                let (cause, repair) = conversion.repair_finding;
                 findings.push(typed.finding(cause, format!("{values} {repair}")));
                 column.is_repaired = true;
             }
             (None, Some(true)) if column.typed.is_some() => {
                 let detail = format!("{values} stay as they are: nothing shows a conversion");
-                findings.push(typed.finding(conversion.kept, detail));
+                findings.push(typed.finding(conversion.unchanged_cause, detail));
             }
             (Some(text), None | Some(true)) => {
-                let doubt = conversion.doubt;
+                let doubt = conversion.suspected_error;
                 let message = format!(
                     "{values} may be wrong, because {text} is text: a spreadsheet may have {doubt}"
                 );

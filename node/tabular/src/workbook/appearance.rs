@@ -20,7 +20,7 @@ const MAX_FORMATS: usize = 4096;
 /// The appearance of one cell.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) struct Style {
-    /// Key in [`Formats`], or 0.
+    /// The display format's key in [`Formats`], or 0 for the default format.
     pub(super) format: u16,
     pub(super) struck: bool,
     pub(super) formula: bool,
@@ -34,7 +34,7 @@ pub(super) struct Formats {
 }
 
 impl Formats {
-    /// Returns the key of a format.
+    /// Registers a format code if it is new, and returns its key.
     pub(super) fn add(&mut self, code: &str) -> Result<u16, Error> {
         if code.is_empty() || code.eq_ignore_ascii_case("general") {
             return Ok(0);
@@ -66,8 +66,8 @@ impl Formats {
 pub(super) enum FormulaResults {
     #[default]
     Calculated,
-    /// The workbook is calculated when it is opened. Its writer may have saved 0 or an empty text
-    /// for each result.
+    /// The formulas are calculated only when the workbook is opened. The saved results may be
+    /// placeholders: 0 or empty text.
     OnLoad,
     /// The workbook was saved without being calculated.
     Outdated,
@@ -92,7 +92,7 @@ pub(super) struct Appearance {
 }
 
 impl Appearance {
-    /// Sets the style of a cell with a value. The cells of a column come in order.
+    /// Sets the style of a non-empty cell. Within a column, calls must be in ascending row order.
     pub(super) fn set(&mut self, row: u32, column: u32, style: Style) -> Result<(), Error> {
         let column = column as usize;
         if column >= MAX_COLUMNS {
@@ -135,10 +135,10 @@ impl Appearance {
             return Err(Error::long_row(*line, MAX_ROW_BYTES));
         }
         comment.push_str(text);
-        spend(text.len(), &mut self.bytes)
+        charge_memory(text.len(), &mut self.bytes)
     }
 
-    /// Prepares the lists for the queries below.
+    /// Sorts the merged and hidden ranges. Must be called before they are queried.
     pub(super) fn sorted(mut self) -> Appearance {
         self.merges.sort_unstable();
         self.merges.dedup();
@@ -152,17 +152,20 @@ impl Appearance {
     }
 
     pub(super) fn hides_row(&self, row: u32) -> bool {
-        last_from(&self.hidden_rows, row).is_some_and(|last| row <= last)
+        floor_value(&self.hidden_rows, row).is_some_and(|last| row <= last)
     }
 
     pub(super) fn hides_column(&self, column: u32) -> bool {
-        last_from(&self.hidden_columns, column).is_some_and(|last| column <= last)
+        floor_value(&self.hidden_columns, column).is_some_and(|last| column <= last)
     }
 
     /// Returns a stored value as the sheet shows it, and whether it is struck through.
     pub(super) fn show(&self, row: u32, column: u32, cell: Cell) -> (Cell, bool) {
-        let style =
-            self.styles.get(column as usize).and_then(|it| last_from(it, row)).unwrap_or_default();
+        let style = self
+            .styles
+            .get(column as usize)
+            .and_then(|it| floor_value(it, row))
+            .unwrap_or_default();
         let cause = match self.results {
             _ if !style.formula => None,
             FormulaResults::Outdated => {
@@ -185,18 +188,18 @@ impl Appearance {
     }
 }
 
-/// Returns the last entry of a sorted list that starts at or before `index`.
-fn last_from<T: Copy>(list: &[(u32, T)], index: u32) -> Option<T> {
+/// Returns the value of the last entry whose key is at most `index`. `list` must be sorted by key.
+fn floor_value<T: Copy>(list: &[(u32, T)], index: u32) -> Option<T> {
     list[..list.partition_point(|it| it.0 <= index)].last().map(|it| it.1)
 }
 
 fn push<T>(list: &mut Vec<T>, entry: T, bytes: &mut usize) -> Result<(), Error> {
-    spend(size_of::<T>(), bytes).map(|()| list.push(entry))
+    charge_memory(size_of::<T>(), bytes).map(|()| list.push(entry))
 }
 
-fn spend(more: usize, bytes: &mut usize) -> Result<(), Error> {
-    *bytes += more;
-    if *bytes > MAX_APPEARANCE_BYTES {
+fn charge_memory(added_bytes: usize, used_bytes: &mut usize) -> Result<(), Error> {
+    *used_bytes += added_bytes;
+    if *used_bytes > MAX_APPEARANCE_BYTES {
         return Err(Error::too_large(
             "the sheet has too many merged cells, hidden rows, comments and changes of format",
         ));

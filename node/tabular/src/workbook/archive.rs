@@ -1,4 +1,5 @@
-//! Examines the ZIP archive of a workbook before calamine loads parts of it into memory.
+//! Examines a workbook's ZIP archive before the `calamine` library loads it into memory. A *part*
+//! is a file in the archive.
 
 use std::io::{BufRead, BufReader, Read, Seek};
 
@@ -12,12 +13,12 @@ use crate::{
 };
 
 const MAX_PARTS: usize = 10_000;
-/// Largest part that describes the workbook, such as its styles, in bytes.
+/// Maximum size, in bytes, of a metadata part such as `styles.xml`.
 const MAX_DESCRIPTION_BYTES: u64 = 16 << 20;
 /// Maximum number of XML tags in the shared strings. A plain string has four.
 const MAX_STRING_TAGS: u64 = 12_000_000;
-/// Limit on the number of tags in the styles, multiplied by the length of the longest tag. It
-/// bounds memory, because calamine copies fonts and formats into each style.
+/// Limit on the estimated memory for styles. The estimate is the number of XML tags times the
+/// length of the longest tag, because calamine copies fonts and formats into each style.
 const MAX_STYLE_BYTES: u64 = 512 << 20;
 
 /// Recognizes a ZIP archive by the names of its parts.
@@ -35,18 +36,18 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     if let Ok(part) = zip.by_name("mimetype") {
         part.take(100).read_to_end(&mut media_type).map_err(damaged)?;
     }
-    let has =
+    let has_part =
         |end: &str| zip.file_names().flatten().any(|it| it.to_ascii_lowercase().ends_with(end));
-    let save = "save the table as CSV or XLSX";
+    let save_hint = "save the table as CSV or XLSX";
     if media_type.starts_with(b"application/vnd.oasis.opendocument.spreadsheet") {
         Ok(Kind::Workbook(Format::Ods))
     } else if media_type.starts_with(b"application/vnd.oasis.opendocument") {
-        Err(unsupported("an OpenDocument file other than a spreadsheet", save))
-    } else if has("word/document.xml") {
-        Err(unsupported("a Word document", save))
-    } else if has("workbook.bin") {
-        Ok(Kind::OtherTable(unsupported("a binary Excel workbook (XLSB)", save)))
-    } else if has("workbook.xml") || has("workbook.xml.rels") {
+        Err(unsupported("an OpenDocument file other than a spreadsheet", save_hint))
+    } else if has_part("word/document.xml") {
+        Err(unsupported("a Word document", save_hint))
+    } else if has_part("workbook.bin") {
+        Ok(Kind::OtherTable(unsupported("a binary Excel workbook (XLSB)", save_hint)))
+    } else if has_part("workbook.xml") || has_part("workbook.xml.rels") {
         Ok(Kind::Workbook(Format::Xlsx))
     } else {
         let hint = "extract the table from the archive, or save the table as CSV or XLSX";
@@ -54,20 +55,20 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     }
 }
 
-/// Refuses a workbook beyond the limits, or returns its inflated size and the length of its longest
-/// shared text. Every part is inflated, because its declared size may be false.
+/// Checks a workbook against the size limits. Returns its uncompressed size and the length of its
+/// longest shared string. Decompresses every part, because the declared sizes may be false.
 pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u64, u64), Error> {
     let mut zip = ZipArchive::new(input).map_err(damaged)?;
     let limit = if format == Format::Ods { MAX_ODS_INFLATED_BYTES } else { MAX_INFLATED_BYTES };
-    let mut left = limit;
-    let mut longest = 0;
+    let mut remaining_bytes = limit;
+    let mut longest_string = 0;
     for index in 0..zip.len() {
         let part = zip.by_index(index).map_err(damaged)?;
         let name = part.name().map_err(damaged)?.to_ascii_lowercase();
-        let is = |ends: &[&str]| ends.iter().any(|it| name.ends_with(it));
-        let (what, own_limit) = if is(&["sharedstrings.xml"]) {
+        let name_ends_with = |suffixes: &[&str]| suffixes.iter().any(|it| name.ends_with(it));
+        let (subject, part_limit) = if name_ends_with(&["sharedstrings.xml"]) {
             ("the workbook's text", MAX_SHARED_STRINGS_BYTES)
-        } else if is(&[
+        } else if name_ends_with(&[
             "styles.xml",
             "theme1.xml",
             "workbook.xml",
@@ -79,42 +80,46 @@ pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u
         } else {
             ("the workbook", limit)
         };
-        let (what, stated) =
-            if own_limit <= left { (what, own_limit) } else { ("the workbook", limit) };
-        let allowed = own_limit.min(left);
-        let too_large = || Error::too_large(format!("{what} inflates to more than {stated} bytes"));
+        let (subject, reported_limit) = if part_limit <= remaining_bytes {
+            (subject, part_limit)
+        } else {
+            ("the workbook", limit)
+        };
+        let allowed = part_limit.min(remaining_bytes);
+        let too_large =
+            || Error::too_large(format!("{subject} inflates to more than {reported_limit} bytes"));
         if part.size() > allowed {
             return Err(too_large());
         }
-        let size = Size::of(part.take(allowed + 1), is(&[".xml", ".rels"]))?;
+        let size = Size::of(part.take(allowed + 1), name_ends_with(&[".xml", ".rels"]))?;
         if size.bytes > allowed {
             return Err(too_large());
         }
-        if is(&["sharedstrings.xml"]) && size.tags > MAX_STRING_TAGS {
+        if name_ends_with(&["sharedstrings.xml"]) && size.tags > MAX_STRING_TAGS {
             return Err(Error::too_large(format!(
                 "the workbook has more than {} texts",
                 MAX_STRING_TAGS / 4
             )));
         }
         if format == Format::Xlsx
-            && is(&["styles.xml"])
+            && name_ends_with(&["styles.xml"])
             && size.tags * size.longest.max(1024) > MAX_STYLE_BYTES
         {
             return Err(Error::too_large("the workbook has too many styles"));
         }
-        if is(&["sharedstrings.xml"]) {
-            longest = longest.max(size.longest);
+        if name_ends_with(&["sharedstrings.xml"]) {
+            longest_string = longest_string.max(size.longest);
         }
-        left -= size.bytes;
-        if format == Format::Ods && is(&["content.xml"]) {
-            // The part is inflated again, now that its size is known.
+        remaining_bytes -= size.bytes;
+        if format == Format::Ods && name_ends_with(&["content.xml"]) {
+            // The part is within the size limit, so decompress it again to check its cells.
             ods::check(BufReader::new(zip.by_index(index).map_err(damaged)?))?;
         }
     }
-    Ok((limit - left, longest))
+    Ok((limit - remaining_bytes, longest_string))
 }
 
-/// Measures of an inflated part.
+/// Measurements of a decompressed part.
 #[derive(Default)]
 struct Size {
     bytes: u64,
@@ -127,7 +132,7 @@ impl Size {
     fn of(part: impl Read, is_xml: bool) -> Result<Size, Error> {
         let mut part = BufReader::with_capacity(64 << 10, part);
         let mut size = Size::default();
-        let mut run = 0;
+        let mut bytes_since_tag = 0;
         loop {
             let chunk = part.fill_buf().map_err(damaged)?;
             let count = chunk.len();
@@ -137,12 +142,12 @@ impl Size {
             for &byte in if is_xml { chunk } else { &[] } {
                 if byte == b'<' {
                     size.tags += 1;
-                    size.longest = size.longest.max(run);
-                    run = 0;
+                    size.longest = size.longest.max(bytes_since_tag);
+                    bytes_since_tag = 0;
                 }
-                run += 1;
+                bytes_since_tag += 1;
             }
-            if size.longest.max(run) > MAX_ROW_BYTES as u64 {
+            if size.longest.max(bytes_since_tag) > MAX_ROW_BYTES as u64 {
                 return Err(Error::too_large(format!(
                     "the workbook has a value of more than {MAX_ROW_BYTES} bytes"
                 )));

@@ -4,7 +4,8 @@ use calamine::{Data, ExcelDateTime, ExcelDateTimeType};
 
 use crate::{Cell, values};
 
-/// Spreadsheets keep 15 significant digits.
+/// The smallest number that may have lost integer digits: spreadsheets keep only 15 significant
+/// digits.
 const FIRST_INEXACT: f64 = 1e15;
 
 pub(super) const NO_RESULT: &str =
@@ -48,8 +49,8 @@ fn serial(value: &ExcelDateTime) -> Cell {
     if value.is_duration() || (0.0..1.0).contains(&days) {
         return duration(days * 86_400.0);
     }
-    // Calamine has no accessor for the date system, and its own conversion clamps values that are
-    // out of range.
+    // Detect the 1904 date system by comparison, because calamine has no accessor for it. Convert
+    // the date here, because calamine's conversion clamps values that are out of range.
     let is_1904 = *value == ExcelDateTime::new(days, ExcelDateTimeType::DateTime, true);
     match values::serial_date(days, is_1904) {
         Some(date) => time(&date.to_string()),

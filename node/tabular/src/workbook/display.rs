@@ -44,15 +44,16 @@ impl Token {
     }
 }
 
-/// The format of positive numbers, negative numbers, zero or text, or of the numbers that meet a
-/// condition.
+/// One of the semicolon-separated parts of a format. Each section applies to one class of values:
+/// positive, negative, zero, text, or numbers that meet a condition.
 #[derive(Default)]
 struct Section {
     tokens: Vec<Token>,
     /// A comparison such as `<=`, and its operand.
     condition: Option<(String, f64)>,
     scale: i16,
-    /// Whether the number is shown as a fraction or with an exponent, which keeps its meaning.
+    /// Whether the number is shown as a fraction or in scientific notation. Such sections are
+    /// ignored, because they do not change the number's meaning.
     is_notation: bool,
     time: Option<ExcelDateTimeType>,
 }
@@ -80,9 +81,8 @@ impl DisplayFormat {
                 // `_x` adds a space as wide as `x`, and `*x` fills the cell with `x`. Neither
                 // affects the value.
                 '_' | '*' => _ = chars.next(),
-                '[' => {
-                    section.bracket(&chars.by_ref().take_while(|it| *it != ']').collect::<String>())
-                }
+                '[' => section
+                    .parse_bracket(&chars.by_ref().take_while(|it| *it != ']').collect::<String>()),
                 '0' => tokens.push(Token::Zero),
                 '#' | '?' => tokens.push(Token::Digit),
                 '@' => tokens.push(Token::Text),
@@ -114,7 +114,8 @@ impl DisplayFormat {
         DisplayFormat { numbers, text }
     }
 
-    /// Whether the format shows a number as a date or as a duration.
+    /// Returns the kind of time value that the format shows (date or duration), or `None` for other
+    /// formats.
     pub(super) fn time(&self) -> Option<ExcelDateTimeType> {
         self.numbers.first()?.time
     }
@@ -140,19 +141,19 @@ impl DisplayFormat {
         shown.unwrap_or(cell)
     }
 
-    /// Returns `None` if the format adds nothing to the number.
+    /// Applies the format to a number. Returns `None` if the plain number should be used instead.
     fn number(&self, value: &str) -> Option<Cell> {
         let number = value.parse::<f64>().ok()?;
         let count = self.numbers.len();
-        let (at, section) =
-            self.numbers.iter().enumerate().find(|(at, it)| match &it.condition {
-                Some((signs, operand)) => signs.contains(match number.total_cmp(operand) {
+        let (index, section) =
+            self.numbers.iter().enumerate().find(|(index, it)| match &it.condition {
+                Some((operator, operand)) => operator.contains(match number.total_cmp(operand) {
                     Ordering::Less => '<',
                     Ordering::Equal => '=',
                     Ordering::Greater => '>',
                 }),
-                None if at + 1 == count => true,
-                None if *at == 0 => number > 0.0 || (number == 0.0 && count == 2),
+                None if index + 1 == count => true,
+                None if *index == 0 => number > 0.0 || (number == 0.0 && count == 2),
                 None => number < 0.0,
             })?;
         if section.is_notation || section.time.is_some() {
@@ -168,25 +169,25 @@ impl DisplayFormat {
         if !padded && !has_text && *scale == 0 && !value.contains('.') {
             return None;
         }
-        // Accountants' formats show zero as a dash.
+        // Keep a plain zero, which accounting formats would show as a dash.
         if number == 0.0 && tokens.contains(&Token::Digit) && !tokens.contains(&Token::Zero) {
             return None;
         }
         let scale = (*scale).clamp(-MAX_SCALE, MAX_SCALE);
         let mut shown = FormattedNumber { text: String::new(), value: value.into(), scale, padded };
-        let text = write(tokens.split_at(point), shown.scaled().trim_start_matches('-'));
-        let needs_sign = number < 0.0 && (at == 0 || !text.contains(['-', '(']));
+        let text = format_digits(tokens.split_at(point), shown.scaled().trim_start_matches('-'));
+        let needs_sign = number < 0.0 && (index == 0 || !text.contains(['-', '(']));
         shown.text = [if needs_sign { "-" } else { "" }, trim(&text)].concat();
-        // A format can also hide a value.
-        let adds = text.contains(char::is_alphanumeric) && (padded || shown.text != value);
-        adds.then(|| Cell::Shown(Box::new(shown)))
+        // Keep the plain number if the format hides it or leaves it unchanged.
+        let adds_meaning = text.contains(char::is_alphanumeric) && (padded || shown.text != value);
+        adds_meaning.then(|| Cell::Shown(Box::new(shown)))
     }
 }
 
 impl Section {
     /// Parses the content of square brackets: a currency, a condition or a unit of duration.
     /// Colours and locales are ignored.
-    fn bracket(&mut self, content: &str) {
+    fn parse_bracket(&mut self, content: &str) {
         let operand = content.trim_start_matches(['<', '=', '>']);
         if let Some(currency) = content.strip_prefix('$') {
             self.tokens.extend(currency.chars().take_while(|it| *it != '-').map(Token::Literal));
@@ -200,10 +201,10 @@ impl Section {
 
 /// Formats a number without dropping any digit. `before` has the tokens before the decimal point,
 /// and `after` has the rest.
-fn write((before, after): (&[Token], &[Token]), number: &str) -> String {
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+fn format_digits((before, after): (&[Token], &[Token]), number: &str) -> String {
+    let (integer_part, fraction) = number.split_once('.').unwrap_or((number, ""));
     let count = |tokens: &[Token]| tokens.iter().filter(|it| it.is_digit()).count();
-    let mut whole = whole;
+    let mut integer_part = integer_part;
     let mut fraction = fraction.chars();
     let mut text = String::new();
     let mut places = count(before);
@@ -213,7 +214,8 @@ fn write((before, after): (&[Token], &[Token]), number: &str) -> String {
         } else if token.is_digit() {
             places -= 1;
             let digits;
-            (digits, whole) = whole.split_at(whole.len().saturating_sub(places));
+            (digits, integer_part) =
+                integer_part.split_at(integer_part.len().saturating_sub(places));
             text += if digits.is_empty() && *token == Token::Zero { "0" } else { digits };
             if places == 0 && after.is_empty() && !fraction.as_str().is_empty() {
                 text.extend([".", fraction.as_str()]);
@@ -225,9 +227,9 @@ fn write((before, after): (&[Token], &[Token]), number: &str) -> String {
         match token {
             Token::Literal(it) => text.push(*it),
             Token::Point if fraction.as_str().is_empty() && !after.contains(&Token::Zero) => {
-                text += whole
+                text += integer_part
             }
-            Token::Point => text.extend([whole, "."]),
+            Token::Point => text.extend([integer_part, "."]),
             Token::Zero | Token::Digit => {
                 places -= 1;
                 text.extend(fraction.next().or((*token == Token::Zero).then_some('0')));

@@ -8,8 +8,8 @@ use crate::{
     grid::{Area, Line},
 };
 
-/// Overhead, in bytes, that each cell of a merged range counts towards the size limit, in addition
-/// to its text.
+/// Bytes counted against the text limit for each cell of a merged range, in addition to the range's
+/// text.
 const MERGED_CELL_BYTES: usize = 8;
 
 /// Passes each line to `visit`, until it returns false. Lines that are empty, or that only continue
@@ -23,13 +23,14 @@ pub(super) fn assemble<E: From<Error>>(
     max_text: u64,
     mut visit: impl FnMut(Line) -> Result<bool, E>,
 ) -> Result<(), E> {
-    let mut merges = Merges { waiting: appearance.merges(), open: BTreeMap::new(), added: 0 };
-    let mut finish = |mut line: Line, formatted: u64| {
+    let mut merges =
+        Merges { upcoming: appearance.merges(), open: BTreeMap::new(), added_bytes: 0 };
+    let mut finish = |mut line: Line, format_added_bytes: u64| {
         if line.number == 0 {
             return Ok(true);
         }
         merges.fill(&mut line)?;
-        if merges.added + formatted > max_text {
+        if merges.added_bytes + format_added_bytes > max_text {
             let message = format!(
                 "merged cells and display formats add more than {} MiB of text, the limit for a workbook of this size",
                 max_text >> 20
@@ -41,10 +42,10 @@ pub(super) fn assemble<E: From<Error>>(
     };
     let mut line = Line::default();
     let mut bytes = 0;
-    let mut formatted = 0;
-    for found in cells {
-        let (row, column, stored) = found?;
-        let length = stored.text().len();
+    let mut format_added_bytes = 0;
+    for result in cells {
+        let (row, column, stored) = result?;
+        let stored_len = stored.text().len();
         let (cell, struck) = appearance.show(row, column, stored);
         let number = u64::from(row) + 1;
         let column = column as usize;
@@ -56,13 +57,13 @@ pub(super) fn assemble<E: From<Error>>(
         }
         if number > line.number {
             let next = Line { number, hidden: appearance.hides_row(row), ..Line::default() };
-            if !finish(std::mem::replace(&mut line, next), formatted)? {
+            if !finish(std::mem::replace(&mut line, next), format_added_bytes)? {
                 return Ok(());
             }
             bytes = 0;
         }
         bytes += cell.text().len();
-        formatted += cell.text().len().saturating_sub(length) as u64;
+        format_added_bytes += cell.text().len().saturating_sub(stored_len) as u64;
         if bytes > MAX_ROW_BYTES {
             return Err(Error::long_row(number, MAX_ROW_BYTES).into());
         }
@@ -73,16 +74,16 @@ pub(super) fn assemble<E: From<Error>>(
         line.cells.push(cell);
         line.struck.extend(struck.then_some(column));
     }
-    finish(line, formatted).map(drop)
+    finish(line, format_added_bytes).map(drop)
 }
 
 /// The merged ranges of a sheet, during one pass.
 struct Merges<'a> {
-    /// The ranges that start further down, in order.
-    waiting: &'a [Area],
+    /// The ranges that start below the current line, sorted by their first row.
+    upcoming: &'a [Area],
     /// The ranges that cover the current line, keyed by their first column.
     open: BTreeMap<u32, OpenMerge>,
-    added: u64,
+    added_bytes: u64,
 }
 
 /// A merged range that covers the current line.
@@ -99,8 +100,8 @@ impl Merges<'_> {
         let row = (line.number - 1) as u32;
         self.open.retain(|_, merge| merge.area.bottom >= row);
         let started;
-        (started, self.waiting) =
-            self.waiting.split_at(self.waiting.partition_point(|it| it.top <= row));
+        (started, self.upcoming) =
+            self.upcoming.split_at(self.upcoming.partition_point(|it| it.top <= row));
         for area in started.iter().filter(|it| it.bottom >= row) {
             if let Some((_, OpenMerge { area: other, .. })) =
                 self.open.range(..=area.right).next_back()
@@ -124,9 +125,10 @@ impl Merges<'_> {
                 .skip(area.left as usize)
                 .for_each(|it| *it = Cell::Empty);
         }
-        line.struck.retain(|at| !line.cells[*at].is_empty());
+        line.struck.retain(|column| !line.cells[*column].is_empty());
         for OpenMerge { area, value, struck } in self.open.values() {
-            self.added += (value.text().len() + MERGED_CELL_BYTES * area.columns().count()) as u64;
+            self.added_bytes +=
+                (value.text().len() + MERGED_CELL_BYTES * area.columns().count()) as u64;
             if value.is_empty() {
                 continue;
             }

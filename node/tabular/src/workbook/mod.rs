@@ -31,12 +31,13 @@ use crate::{
     grid::{Body, Line, Sample},
 };
 
-/// Maximum number of sheets among which the table is sought.
+/// Maximum number of sheets in a workbook.
 const MAX_SHEETS: usize = 256;
 
-/// Limits the text that cells repeat from shared strings: this many bytes for each inflated byte of
-/// the workbook, plus [`MAX_SHARED_STRINGS_BYTES`]. A cell takes about 35 bytes of XML, so a table
-/// of any length can average 140 bytes of text per cell.
+/// Limits how far shared strings may expand when many cells refer to them. The expanded text may
+/// take [`MAX_SHARED_STRINGS_BYTES`] plus this factor times the workbook's uncompressed size. A
+/// cell takes about 35 bytes of XML, so a table of any length can average 140 bytes of text per
+/// cell.
 const MAX_EXPANSION: u64 = 4;
 
 /// If a shared string is longer than this, a first pass checks the size limits before the caller
@@ -49,13 +50,13 @@ pub(crate) fn read<S, E: From<Error>>(
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
-    mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
+    mut visit_row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
     let input = RefCell::new(input);
-    let (mut book, sheet, longest) = open(&input, format, options, is_known)?;
+    let (mut book, sheet, longest_string) = open(&input, format, options, is_known)?;
     let mut headings = book.sample(&sheet, options)?.headings(is_known)?;
     let mut width = options.width.unwrap_or(0);
-    if longest > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
+    if longest_string > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
         book.lines(&sheet, |line| {
             width = width.max(if line.number > headings.line { line.width() } else { 0 });
             Ok::<bool, Error>(true)
@@ -65,7 +66,7 @@ pub(crate) fn read<S, E: From<Error>>(
         headings.widen(width);
     }
     let is_hidden =
-        |at: &usize| book.appearance.as_ref().is_some_and(|it| it.hides_column(*at as u32));
+        |column: &usize| book.appearance.as_ref().is_some_and(|it| it.hides_column(*column as u32));
     let hidden_columns = (0..headings.names.len()).filter(is_hidden).collect();
     let comments =
         book.appearance.as_mut().map(|it| std::mem::take(&mut it.comments)).unwrap_or_default();
@@ -77,12 +78,12 @@ pub(crate) fn read<S, E: From<Error>>(
         ..headings.head(format)
     })?;
     let mut body = Body::new(headings, true, options.as_stored);
-    book.lines(&sheet, |line| body.add(line, |it| row(&mut state, it)).map(|()| true))?;
-    body.notes().try_for_each(|it| row(&mut state, it))?;
+    book.lines(&sheet, |line| body.add(line, |it| visit_row(&mut state, it)).map(|()| true))?;
+    body.notes().try_for_each(|it| visit_row(&mut state, it))?;
     Ok(state)
 }
 
-/// Passes every line of the sheet that shows a value to `visit`.
+/// Calls `visit` for every non-empty line of the sheet.
 pub(crate) fn read_lines(
     input: impl Read + Seek,
     format: Format,
@@ -104,11 +105,11 @@ fn open<'a, R: Read + Seek>(
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
 ) -> Result<(Book<SharedInput<'a, R>>, String, u64), Error> {
-    let (inflated, longest) = match format {
+    let (inflated_bytes, longest_string) = match format {
         Format::Xls => (0, 0),
         _ => archive::check(&mut SharedInput(input), format)?,
     };
-    let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
+    let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated_bytes).min(MAX_FILE_BYTES);
     SharedInput(input).rewind().map_err(Error::io)?;
     let values = match format {
         Format::Xls => Values::Xls(Box::new(Xls::open(SharedInput(input))?)),
@@ -128,10 +129,11 @@ fn open<'a, R: Read + Seek>(
         };
         book.appearance = Some(appearance.sorted());
     }
-    Ok((book, sheet, longest))
+    Ok((book, sheet, longest_string))
 }
 
-/// A file that two readers of its archive use in turn. Each seeks when it opens a part.
+/// Lets calamine and this crate's XML reader take turns reading the same file. This is safe because
+/// each reader seeks before it reads a part of the archive.
 struct SharedInput<'a, R>(&'a RefCell<R>);
 
 impl<R: Read> Read for SharedInput<'_, R> {
@@ -170,7 +172,8 @@ enum Values<R> {
 
 struct Book<R> {
     values: Values<R>,
-    /// The appearance of the chosen sheet. Without it, the stored values are read.
+    /// The appearance of the chosen sheet. If `None`, cells are returned as stored, without
+    /// formatting.
     appearance: Option<Appearance>,
     /// Maximum number of bytes of repeated text in the cells of a sheet.
     max_text: u64,
@@ -194,11 +197,11 @@ impl<R: Read + Seek> Book<R> {
         sheets.retain(|it| it.visible == SheetVisible::Visible && it.name != chosen);
         let describe = |sheet: &Sheet| {
             let mut other = OtherSheet::new(&sheet.name);
-            let read = self.lines(&sheet.name, |line| {
+            let result = self.lines(&sheet.name, |line| {
                 other.add(&line);
                 Ok::<bool, Error>(true)
             });
-            other.finish(read.is_ok())
+            other.finish(result.is_ok())
         };
         sheets.iter().filter_map(describe).collect()
     }
@@ -215,8 +218,8 @@ impl<R: Read + Seek> Book<R> {
                 "the workbook has more than {MAX_SHEETS} sheets"
             )));
         }
-        let all: Vec<&str> = sheets.iter().map(|it| it.name.as_str()).collect();
-        let undecided = |cause: &str, choices: &[&str]| {
+        let all_names: Vec<&str> = sheets.iter().map(|it| it.name.as_str()).collect();
+        let which_sheet_error = |cause: &str, choices: &[&str]| {
             let names: Vec<String> = sheets.iter().map(|it| format!("{:?}", it.name)).collect();
             let message = format!("{cause}; the sheets are {}", names.join(", "));
             Error::new("which-sheet", message, "choose a sheet").with(Remedy::new("sheet", choices))
@@ -229,7 +232,10 @@ impl<R: Read + Seek> Book<R> {
             None => sheets.iter().filter(|it| it.visible == SheetVisible::Visible).collect(),
         };
         if let (Some(name), []) = (&options.sheet, &candidates[..]) {
-            return Err(undecided(&format!("the workbook has no sheet {name:?}"), &all));
+            return Err(which_sheet_error(
+                &format!("the workbook has no sheet {name:?}"),
+                &all_names,
+            ));
         }
         let mut tables = Vec::new();
         let mut failure = Error::empty();
@@ -239,20 +245,21 @@ impl<R: Read + Seek> Book<R> {
                 Err(error) => failure = error,
             }
         }
-        // A sheet of notes can mention a few headings.
+        // Keep only the sheets with more than half as many recognized headings as the best sheet.
+        // This drops sheets of notes that merely mention a few headings.
         let best = tables.iter().map(|it| it.1).max().unwrap_or(0);
         tables.retain(|it| best == 0 || it.1 * 2 > best);
         let names: Vec<&str> = tables.iter().map(|it| it.0.as_str()).collect();
         match names[..] {
             [only] => Ok(only.to_owned()),
-            [_, _, ..] => Err(undecided("several sheets could hold the table", &names)),
-            [] if sheets.len() > 1 && options.heading_row.is_none() => Err(undecided(
+            [_, _, ..] => Err(which_sheet_error("several sheets could hold the table", &names)),
+            [] if sheets.len() > 1 && options.heading_row.is_none() => Err(which_sheet_error(
                 if options.sheet.is_some() {
                     "the sheet is empty"
                 } else {
                     "no visible sheet has data"
                 },
-                &all,
+                &all_names,
             )),
             [] => Err(failure),
         }
@@ -264,37 +271,37 @@ impl<R: Read + Seek> Book<R> {
         Ok(sample)
     }
 
-    /// Passes each non-empty row of a sheet to `visit`, until that returns false.
+    /// Passes each non-empty row of a sheet to `visit`. Stops when `visit` returns `false`.
     fn lines<E: From<Error>>(
         &mut self,
         sheet: &str,
         visit: impl FnMut(Line) -> Result<bool, E>,
     ) -> Result<(), E> {
-        let plain = Appearance::default();
+        let default_appearance = Appearance::default();
         let max_text = self.max_text;
-        let appearance = self.appearance.as_ref().unwrap_or(&plain);
+        let appearance = self.appearance.as_ref().unwrap_or(&default_appearance);
         match &mut self.values {
             Values::Xlsx(book) => {
-                let mut text = 0;
+                let mut shared_text_bytes = 0;
                 let mut reader = book.worksheet_cells_reader(sheet).map_err(damaged)?;
                 let cells =
                     std::iter::from_fn(|| reader.next_cell_with_formula_metadata().transpose());
                 let cells = cells.filter(|it| {
                     !it.as_ref().is_ok_and(|it| it.value == DataRef::Empty && it.formula.is_none())
                 });
-                let cells = cells.map(|found| {
-                    let found = found.map_err(damaged)?;
-                    if let DataRef::SharedString(shared) = found.value {
-                        text += shared.len() as u64;
-                        if text > max_text {
-                            return Err(too_much_text(max_text).at(u64::from(found.pos.0) + 1));
+                let cells = cells.map(|raw_cell| {
+                    let raw_cell = raw_cell.map_err(damaged)?;
+                    if let DataRef::SharedString(shared) = raw_cell.value {
+                        shared_text_bytes += shared.len() as u64;
+                        if shared_text_bytes > max_text {
+                            return Err(too_much_text(max_text).at(u64::from(raw_cell.pos.0) + 1));
                         }
                     }
-                    let cell = match found.value {
+                    let cell = match raw_cell.value {
                         DataRef::Empty => Cell::Error(cell::NO_RESULT.into()),
                         value => cell::of(&value.into()),
                     };
-                    Ok((found.pos.0, found.pos.1, cell))
+                    Ok((raw_cell.pos.0, raw_cell.pos.1, cell))
                 });
                 assemble(cells, appearance, max_text, visit)
             }
@@ -304,23 +311,24 @@ impl<R: Read + Seek> Book<R> {
                     Some(_) => book.worksheet_formula(sheet).map_err(damaged)?,
                     None => Default::default(),
                 };
-                // A formula without a result can lie outside the range of the values.
+                // Scan the ranges of both values and formulas, because a formula without a result
+                // can be outside the range of the values.
                 let ends = [values.end(), formulas.end()].map(Option::unwrap_or_default);
                 let bottom = ends[0].0.max(ends[1].0);
                 let right = ends[0].1.max(ends[1].1);
                 let positions =
                     (0..=bottom).flat_map(|row| (0..=right).map(move |column| (row, column)));
-                let cells = positions.filter_map(|at| {
-                    let cell = match values.get_value(at) {
+                let cells = positions.filter_map(|position| {
+                    let cell = match values.get_value(position) {
                         Some(value) if *value != Data::Empty => cell::of(value),
-                        _ if formulas.get_value(at)?.is_empty() => return None,
+                        _ if formulas.get_value(position)?.is_empty() => return None,
                         // LibreOffice saves no value if the result is an empty text.
                         _ if appearance.results == appearance::FormulaResults::Calculated => {
                             return None;
                         }
                         _ => Cell::Error(cell::NO_RESULT.into()),
                     };
-                    Some(Ok((at.0, at.1, cell)))
+                    Some(Ok((position.0, position.1, cell)))
                 });
                 assemble(cells, appearance, max_text, visit)
             }

@@ -1,14 +1,16 @@
-//! Describes a sheet that is not read, so that the caller can tell whether rows would be lost.
+//! Summarizes the sheets that are not imported, so that the caller can determine whether they
+//! contain table rows.
 
 use crate::{Cell, OtherSheet, grid::Line};
 
-/// Maximum number of lines of a sheet that holds only prose.
+/// A sheet with more lines than this does not count as prose.
 const MAX_PROSE_LINES: usize = 50;
 
 /// Maximum length of a line of prose, in bytes.
 const MAX_PROSE_BYTES: usize = 2048;
 
-/// Minimum number of words of a sentence. Most names of companies and goods are shorter.
+/// Text needs at least this many words to count as a sentence. Most names of companies and goods
+/// are shorter.
 const MIN_WORDS: usize = 7;
 
 impl OtherSheet {
@@ -16,8 +18,8 @@ impl OtherSheet {
         OtherSheet { name: name.into(), rows: 0, prose: Some(Vec::new()) }
     }
 
-    /// Counts a line. A sheet is prose while each line is one sentence, except for a title without
-    /// digits.
+    /// Adds a line to the summary. The sheet counts as prose as long as every line is a single cell
+    /// with a sentence. The first line may instead be a title without digits.
     pub(super) fn add(&mut self, line: &Line) {
         self.rows += 1;
         let is_title = |text: &str| self.rows == 1 && !text.contains(char::is_numeric);
@@ -33,7 +35,7 @@ impl OtherSheet {
         }
     }
 
-    /// Ends the description. Returns `None` for a sheet without values.
+    /// Completes the summary. Returns `None` if the sheet is readable and empty.
     pub(super) fn finish(mut self, is_readable: bool) -> Option<OtherSheet> {
         // A sheet with only a title is not prose, because that line may be a company's name.
         self.prose.take_if(|lines| !is_readable || !lines.iter().any(|it| is_sentence(it)));
@@ -43,7 +45,7 @@ impl OtherSheet {
 
 fn is_sentence(text: &str) -> bool {
     let words = || text.split_whitespace();
-    // A name has mostly capitalized words.
-    let plain = words().filter(|it| it.starts_with(char::is_lowercase)).count();
-    words().count() >= MIN_WORDS && plain * 2 > words().count()
+    // Require mostly lower-case words, to distinguish a sentence from a long name.
+    let lowercase_words = words().filter(|it| it.starts_with(char::is_lowercase)).count();
+    words().count() >= MIN_WORDS && lowercase_words * 2 > words().count()
 }

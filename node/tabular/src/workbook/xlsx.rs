@@ -1,5 +1,5 @@
-//! Reads the appearance of an XLSX sheet. This takes a pass of its own, because merged ranges
-//! follow the cells.
+//! Reads the appearance of an XLSX sheet. This needs a separate pass, because the file lists the
+//! merged ranges after all cells.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +18,7 @@ use crate::{Error, grid::Area};
 
 pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appearance, Error> {
     let zip = &mut ZipArchive::new(input).map_err(damaged)?;
-    let book = target(zip, "", "", |it| it.text("Type").ends_with("/officeDocument"))?;
+    let book = relationship_target(zip, "", "", |it| it.text("Type").ends_with("/officeDocument"))?;
     let book = book.as_deref().unwrap_or("xl/workbook.xml");
     let (directory, name) = book.split_at(book.rfind('/').map_or(0, |it| it + 1));
     let mut appearance = Appearance::default();
@@ -28,13 +28,14 @@ pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appeara
             Node::Open("sheet", tag) if id.is_none() && tag.text("name") == sheet => {
                 id = Some(tag.text("id"))
             }
-            Node::Open("calcPr", tag) => appearance.results = results(tag),
+            Node::Open("calcPr", tag) => appearance.results = formula_results(tag),
             _ => {}
         }
         Ok(())
     })?;
     let missing = || damaged("the sheet's part is missing");
-    let path = target(zip, directory, name, |it| Some(it.text("Id")) == id)?.ok_or_else(missing)?;
+    let path = relationship_target(zip, directory, name, |it| Some(it.text("Id")) == id)?
+        .ok_or_else(missing)?;
     let styles = styles(zip, &format!("{directory}styles.xml"), &mut appearance.formats)?;
     let mut struck_texts = Vec::new();
     let mut runs = Runs::default();
@@ -50,14 +51,16 @@ pub(super) fn appearance(input: impl Read + Seek, sheet: &str) -> Result<Appeara
     walk(zip, &path, |node| sheet.handle(node))?.then_some(sheet.appearance).ok_or_else(missing)
 }
 
-/// Reads the comments of a sheet. Excel saves a copy of each threaded comment among them.
+/// Reads the comments of a sheet. This includes threaded comments, because Excel also saves each of
+/// them as an ordinary comment.
 fn comments(
     zip: &mut ZipArchive<impl Read + Seek>,
     sheet: &str,
     appearance: &mut Appearance,
 ) -> Result<(), Error> {
     let (directory, name) = sheet.split_at(sheet.rfind('/').map_or(0, |it| it + 1));
-    let path = target(zip, directory, name, |it| it.text("Type").ends_with("/comments"))?;
+    let path =
+        relationship_target(zip, directory, name, |it| it.text("Type").ends_with("/comments"))?;
     let Some(path) = path else { return Ok(()) };
     walk(zip, &path, |node| match node {
         Node::Open("comment", tag) => {
@@ -69,8 +72,9 @@ fn comments(
     .map(drop)
 }
 
-/// Returns the path to which the first matching relationship of a part leads.
-fn target(
+/// Finds the first relationship of the part `name` that satisfies `is_match`, and returns the path
+/// of its target.
+fn relationship_target(
     zip: &mut ZipArchive<impl Read + Seek>,
     directory: &str,
     name: &str,
@@ -99,7 +103,7 @@ fn target(
     }))
 }
 
-fn results(settings: Tag<'_>) -> FormulaResults {
+fn formula_results(settings: Tag<'_>) -> FormulaResults {
     // By default, Excel calculates before it saves, even if calculation is manual.
     let is_manual =
         settings.text("calcMode") == "manual" && settings.flag("calcOnSave") == Some(false);
@@ -112,7 +116,7 @@ fn results(settings: Tag<'_>) -> FormulaResults {
     }
 }
 
-/// Returns the styles that cells name by their index.
+/// Returns the cell styles. A cell refers to its style by an index into this list.
 fn styles(
     zip: &mut ZipArchive<impl Read + Seek>,
     path: &str,
@@ -121,13 +125,14 @@ fn styles(
     let mut codes = BTreeMap::new();
     let mut fonts = Vec::new();
     let mut styles = Vec::new();
-    // Conditional and named styles have the same elements in other lists.
-    let mut is_listed = false;
+    // Read only inside `numFmts`, `fonts` and `cellXfs`: conditional and named styles use the same
+    // element names elsewhere.
+    let mut in_relevant_section = false;
     walk(zip, path, |node| {
         match node {
-            Node::Open("numFmts" | "fonts" | "cellXfs", _) => is_listed = true,
-            Node::Close("numFmts" | "fonts" | "cellXfs") => is_listed = false,
-            _ if !is_listed => {}
+            Node::Open("numFmts" | "fonts" | "cellXfs", _) => in_relevant_section = true,
+            Node::Close("numFmts" | "fonts" | "cellXfs") => in_relevant_section = false,
+            _ if !in_relevant_section => {}
             Node::Open("numFmt", tag) => {
                 _ = codes.insert(tag.number("numFmtId"), tag.text("formatCode"))
             }
@@ -154,7 +159,7 @@ fn styles(
     styles.into_iter().map(style).collect()
 }
 
-/// The runs of a rich text.
+/// Tracks strikethrough across the runs (separately formatted pieces) of a rich text string.
 #[derive(Default)]
 struct Runs {
     is_struck: bool,
@@ -235,7 +240,9 @@ impl Sheet {
                 let text = text.trim();
                 cell.has_result |= cell.is_shared || !matches!(text, "" | "0" | "0.0");
                 cell.style.struck |= cell.is_shared
-                    && text.parse().is_ok_and(|at: usize| self.struck_texts.get(at) == Some(&true));
+                    && text.parse().is_ok_and(|text_index: usize| {
+                        self.struck_texts.get(text_index) == Some(&true)
+                    });
             }
             Node::Close("c") => {
                 let OpenCell { mut style, runs, has_value, has_result, .. } =

@@ -14,7 +14,7 @@ const MAX_ROWS: u64 = 1 << 20;
 /// Maximum number of bytes of text, with repeated cells expanded.
 const MAX_TEXT_BYTES: u64 = 64 << 20;
 /// Attributes whose text calamine keeps, or that give a cell a value.
-const VALUES: [&str; 6] = [
+const VALUE_ATTRIBUTES: [&str; 6] = [
     "office:value",
     "office:string-value",
     "office:date-value",
@@ -23,7 +23,7 @@ const VALUES: [&str; 6] = [
     "table:formula",
 ];
 
-/// Position and extent of a sheet.
+/// The parser's position in the current sheet, and the sheet's size so far.
 #[derive(Default)]
 struct Sheet {
     /// Rows so far, including the current row's repeats.
@@ -43,39 +43,39 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     reader.config_mut().expand_empty_elements = true;
     let mut buffer = Vec::new();
     let mut sheet = Sheet::default();
-    // `earlier` counts the cells of earlier sheets, `stored` the cells that calamine stores before
-    // it trims the sheets, and `text` the bytes of text.
-    let mut earlier = 0;
-    let mut stored = 0;
-    let mut text = 0_u64;
-    // Depths of tables and cells: a drawing in a cell can contain a table.
-    let mut tables = 0_u64;
-    let mut cells = 0_u64;
+    // `stored_cells` counts the cells that calamine holds in memory before it trims the sheets.
+    let mut earlier_sheet_cells = 0;
+    let mut stored_cells = 0;
+    let mut text_bytes = 0_u64;
+    // Track the nesting depth, because a drawing inside a cell can contain another table.
+    let mut table_depth = 0_u64;
+    let mut cell_depth = 0_u64;
     loop {
         buffer.clear();
         let mut bytes = 0;
         match reader.read_event_into(&mut buffer).map_err(damaged)? {
             Event::Eof => return Ok(()),
             Event::Start(tag) => match tag.name().as_ref() {
-                "table:table" => tables += 1,
-                "table:table-row" if cells == 0 => {
+                "table:table" => table_depth += 1,
+                "table:table-row" if cell_depth == 0 => {
                     sheet.row_repeats = repeats(&tag, "table:number-rows-repeated")?;
                     sheet.rows += sheet.row_repeats;
                     sheet.columns = 0;
                     sheet.cell_repeats = 0;
                 }
                 "table:table-cell" | "table:covered-table-cell" => {
-                    cells += 1;
-                    if cells == 1 {
-                        // Empty cells are stored only if another cell follows them.
-                        stored += sheet.cell_repeats;
+                    cell_depth += 1;
+                    if cell_depth == 1 {
+                        // Count the previous cell's repeats only now, because calamine stores empty
+                        // cells only if another cell follows them.
+                        stored_cells += sheet.cell_repeats;
                         sheet.cell_repeats = repeats(&tag, "table:number-columns-repeated")?;
                         sheet.columns += sheet.cell_repeats;
                     }
                     for attribute in tag.attributes().with_checks(false) {
                         let attribute = attribute.map_err(damaged)?;
                         let key: &str = attribute.key.as_ref();
-                        if VALUES.contains(&key) || key.ends_with(":value-type") {
+                        if VALUE_ATTRIBUTES.contains(&key) || key.ends_with(":value-type") {
                             bytes += attribute.value.len().max(1) as u64;
                         }
                     }
@@ -85,11 +85,13 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                 _ => {}
             },
             Event::End(tag) => match tag.name().as_ref() {
-                "table:table-cell" | "table:covered-table-cell" => cells = cells.saturating_sub(1),
+                "table:table-cell" | "table:covered-table-cell" => {
+                    cell_depth = cell_depth.saturating_sub(1)
+                }
                 "table:table" => {
-                    tables = tables.saturating_sub(1);
-                    if tables == 0 {
-                        earlier += sheet.height * sheet.width;
+                    table_depth = table_depth.saturating_sub(1);
+                    if table_depth == 0 {
+                        earlier_sheet_cells += sheet.height * sheet.width;
                         sheet = Sheet::default();
                     }
                 }
@@ -99,7 +101,7 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
             Event::GeneralRef(_) => bytes = 4,
             _ => {}
         }
-        if cells > 0 && bytes > 0 {
+        if cell_depth > 0 && bytes > 0 {
             if sheet.columns > MAX_COLUMNS as u64 {
                 return Err(Error::wide_row(sheet.rows));
             }
@@ -108,15 +110,15 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
             }
             sheet.height = sheet.rows;
             sheet.width = sheet.width.max(sheet.columns);
-            text =
-                text.saturating_add(bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
+            text_bytes = text_bytes
+                .saturating_add(bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
         }
-        if (earlier + sheet.height * sheet.width).max(stored) > MAX_ODS_CELLS {
+        if (earlier_sheet_cells + sheet.height * sheet.width).max(stored_cells) > MAX_ODS_CELLS {
             return Err(Error::too_large(format!(
                 "the ODS workbook has more than {MAX_ODS_CELLS} cells"
             )));
         }
-        if text > MAX_TEXT_BYTES {
+        if text_bytes > MAX_TEXT_BYTES {
             return Err(Error::too_large(format!(
                 "the ODS workbook has more than {MAX_TEXT_BYTES} bytes of text"
             )));

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS, grid::Area};
 
-/// Reads a workbook that has passed [`check`].
+/// Reads the appearance of the sheet `name`. The workbook must have passed [`check`].
 pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearance, Error> {
     let zip = &mut ZipArchive::new(input).map_err(damaged)?;
     let mut sheet = Sheet::default();
@@ -31,7 +31,8 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
         }
         Ok(())
     })?;
-    // A drawing or a comment in a cell has text of its own, and can contain a table.
+    // Track the nesting depth, so that a comment or a nested table inside a cell is not mistaken
+    // for the sheet's own content.
     let mut depth = 0_u32;
     let mut is_chosen = false;
     let mut in_comment = false;
@@ -59,7 +60,8 @@ pub(super) fn appearance(input: impl Read + Seek, name: &str) -> Result<Appearan
         }
         Ok(())
     })?;
-    // LibreOffice calculates the formulas of other programs when it opens their files.
+    // Trust saved formula results only if an office suite wrote the file. Other programs may rely
+    // on LibreOffice to calculate the formulas when it opens the file.
     let mut in_generator = false;
     let mut is_office = false;
     walk(zip, "meta.xml", |node| {
@@ -116,7 +118,7 @@ impl Sheet {
         match node {
             Node::Open("table-column", tag) => {
                 let first = self.column_styles.len() as u32;
-                let end = end(first, tag, "number-columns-repeated");
+                let end = range_end(first, tag, "number-columns-repeated");
                 let style = self.style(tag, "default-cell-style-name")?;
                 self.column_styles.resize(MAX_COLUMNS.min(end as usize), style);
                 if is_hidden(tag) {
@@ -124,14 +126,14 @@ impl Sheet {
                 }
             }
             Node::Open("table-row", tag) => {
-                self.rows = self.rows.end..end(self.rows.end, tag, "number-rows-repeated");
+                self.rows = self.rows.end..range_end(self.rows.end, tag, "number-rows-repeated");
                 self.columns = 0..0;
                 self.row_style = self.style(tag, "default-cell-style-name")?;
                 if is_hidden(tag) {
                     self.appearance.hide_rows(self.rows.start..=self.rows.end - 1)?;
                 }
             }
-            Node::Open("table-cell" | "covered-table-cell", tag) => self.open(tag)?,
+            Node::Open("table-cell" | "covered-table-cell", tag) => self.open_cell(tag)?,
             Node::Open("p" | "span", tag) => {
                 let is_struck = self.style(tag, "style-name")?.is_some_and(|it| it.struck);
                 self.spans.push(is_struck || self.spans.last() == Some(&true));
@@ -143,17 +145,17 @@ impl Sheet {
                     cell.has_result |= cell.is_text;
                 }
             }
-            Node::Close("table-cell" | "covered-table-cell") => self.close()?,
+            Node::Close("table-cell" | "covered-table-cell") => self.close_cell()?,
             _ => {}
         }
         Ok(())
     }
 
-    fn open(&mut self, tag: Tag<'_>) -> Result<(), Error> {
+    fn open_cell(&mut self, tag: Tag<'_>) -> Result<(), Error> {
         let left = self.columns.end;
-        self.columns = left..end(left, tag, "number-columns-repeated");
+        self.columns = left..range_end(left, tag, "number-columns-repeated");
         self.spans.clear();
-        let [kind, formula, number, others @ ..] = tag.all([
+        let [kind, formula, number, other_values @ ..] = tag.all([
             "value-type",
             "formula",
             "value",
@@ -163,7 +165,7 @@ impl Sheet {
             "string-value",
         ]);
         let has_result = number.as_ref().is_some_and(|it| it.parse() != Ok(0.0))
-            || others.iter().flatten().any(|it| !it.is_empty());
+            || other_values.iter().flatten().any(|it| !it.is_empty());
         let has_value = has_result || kind.is_some() || formula.is_some() || number.is_some();
         let cell = OpenCell {
             style: self.style(tag, "style-name")?.or(self.row_style),
@@ -174,14 +176,16 @@ impl Sheet {
             has_struck_text: false,
         };
         self.cell = has_value.then_some(cell);
-        let below = end(0, tag, "number-rows-spanned") - 1;
-        let right = end(left, tag, "number-columns-spanned") - 1;
-        if below > 0 || right > left {
-            // A merged cell can repeat only in the direction in which it does not extend.
-            let rows = self.rows.clone().take(if below == 0 && has_value { usize::MAX } else { 1 });
+        let extra_rows = range_end(0, tag, "number-rows-spanned") - 1;
+        let right = range_end(left, tag, "number-columns-spanned") - 1;
+        if extra_rows > 0 || right > left {
+            // Record one merged range for each repetition of the cell. A cell that spans rows
+            // cannot repeat downwards, and a cell that spans columns cannot repeat to the right.
+            let rows =
+                self.rows.clone().take(if extra_rows == 0 && has_value { usize::MAX } else { 1 });
             for top in rows {
                 for shift in 0..if right == left { self.columns.end - left } else { 1 } {
-                    let bottom = top.saturating_add(below);
+                    let bottom = top.saturating_add(extra_rows);
                     self.appearance.merge(Area {
                         top,
                         left: left + shift,
@@ -194,7 +198,7 @@ impl Sheet {
         Ok(())
     }
 
-    fn close(&mut self) -> Result<(), Error> {
+    fn close_cell(&mut self) -> Result<(), Error> {
         let Some(cell) = self.cell.take() else { return Ok(()) };
         self.cells += self.columns.len() as u64;
         if self.cells > MAX_ODS_CELLS {
@@ -217,7 +221,8 @@ impl Sheet {
     }
 }
 
-/// Returns the index after a range that begins at `start`, and whose length is an attribute.
-fn end(start: u32, tag: Tag<'_>, attribute: &str) -> u32 {
+/// Returns the exclusive end of a range that begins at `start`. The range's length is the value of
+/// `attribute`, or 1 by default.
+fn range_end(start: u32, tag: Tag<'_>, attribute: &str) -> u32 {
     start.saturating_add(tag.number(attribute).unwrap_or(1).max(1))
 }

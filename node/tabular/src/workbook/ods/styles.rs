@@ -12,11 +12,11 @@ use crate::{
 };
 
 const MAX_STYLES: usize = 200_000;
-/// Maximum number of bytes of names and formats.
+/// Maximum total size of all style names and format codes, in bytes.
 const MAX_STYLE_BYTES: usize = 32 << 20;
 /// Longest chain of parent styles that is followed.
 const MAX_PARENTS: usize = 16;
-/// Maximum number of digits that a number style asks for on each side of the point.
+/// Maximum number of digit placeholders on each side of the decimal point.
 const MAX_PLACES: u32 = 100;
 
 /// A style of cells or text.
@@ -31,7 +31,7 @@ struct NamedStyle {
 #[derive(Default)]
 struct NumberStyle {
     code: String,
-    /// Conditions, each with the style of the numbers that meet it.
+    /// Pairs of (condition, style name). A number that meets the condition uses that style.
     cases: Vec<(String, String)>,
     is_percentage: bool,
     /// The digit placeholders before the decimal point, from right to left, each with the text that
@@ -91,7 +91,8 @@ impl Styles {
                 }
             }
             _ => {
-                // A longer format is refused when a cell uses it.
+                // Stop extending a format code once it exceeds the limit. This is an error only if
+                // a cell uses the format.
                 if let Some((_, number)) = &mut self.open_number
                     && number.code.len() <= MAX_CODE_BYTES
                 {
@@ -110,9 +111,11 @@ impl Styles {
         if let Some(style) = self.resolved.get(name) {
             return Ok(*style);
         }
-        let Some(own) = self.named.get(name) else { return Ok(Style::default()) };
-        let chain =
-            || std::iter::successors(Some(own), |it| self.named.get(&it.parent)).take(MAX_PARENTS);
+        let Some(named_style) = self.named.get(name) else { return Ok(Style::default()) };
+        let chain = || {
+            std::iter::successors(Some(named_style), |it| self.named.get(&it.parent))
+                .take(MAX_PARENTS)
+        };
         let mut code = String::new();
         if let Some(number) =
             chain().find_map(|it| it.number.as_ref()).and_then(|it| self.numbers.get(it))

@@ -42,7 +42,7 @@ pub(super) struct Xls {
     stream: Vec<u8>,
     /// The worksheets, each with its offset in the stream.
     sheets: Vec<(Sheet, usize)>,
-    /// Shared texts, each with whether a part of it is struck through.
+    /// The shared strings. The flag is `true` if any part of the string is struck through.
     texts: Vec<(Box<str>, bool)>,
     /// Whether each font is struck through.
     fonts: Vec<bool>,
@@ -50,8 +50,8 @@ pub(super) struct Xls {
     /// Font and format of each style.
     styles: Vec<[u32; 2]>,
     is_1904: bool,
-    /// Whether the workbook names the engine that calculated it. Otherwise, Excel calculates when
-    /// it opens the file.
+    /// Whether the workbook records which engine calculated its formulas. If not, Excel
+    /// recalculates them when it opens the file.
     is_calculated: bool,
 }
 
@@ -65,13 +65,13 @@ impl Xls {
         let mut file =
             CompoundFile::open(input).map_err(|it| damaged(format!("not valid XLS: {it}")))?;
         let Some(name) = ["Workbook", "Book"].into_iter().find(|it| file.is_stream(it)) else {
-            let is_locked = file.is_stream("EncryptedPackage");
-            let what = if is_locked {
+            let is_encrypted = file.is_stream("EncryptedPackage");
+            let description = if is_encrypted {
                 "an Office file with a password"
             } else {
                 "an Office file other than a workbook"
             };
-            return Err(unsupported(what, SAVE));
+            return Err(unsupported(description, SAVE));
         };
         let mut book = Xls::default();
         let mut stream = Vec::new();
@@ -92,7 +92,7 @@ impl Xls {
             RECALC_ID => self.is_calculated = true,
             FONT => self.fonts.push(record.fields::<2>()?[1] & 8 != 0),
             FORMAT => _ = self.codes.insert(record.u16()?.into(), record.text()?.0),
-            // Cells name their style with 16 bits.
+            // A cell's style index has 16 bits, so ignore any styles beyond that range.
             XF if self.styles.len() <= u16::MAX.into() => self.styles.push(record.fields()?),
             // Keep one sheet more than the limit, so that the caller detects the excess and refuses
             // the workbook.
@@ -147,7 +147,7 @@ impl Xls {
         self.fonts.get((font - u32::from(font > 4)) as usize) == Some(&true)
     }
 
-    /// Returns the styles that cells name by their index.
+    /// Returns the cell styles. A cell refers to its style by an index into this list.
     fn cell_styles(&self, formats: &mut Formats) -> Result<Vec<Style>, Error> {
         let style = |&[font, id]: &[u32; 2]| {
             let format = formats.add(self.codes.get(&id).map_or(built_in(id), String::as_str))?;

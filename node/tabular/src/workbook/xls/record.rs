@@ -19,8 +19,8 @@ fn incomplete() -> Error {
     damaged("an XLS record is incomplete")
 }
 
-/// Passes the records of the substream at the start of `stream` to `visit`, except those of
-/// embedded charts.
+/// Calls `visit` for each record of the first substream in `stream`. Skips the records of embedded
+/// charts.
 pub(super) fn each(
     mut stream: &[u8],
     mut visit: impl FnMut(Record<'_>) -> Result<(), Error>,
@@ -88,7 +88,7 @@ impl<'a> Record<'a> {
         Ok(fields)
     }
 
-    /// Reads a text that follows its 16-bit length.
+    /// Reads a string with a 16-bit length prefix. The result is as for [`Record::characters`].
     pub(super) fn text(&mut self) -> Result<(String, Vec<u32>), Error> {
         let length = self.u16()?;
         if length == 0 && !self.has_more() {
@@ -98,14 +98,16 @@ impl<'a> Record<'a> {
         }
     }
 
-    /// Reads a text of this length, and the fonts of its runs that are not blank (MS-XLS 2.5.293).
+    /// Reads a string of `length` characters (MS-XLS 2.5.293). Also returns the indexes of the
+    /// fonts that format its non-blank parts.
     pub(super) fn characters(&mut self, length: u16) -> Result<(String, Vec<u32>), Error> {
         let mut flags = self.u8()?;
         let runs = if flags & 8 == 0 { 0 } else { self.u16()? };
         let phonetic_bytes = if flags & 4 == 0 { 0 } else { self.u32()? };
         let mut units = Vec::new();
         for _ in 0..length {
-            // Each continuation states the width of its characters again.
+            // Each `Continue` record starts with a new flags byte, which selects 8-bit or 16-bit
+            // characters.
             while self.data.is_empty() {
                 flags = self.u8()?;
             }

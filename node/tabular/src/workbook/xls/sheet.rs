@@ -55,7 +55,8 @@ pub(in crate::workbook) struct Content<'a> {
 }
 
 impl Xls {
-    /// Parses a sheet whose cells may repeat `max_text` bytes of shared text.
+    /// Parses the sheet `name`. Fails if its cells refer to more than `max_text` bytes of shared
+    /// strings in total.
     pub(in crate::workbook) fn sheet(
         &self,
         name: &str,
@@ -165,7 +166,7 @@ impl<'a> Content<'a> {
         let mut style = self.styles.get(usize::from(record.u16()?)).copied().unwrap_or_default();
         style.formula = record.kind == FORMULA;
         let value = match record.kind {
-            RK | MUL_RK => Value::Number(packed(record.u32()?)),
+            RK | MUL_RK => Value::Number(unpack_rk_number(record.u32()?)),
             LABEL_SST => {
                 let (text, struck) = book
                     .texts
@@ -183,13 +184,14 @@ impl<'a> Content<'a> {
             }
             BOOL_ERR => match (record.u8()?, record.u8()?) {
                 (value, 0) => Value::Bool(value != 0),
-                (code, _) => error(code),
+                (code, _) => error_value(code),
             },
             _ => match record.u64()?.to_le_bytes() {
-                // The text follows in a `String` record.
+                // The formula's result is text. Store a placeholder, which the following `String`
+                // record replaces.
                 [0, .., 0xff, 0xff] => Value::Error(cell::NO_RESULT),
                 [1, _, value, .., 0xff, 0xff] => Value::Bool(value != 0),
-                [2, _, code, .., 0xff, 0xff] => error(code),
+                [2, _, code, .., 0xff, 0xff] => error_value(code),
                 [3, .., 0xff, 0xff] => Value::Text("".into()),
                 bytes => Value::Number(f64::from_le_bytes(bytes)),
             },
@@ -203,7 +205,7 @@ impl<'a> Content<'a> {
 }
 
 /// Unpacks an `RkNumber` (MS-XLS 2.5.217).
-fn packed(bits: u32) -> f64 {
+fn unpack_rk_number(bits: u32) -> f64 {
     let number = if bits & 2 == 0 {
         f64::from_bits(u64::from(bits & !3) << 32)
     } else {
@@ -212,7 +214,7 @@ fn packed(bits: u32) -> f64 {
     if bits & 1 == 0 { number } else { number / 100.0 }
 }
 
-fn error(code: u8) -> Value<'static> {
+fn error_value(code: u8) -> Value<'static> {
     Value::Error(match code {
         0x00 => "#NULL!",
         0x07 => "#DIV/0!",
