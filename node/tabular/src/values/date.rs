@@ -175,8 +175,8 @@ pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
     }
     // Format 22 November 2033 with the pattern. The positions of `22`, `11` and `33` in the result
     // show the order.
-    let example = Timestamp::from_second(2_016_230_400).ok().and_then(|it| {
-        let text = strtime::format(pattern, &it.to_zoned_datetime(TimeZone::UTC)).ok()?;
+    let example = Timestamp::from_second(2_016_230_400).ok().and_then(|instant| {
+        let text = strtime::format(pattern, &instant.to_zoned_datetime(TimeZone::UTC)).ok()?;
         let parsed = BrokenDownTime::parse(pattern, &text).ok()?;
         (parsed.timestamp().is_some() || parsed.to_date().is_ok()).then_some(text)
     });

@@ -49,9 +49,9 @@ pub fn fold(text: &str) -> String {
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(text.chars());
     // Keep the voicing marks of kana, which distinguish words. Drop combining accents explicitly,
     // because Unicode classifies a few as alphabetic.
-    let should_keep = |it: &char| {
-        matches!(it, '\u{3099}' | '\u{309a}')
-            || (it.is_alphanumeric() && !matches!(it, '\u{300}'..='\u{36f}'))
+    let should_keep = |character: &char| {
+        matches!(character, '\u{3099}' | '\u{309a}')
+            || (character.is_alphanumeric() && !matches!(character, '\u{300}'..='\u{36f}'))
     };
     let folded = decomposed.flat_map(char::to_lowercase).filter(should_keep);
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize_iter(folded).collect()
@@ -73,14 +73,14 @@ pub fn ascii(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return text.into();
     }
-    let to_ascii = |it: char| match u32::from(it) {
+    let to_ascii = |character: char| match u32::from(character) {
         0x61c | 0x200e | 0x200f | 0x202a..=0x202e | 0x2066..=0x2069 => None,
         0x3000 => Some(' '),
         wide @ 0xff01..=0xff5e => char::from_u32(wide - 0xfee0),
         code => ZEROS
             .iter()
             .find_map(|zero| char::from_digit(code.checked_sub(*zero)?, 10))
-            .or(Some(it)),
+            .or(Some(character)),
     };
     text.chars().filter_map(to_ascii).collect()
 }

@@ -145,8 +145,8 @@ impl DisplayFormat {
     fn number(&self, value: &str) -> Option<Cell> {
         let number = value.parse::<f64>().ok()?;
         let count = self.numbers.len();
-        let (index, section) =
-            self.numbers.iter().enumerate().find(|(index, it)| match &it.condition {
+        let (index, section) = self.numbers.iter().enumerate().find(|(index, candidate)| {
+            match &candidate.condition {
                 Some((operator, operand)) => operator.contains(match number.total_cmp(operand) {
                     Ordering::Less => '<',
                     Ordering::Equal => '=',
@@ -155,7 +155,8 @@ impl DisplayFormat {
                 None if index + 1 == count => true,
                 None if *index == 0 => number > 0.0 || (number == 0.0 && count == 2),
                 None => number < 0.0,
-            })?;
+            }
+        })?;
         if section.is_notation || section.time.is_some() {
             return None;
         }

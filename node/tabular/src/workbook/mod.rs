@@ -286,8 +286,10 @@ impl<R: Read + Seek> Book<R> {
                 let mut reader = book.worksheet_cells_reader(sheet).map_err(damaged)?;
                 let cells =
                     std::iter::from_fn(|| reader.next_cell_with_formula_metadata().transpose());
-                let cells = cells.filter(|it| {
-                    !it.as_ref().is_ok_and(|it| it.value == DataRef::Empty && it.formula.is_none())
+                let cells = cells.filter(|result| {
+                    !result
+                        .as_ref()
+                        .is_ok_and(|it| it.value == DataRef::Empty && it.formula.is_none())
                 });
                 let cells = cells.map(|raw_cell| {
                     let raw_cell = raw_cell.map_err(damaged)?;
