@@ -1,5 +1,5 @@
-//! Admission: runs the checks of execution before a transaction is ordered, so that the sender gets
-//! an error early.
+//! Admission: checks a transaction before it is ordered, so that the sender gets an error early.
+//! The checks are the same as in execution.
 //!
 //! Admission guarantees nothing, because the state may change before the transaction is executed.
 //! It only keeps a transaction out of blocks if the transaction would be void, expired, a
@@ -47,7 +47,7 @@ impl AdmissionError {
     /// Returns the stable kebab-case error code.
     pub fn code(&self) -> &'static str {
         match self {
-            AdmissionError::Malformed(error) if too_large(error) => "statement-too-large",
+            AdmissionError::Malformed(error) if is_too_large(error) => "statement-too-large",
             AdmissionError::Malformed(_) => VoidReason::Malformed.code(),
             AdmissionError::Void(reason) => reason.code(),
             AdmissionError::Expired => "expired",
@@ -60,7 +60,7 @@ impl AdmissionError {
     /// Returns a remedy that the sender can apply.
     pub fn hint(&self) -> &'static str {
         match self {
-            AdmissionError::Malformed(error) if too_large(error) => {
+            AdmissionError::Malformed(error) if is_too_large(error) => {
                 "store large documents outside the ledger and notarize their hash"
             }
             AdmissionError::Malformed(_) => codes::void_hint(VoidReason::Malformed),
@@ -73,7 +73,7 @@ impl AdmissionError {
     }
 }
 
-fn too_large(error: &TransactionError) -> bool {
+fn is_too_large(error: &TransactionError) -> bool {
     matches!(error, TransactionError::Statement(StatementError::TooLarge))
 }
 

@@ -33,12 +33,16 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// Maximum number of replay entries that one block removes. It bounds the work of the first block
-/// after a pause, and is four times the number that a block can add, so pruning always catches up.
-/// Late removal is harmless, because the expiry check runs before the duplicate check.
+/// Maximum number of expired replay entries that one block removes. A replay entry marks a
+/// transaction id as executed.
+///
+/// The limit bounds the work of the first block after a pause. It is four times the number of
+/// entries that a block can add, so pruning always catches up. Late removal is harmless, because
+/// the expiry check runs before the duplicate check.
 const MAX_PRUNED: usize = 4 * MAX_BLOCK_ITEMS;
 
-/// Digest of an empty list of endorsements, which most transactions have.
+/// Digest of an empty list of endorsements. It is computed once, because most transactions have no
+/// endorsements.
 static NO_ENDORSEMENTS: LazyLock<Hash> = LazyLock::new(|| endorsements_digest(&[]));
 
 /// A block's channel, epoch, height and ledger time.
@@ -164,7 +168,7 @@ impl<'a> BlockRun<'a> {
         Ok(after.membership)
     }
 
-    /// Returns a record log entry of this block, without a payload.
+    /// Builds a record log entry with this block's height and time, and an empty payload.
     fn log_entry(&self, index: u32, transaction: Hash, member: String) -> RecordLogEntry {
         let BlockPosition { height, time_ms, .. } = self.position;
         RecordLogEntry { height, index, time_ms, transaction, member, payload: Vec::new() }
@@ -338,8 +342,8 @@ impl<'a> BlockRun<'a> {
     /// Returns the signer set in force. If the registry requires a different set, stores that set
     /// as the next signer set, which then awaits its seal.
     fn signer_set(&mut self) -> Result<SignerSet, ViewError> {
-        let key = RegistryKey::signer_set();
-        let next = RegistryKey::next_signer_set();
+        let current_key = RegistryKey::signer_set();
+        let next_key = RegistryKey::next_signer_set();
         let registry = Registry::new(&self.state);
         let current = registry.signer_set()?;
         let prefixes = [
@@ -348,27 +352,28 @@ impl<'a> BlockRun<'a> {
             RegistryKey::protocol(),
             RegistryKey::awaited_members(),
         ];
-        let attest = RegistryKey::parameter(parameter::ATTEST_MEMBERS).expect("a short name fits");
-        let touched = |changed: &_| {
+        let attest_key =
+            RegistryKey::parameter(parameter::ATTEST_MEMBERS).expect("a short name fits");
+        let affects_signers = |changed: &_| {
             prefixes.iter().any(|prefix| prefix.is_prefix_of(changed))
-                || *changed == attest
-                || *changed == key
-                || *changed == next
+                || *changed == attest_key
+                || *changed == current_key
+                || *changed == next_key
         };
-        if !self.state.changes().keys().any(touched) {
+        if !self.state.changes().keys().any(affects_signers) {
             return Ok(current);
         }
         let attest_members = registry.parameter(parameter::ATTEST_MEMBERS)?;
         let mut nodes = registry.nodes()?;
         let awaited = registry.awaited_members()?;
         nodes.retain(|node| !awaited.contains(&node.member));
-        let wanted = SignerSet::of(current.version + 1, attest_members, &nodes)
+        let required_set = SignerSet::of(current.version + 1, attest_members, &nodes)
             .with_roots(registry.protocol()?, &registry.members()?);
-        let wanted = (!wanted.same_signers(&current)).then_some(wanted);
-        if registry.entry(&next)? != wanted {
-            match wanted {
-                Some(wanted) => self.state.set(next, cbor::encode(&wanted)),
-                None => self.state.remove(next),
+        let required_set = (!required_set.same_signers(&current)).then_some(required_set);
+        if registry.entry(&next_key)? != required_set {
+            match required_set {
+                Some(required_set) => self.state.set(next_key, cbor::encode(&required_set)),
+                None => self.state.remove(next_key),
             }
         }
         Ok(current)
@@ -380,10 +385,10 @@ impl<'a> BlockRun<'a> {
 fn expired_replay_keys(trie: &Trie, time_ms: u64) -> Vec<StateKey> {
     let replays = SystemKey::replays();
     let time_ms = time_ms + if mutated("forget-replay-early") { 1_000 } else { 0 };
-    let live = replays.clone().component(&time_ms.to_be_bytes());
-    let live = live.expect("a time fits a key");
+    let first_live_key = replays.clone().component(&time_ms.to_be_bytes());
+    let first_live_key = first_live_key.expect("a time fits a key");
     let entries = trie.iter_prefix(&replays).map(|(key, _)| key);
-    entries.take_while(|key| *key < live).take(MAX_PRUNED).collect()
+    entries.take_while(|key| *key < first_live_key).take(MAX_PRUNED).collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Human-readable explanations and remedies for the codes of refusals.
+//! Human-readable explanations and remedies for rejected and void transactions.
 
 use precinto_protocol::{
     governance,

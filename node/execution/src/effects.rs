@@ -102,11 +102,11 @@ pub struct BlockEffects {
     pub writes: StateWrites,
     /// Root of the state tree after the block.
     pub state_root: Hash,
-    /// Index in the log of the first of `leaves`.
+    /// The log index of `leaves[0]`.
     pub first_leaf: u64,
     /// The log's new leaves.
     pub leaves: Vec<Vec<u8>>,
-    /// The log nodes that the new leaves complete.
+    /// The roots of the log's subtrees that become complete with the new leaves.
     pub log_nodes: Vec<LogNode>,
     /// The log's frontier after the block.
     pub log: Frontier,

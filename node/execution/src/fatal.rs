@@ -26,13 +26,13 @@ pub enum Fatal {
          release that supports version {0}"
     )]
     UnsupportedProtocol(u32),
-    /// A recovery block's statement does not fit the ledger.
+    /// The root statement in a recovery block cannot be applied to this ledger.
     #[error("the recovery does not fit the ledger: {0}")]
     Recovery(String),
     /// The genesis is invalid. Each string describes one problem.
     #[error("invalid genesis: {}", .0.join("; "))]
     Genesis(Vec<String>),
-    /// The persisted state does not have the root that was persisted with it.
+    /// The root computed from the persisted state differs from the persisted root.
     #[error("the persisted state has root {found}, not {expected}")]
     RootMismatch {
         /// The persisted root.

@@ -1,5 +1,5 @@
-//! The host of one contract call: the contract's own state on an overlay, the call's context, and
-//! its events.
+//! The host side of one contract call. It gives the contract its state and the call's context, and
+//! collects the contract's writes and events.
 
 use precinto_protocol::{
     call::CallContext,
@@ -53,7 +53,7 @@ impl<'a> CallHost<'a> {
     }
 
     /// Returns the full key of an entry to write. Fails if the key holds an entry of another kind.
-    fn key_for(&self, suffix: &[u8], kind: EntryKind) -> Result<StateKey, HostError> {
+    fn writable_key(&self, suffix: &[u8], kind: EntryKind) -> Result<StateKey, HostError> {
         let key = self.key(suffix)?;
         match self.overlay.kind(&key).map_err(fatal)? {
             Some(found) if found != kind => Err(Refusal::KindMismatch.into()),
@@ -94,13 +94,13 @@ impl Host for CallHost<'_> {
     }
 
     fn state_set(&mut self, key: &[u8], value: &[u8]) -> Result<(), HostError> {
-        let key = self.key_for(key, EntryKind::Plain)?;
+        let key = self.writable_key(key, EntryKind::Plain)?;
         self.overlay.set(key, value.to_vec());
         Ok(())
     }
 
     fn state_remove(&mut self, key: &[u8]) -> Result<(), HostError> {
-        let key = self.key_for(key, EntryKind::Plain)?;
+        let key = self.writable_key(key, EntryKind::Plain)?;
         self.overlay.remove(key);
         Ok(())
     }
@@ -120,15 +120,15 @@ impl Host for CallHost<'_> {
             .into_iter()
             .map(|(key, value)| StateItem { key: key.suffix().to_vec(), value })
             .take_while(|item| {
-                let first = bytes == 0;
+                let is_first = bytes == 0;
                 bytes += item.key.len() + item.value.len();
-                first || bytes <= MAX_SCAN_BYTES
+                is_first || bytes <= MAX_SCAN_BYTES
             });
         Ok(items.collect())
     }
 
     fn log_append(&mut self, key: &[u8], payload: &[u8]) -> Result<u64, HostError> {
-        let key = self.key_for(key, EntryKind::RecordLog)?;
+        let key = self.writable_key(key, EntryKind::RecordLog)?;
         let context = &self.context;
         let (Some(transaction), Some(author)) = (context.transaction, context.author()) else {
             return Err(Refusal::ReadOnly.into());

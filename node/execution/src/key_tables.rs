@@ -17,7 +17,8 @@ use parking_lot::Mutex;
 use precinto_protocol::keys::{PublicKey, Signature};
 use sha2::{Digest, Sha512};
 
-/// Number of keys with a table. At 379 kB each, they take 7.9 MB together with [`BASE`].
+/// Maximum number of keys with a table. Each table takes 379 kB, which makes 7.9 MB in total,
+/// including [`BASE`].
 const MAX_TABLES: usize = 19;
 
 /// Number of verifications after which the tables are reassigned. Building a table costs as much as
@@ -25,7 +26,7 @@ const MAX_TABLES: usize = 19;
 /// changing keys add at most 5 % to the cost.
 const PERIOD: usize = 4096;
 
-/// Number of verifications within one period that qualifies a key for a table.
+/// A key qualifies for a table after this many verifications within one period.
 const MIN_USES: usize = 32;
 
 /// Multiples of the base point: 655 kB.
@@ -36,7 +37,8 @@ static BASE: LazyLock<Multiples<8>> = LazyLock::new(|| Multiples::of(ED25519_BAS
 struct Multiples<const BITS: usize>(Vec<EdwardsPoint>);
 
 impl<const BITS: usize> Multiples<BITS> {
-    /// A reduced scalar has 253 bits. One more bit absorbs the last carry.
+    /// Number of rows needed for 254 bits: the 253 bits of a reduced scalar, and one for the last
+    /// carry.
     const ROWS: usize = 254_usize.div_ceil(BITS);
     const COLUMNS: usize = 1 << (BITS - 1);
 
@@ -80,7 +82,8 @@ impl KeyTable {
     fn new(key: &PublicKey) -> KeyTable {
         let key = key.to_bytes();
         let point = CompressedEdwardsY(key).decompress().expect("a parsed key is a curve point");
-        // Negating the scalar instead would give another point if the key has a torsion component.
+        // Negate the point, not the scalar: the two give different results if the key has a torsion
+        // component.
         KeyTable { key, negated: Multiples::of(-point) }
     }
 

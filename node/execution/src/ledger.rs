@@ -33,7 +33,7 @@ use crate::{
 /// The newest executed block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tip {
-    /// Ledger and epoch.
+    /// The block's channel and epoch.
     pub origin: Origin,
     /// Height, 0 before the first block.
     pub height: u64,
@@ -70,8 +70,8 @@ pub struct Ledger {
     tip: Tip,
     trie: Trie,
     log: Frontier,
-    /// The current Raft membership. The next block writes any change since the newest block to the
-    /// state.
+    /// The current Raft membership. If it has changed since the newest block, the next block writes
+    /// it to the state.
     membership: Membership,
 }
 
@@ -133,7 +133,7 @@ impl Ledger {
         }
         let state = CheckedView { trie: &trie, view };
         let registry = Registry::new(&state);
-        supported(registry.protocol()?)?;
+        require_supported(registry.protocol()?)?;
         for contract in registry.contracts()? {
             runtime.prepare(&contract.code_hash)?;
         }
@@ -206,7 +206,9 @@ impl Ledger {
         let before = CheckedView { trie: &self.trie, view };
         let tools = Tools { runtime: &self.runtime, keys: &self.keys, substitutes };
         let mut run = BlockRun::new(position, &before, self.log.clone(), tools)?;
-        if !(PROTOCOL_VERSION..=supported(run.protocol())?).contains(&prepared.content.version) {
+        if !(PROTOCOL_VERSION..=require_supported(run.protocol())?)
+            .contains(&prepared.content.version)
+        {
             return Err(Fatal::Discontinuous("it has a different protocol version"));
         }
         run.record_membership(&self.membership)?;
@@ -236,8 +238,8 @@ impl Ledger {
         Ok(effects)
     }
 
-    /// Returns the statement of a recovery block, or `None` for any other block. The statement must
-    /// name exactly the end of this ledger.
+    /// Returns the statement of a recovery block, or `None` for any other block. Fails unless the
+    /// statement's checkpoint matches this ledger's last block exactly.
     fn recovery(&self, prepared: &PreparedBlock) -> Result<Option<RootStatement>, Fatal> {
         if !prepared.block.header.is_recovery() {
             return Ok(None);
@@ -245,18 +247,19 @@ impl Ledger {
         let Tip { origin, content, time_ms, .. } = self.tip;
         let size = self.log.size();
         let root = self.log.root();
-        let end = Checkpoint { genesis: origin.channel, epoch: origin.epoch.into(), size, root };
+        let tip_checkpoint =
+            Checkpoint { genesis: origin.channel, epoch: origin.epoch.into(), size, root };
         let statement = prepared
             .content
             .items
             .first()
             .and_then(|item| cbor::decode::<RootStatement>(item).ok());
-        let fits = |statement: &RootStatement| {
-            statement.checkpoint == end
+        let matches_tip = |statement: &RootStatement| {
+            statement.checkpoint == tip_checkpoint
                 && statement.recovery_block(content, time_ms).as_ref() == Some(&prepared.block)
         };
         statement
-            .filter(fits)
+            .filter(matches_tip)
             .map(Some)
             .ok_or(Fatal::Discontinuous("it is not a recovery of the ledger's last block"))
     }
@@ -333,7 +336,7 @@ impl Ledger {
 }
 
 /// Refuses a protocol version that this release cannot execute.
-fn supported(version: u32) -> Result<u32, Fatal> {
+fn require_supported(version: u32) -> Result<u32, Fatal> {
     if version <= NEWEST_VERSION { Ok(version) } else { Err(Fatal::UnsupportedProtocol(version)) }
 }
 

@@ -1,4 +1,5 @@
-//! Uncommitted changes over a state: one overlay per block, and one per call over that.
+//! Overlays hold uncommitted changes on top of a state. Each block has an overlay, and each
+//! contract call has another on top of the block's.
 
 use std::{collections::BTreeMap, ops::Bound};
 
@@ -193,8 +194,8 @@ impl StateView for Overlay<'_> {
         match self.changes.get(key) {
             Some(Change::Plain(_)) => Ok(None),
             Some(Change::RecordLog(append)) if index >= append.first => {
-                let at = usize::try_from(index - append.first).ok();
-                Ok(at.and_then(|at| append.entries.get(at)).cloned())
+                let offset = usize::try_from(index - append.first).ok();
+                Ok(offset.and_then(|offset| append.entries.get(offset)).cloned())
             }
             _ => self.base.record_log_entry(key, index),
         }

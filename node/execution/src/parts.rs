@@ -9,8 +9,8 @@ use precinto_protocol::{
 
 use crate::{Fatal, view::ViewError};
 
-/// Maximum number of keys in a part. A part ends earlier, after the value that brings its total
-/// value size to [`PART_BYTES`] or more.
+/// Maximum number of keys in a part. A part also ends once the total size of its values reaches
+/// [`PART_BYTES`].
 const PART_KEYS: usize = 4096;
 const PART_BYTES: usize = 2 * 1024 * 1024;
 
@@ -47,7 +47,7 @@ impl TreePart {
 /// Builds all parts, and returns them in any order. The iterator reads the store.
 pub type BuildParts = fn(&mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart>;
 
-/// The [`BuildParts`] that uses only the calling thread.
+/// Builds the parts sequentially on the calling thread. Usable as a [`BuildParts`] function.
 pub fn one_by_one(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     parts.map(TreePart::build).collect()
 }
@@ -63,11 +63,11 @@ pub(crate) fn tree(
 ) -> Result<Trie, Fatal> {
     let plain = plain.map(|item| item.map(|(key, value)| (key, StoredValue::Plain(value))));
     let logs = logs.map(|item| item.map(|(key, log)| (key, StoredValue::RecordLog(log))));
-    let mut failed = None;
+    let mut read_error = None;
     let entries =
-        merged(plain, logs).map_while(|item| item.map_err(|error| failed = Some(error)).ok());
+        merged(plain, logs).map_while(|item| item.map_err(|error| read_error = Some(error)).ok());
     let mut built = build(&mut split_into_parts(entries.fuse()));
-    if let Some(error) = failed {
+    if let Some(error) = read_error {
         return Err(error.into());
     }
     built.sort_by_key(|part| part.preceding);
@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn the_root_depends_neither_on_the_cuts_nor_on_the_order_of_the_parts() {
         let key = |n: usize| StateKey::new(1).component(&n.to_be_bytes()).unwrap();
-        // The first value ends its part.
+        // The first value is large enough to fill a part on its own.
         let value = |n| vec![7; if n == 0 { PART_BYTES } else { 3 }];
         let all = 0..PART_KEYS + 100;
         let is_log = |n: &usize| n % 5 == 4;

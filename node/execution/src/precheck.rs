@@ -81,7 +81,7 @@ impl KeyCache {
         let key = PublicKey::from_bytes(bytes).ok().filter(|key| key.key_id() == *id)?;
         let mut keys = self.keys.write();
         if keys.len() >= MAX_CACHED_KEYS {
-            // Keys that are still in use are cached again at their next use.
+            // Evict all keys. Any key that is still in use is cached again at its next use.
             keys.clear();
         }
         keys.insert(*id, key);
@@ -138,7 +138,8 @@ fn message_digest(key: &PublicKey, message: &[u8], signature: &Signature) -> Has
     sha256(&[b"m", &key.to_bytes(), signature, message])
 }
 
-/// A decoded block item, with the results of the signature checks whose keys were in the cache.
+/// A decoded block item with the results of its signature checks. A check is deferred if the
+/// signer's key is not cached.
 pub struct PrecheckedItem {
     pub(crate) content: Result<CheckedTransaction, TransactionError>,
 }
@@ -169,10 +170,11 @@ pub fn precheck(item: &[u8], keys: &KeyCache) -> PrecheckedItem {
     PrecheckedItem { content }
 }
 
-/// Does the work of [`precheck`] for a caller that has already decoded `item`.
+/// Like [`precheck`], for a caller that has already decoded `item`.
 ///
-/// `transaction` must come from [`Transaction::decode`] of `item`, and `id` from
-/// [`Transaction::id`], never from a peer or a client, because valid signatures are cached by id.
+/// The caller must compute `transaction` from `item` with [`Transaction::decode`], and `id` with
+/// [`Transaction::id`]. Never take them from a peer or a client: valid signatures are cached by id,
+/// so a false id could skip verification.
 pub fn precheck_decoded(
     item: &[u8],
     transaction: Transaction,
@@ -231,8 +233,9 @@ pub struct PreparedBlock {
 impl PreparedBlock {
     /// Prechecks every item on this thread.
     pub fn new(block: Block, keys: &KeyCache) -> PreparedBlock {
-        let each = |items: &[ByteVec]| items.iter().map(|item| precheck(item, keys)).collect();
-        PreparedBlock::prechecked_by(block, each)
+        let precheck_all =
+            |items: &[ByteVec]| items.iter().map(|item| precheck(item, keys)).collect();
+        PreparedBlock::prechecked_by(block, precheck_all)
     }
 
     /// Prechecks the block's items with `check`, which may use several threads. `check` must return

@@ -15,8 +15,8 @@ use precinto_protocol::{
 
 use crate::view::{StateView, ViewError};
 
-/// Number of entries in each store read when all entries under a prefix are listed.
-const PAGE: usize = 256;
+/// Number of entries fetched per store read during a prefix scan.
+const PAGE_SIZE: usize = 256;
 
 /// The registry at one height.
 ///
@@ -36,10 +36,10 @@ impl<'a> Registry<'a> {
     /// # Errors
     /// [`ViewError`], as for every read method of this type.
     pub fn member(&self, id: &str) -> Result<Option<Member>, ViewError> {
-        self.named(RegistryKey::member(id))
+        self.entry_by_name(RegistryKey::member(id))
     }
 
-    /// All members, by id.
+    /// Returns all members, sorted by id.
     pub fn members(&self) -> Result<Vec<Member>, ViewError> {
         self.all(&RegistryKey::members())
     }
@@ -49,17 +49,19 @@ impl<'a> Registry<'a> {
         self.entry(&RegistryKey::node(id))
     }
 
-    /// All nodes, by id.
+    /// Returns all nodes, sorted by id.
     pub fn nodes(&self) -> Result<Vec<Node>, ViewError> {
         self.all(&RegistryKey::nodes())
     }
 
     /// An identity by key id. The keys of a removed member count as revoked at its removal.
     pub fn identity(&self, id: &KeyId) -> Result<Option<Identity>, ViewError> {
-        self.entry(&RegistryKey::identity(id))?.map(|identity| self.effective(identity)).transpose()
+        self.entry(&RegistryKey::identity(id))?
+            .map(|identity| self.with_effective_status(identity))
+            .transpose()
     }
 
-    fn effective(&self, mut identity: Identity) -> Result<Identity, ViewError> {
+    fn with_effective_status(&self, mut identity: Identity) -> Result<Identity, ViewError> {
         if identity.status == IdentityStatus::Active
             && let Some(former) = self.former_member(&identity.member)?
         {
@@ -70,10 +72,10 @@ impl<'a> Registry<'a> {
 
     /// Returns the removed member with this id.
     pub fn former_member(&self, id: &str) -> Result<Option<FormerMember>, ViewError> {
-        self.named(RegistryKey::former_member(id))
+        self.entry_by_name(RegistryKey::former_member(id))
     }
 
-    /// Returns all removed members, by id.
+    /// Returns all removed members, sorted by id.
     pub fn former_members(&self) -> Result<Vec<FormerMember>, ViewError> {
         self.all(&RegistryKey::former_members())
     }
@@ -88,7 +90,8 @@ impl<'a> Registry<'a> {
         Ok(self.entry(&SystemKey::epoch())?.unwrap_or(0))
     }
 
-    /// Returns the digest of the recovery statement whose signatures the ledger awaits.
+    /// Returns the digest of the recovery statement, if a recovery is still waiting for its
+    /// signatures.
     pub fn recovery(&self) -> Result<Option<Hash>, ViewError> {
         self.entry(&SystemKey::recovery())
     }
@@ -96,18 +99,19 @@ impl<'a> Registry<'a> {
     /// Returns the configuration: all settings that the members decide.
     pub fn configuration(&self) -> Result<Configuration, ViewError> {
         Configuration::read(|prefix| {
-            let named =
+            let name_and_value =
                 |(key, value): (StateKey, _)| (key.components().last().unwrap_or_default(), value);
-            Ok(self.scan(prefix)?.into_iter().map(named).collect())
+            Ok(self.scan(prefix)?.into_iter().map(name_and_value).collect())
         })
     }
 
-    /// Returns a proposal by its number.
+    /// Returns the proposal with this id.
     pub fn proposal(&self, id: ProposalId) -> Result<Option<Proposal>, ViewError> {
         self.entry(&RegistryKey::proposal(id))
     }
 
-    /// Returns the number of the newest proposal; 0 if there is none.
+    /// Returns the number of proposals, which is also the id of the newest one; 0 if there are
+    /// none.
     pub fn proposal_count(&self) -> Result<ProposalId, ViewError> {
         Ok(self.entry(&RegistryKey::proposal_count())?.unwrap_or(0))
     }
@@ -117,7 +121,7 @@ impl<'a> Registry<'a> {
         self.pending_ids()?.into_iter().filter_map(|id| self.proposal(id).transpose()).collect()
     }
 
-    /// Returns the numbers of the open and accepted proposals, ascending.
+    /// Returns the ids of the open and accepted proposals, in ascending order.
     pub fn pending_ids(&self) -> Result<Vec<ProposalId>, ViewError> {
         let pending: Option<Vec<(ProposalId, MemberId)>> =
             self.entry(&RegistryKey::pending_proposals())?;
@@ -134,23 +138,23 @@ impl<'a> Registry<'a> {
         let page = self.0.scan(&RegistryKey::identities(), after.as_ref(), limit)?;
         page.iter()
             .filter_map(|(_, value)| cbor::decode(value).ok())
-            .map(|identity| self.effective(identity))
+            .map(|identity| self.with_effective_status(identity))
             .collect()
     }
 
     /// A contract by name.
     pub fn contract(&self, name: &str) -> Result<Option<ContractEntry>, ViewError> {
-        self.named(RegistryKey::contract(name))
+        self.entry_by_name(RegistryKey::contract(name))
     }
 
-    /// All contracts, by name.
+    /// Returns all contracts, sorted by name.
     pub fn contracts(&self) -> Result<Vec<ContractEntry>, ViewError> {
         self.all(&RegistryKey::contracts())
     }
 
     /// A parameter by name (see [`precinto_protocol::registry::parameter`]).
     pub fn parameter(&self, name: &str) -> Result<Option<u64>, ViewError> {
-        self.named(RegistryKey::parameter(name))
+        self.entry_by_name(RegistryKey::parameter(name))
     }
 
     /// The signer set in force.
@@ -176,7 +180,7 @@ impl<'a> Registry<'a> {
     }
 
     /// Reads an entry by name. A name that is too long for a key counts as absent.
-    fn named<T>(&self, key: Result<StateKey, StateKeyError>) -> Result<Option<T>, ViewError>
+    fn entry_by_name<T>(&self, key: Result<StateKey, StateKeyError>) -> Result<Option<T>, ViewError>
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,
     {
@@ -200,8 +204,8 @@ impl<'a> Registry<'a> {
     fn scan(&self, prefix: &StateKey) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
         let mut entries: Vec<(StateKey, Vec<u8>)> = Vec::new();
         loop {
-            let page = self.0.scan(prefix, entries.last().map(|(key, _)| key), PAGE)?;
-            let is_last = page.len() < PAGE;
+            let page = self.0.scan(prefix, entries.last().map(|(key, _)| key), PAGE_SIZE)?;
+            let is_last = page.len() < PAGE_SIZE;
             entries.extend(page);
             if is_last {
                 return Ok(entries);

@@ -35,14 +35,15 @@ pub(crate) fn is_root_call(call: &Call) -> bool {
     call.contract == CONTRACT && call.method == ROOT_STATEMENT
 }
 
-/// Checks an encoded [`SignedStatement`] as a block of `channel` at ledger time `time_ms` would.
-/// `admin_of` is the member of the author, if the author is an admin.
+/// Verifies an encoded [`SignedStatement`], with the checks that execution would run on `channel`
+/// at ledger time `time_ms`. If the author is an admin, `admin_member` is the member that the
+/// author belongs to.
 ///
 /// # Errors
 /// The outer error is a failure to read the state. The inner error rejects the statement.
 pub fn verify_root_statement(
     args: &[u8],
-    admin_of: Option<&str>,
+    admin_member: Option<&str>,
     state: &dyn StateView,
     channel: &Hash,
     time_ms: u64,
@@ -51,7 +52,7 @@ pub fn verify_root_statement(
     let configuration = registry.configuration()?;
     let epoch = registry.epoch()?;
     let recovery = registry.recovery()?;
-    let next = registry.next_signer_set()?;
+    let next_signer_set = registry.next_signer_set()?;
     let bad_statement =
         |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };
     let Ok(signed) = cbor::decode::<SignedStatement>(args) else {
@@ -69,7 +70,7 @@ pub fn verify_root_statement(
             ));
         }
         if let RootAction::ReplaceRoot { member, .. } = &statement.action
-            && admin_of != Some(member)
+            && admin_member != Some(member)
         {
             return Err(bad_statement(&format!(
                 "an admin of {member} must submit this statement, through a node of {member}"
@@ -82,8 +83,9 @@ pub fn verify_root_statement(
                     "the ledger does not await this recovery: it is complete, or was not applied",
                 ));
             }
-            let seals_next = signed.seal.as_ref().filter(|seal| seal.head.block.epoch == epoch);
-            if seals_next.map(|seal| &seal.next) != next.as_ref() {
+            let current_epoch_seal =
+                signed.seal.as_ref().filter(|seal| seal.head.block.epoch == epoch);
+            if current_epoch_seal.map(|seal| &seal.next) != next_signer_set.as_ref() {
                 return Err(bad_statement("the seal is not that of the recovered signer set"));
             }
         } else {
@@ -96,11 +98,13 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    // Before repairs are enabled, reject every invalid repair with the code of an undecodable
-    // statement. An older binary cannot decode a repair, and all nodes must give the same code.
-    let is_early = is_repair && configuration.protocol < REPAIRABLE_VERSION;
-    Ok(verify()
-        .map_err(|objection| if is_early { bad_statement(&objection.message) } else { objection }))
+    // Repairs are the root actions that need `REPAIRABLE_VERSION`. An older binary cannot decode
+    // them, and all nodes must return the same code. So until that version is active, an invalid
+    // repair gets the same code as an undecodable statement.
+    let is_premature_repair = is_repair && configuration.protocol < REPAIRABLE_VERSION;
+    Ok(verify().map_err(|objection| {
+        if is_premature_repair { bad_statement(&objection.message) } else { objection }
+    }))
 }
 
 impl VerifiedStatement {
@@ -146,8 +150,8 @@ pub(crate) fn recover(
     write(state, before.writes(after));
     state.set(SystemKey::epoch(), cbor::encode(&(statement.checkpoint.epoch + 1)));
     state.set(SystemKey::recovery(), cbor::encode(&statement.digest()));
-    // The statement names every node, so all nodes become signers. No member still waits for its
-    // first node to run.
+    // Clear the list of members that are waiting to become signers. The recovery statement lists
+    // every node, so all nodes become signers now.
     if !Registry::new(state).awaited_members()?.is_empty() {
         state.remove(RegistryKey::awaited_members());
     }

@@ -28,7 +28,7 @@ use crate::{
 pub struct Proposal {
     /// The statement and the endorsements so far, all valid.
     pub transaction: Transaction,
-    /// Author first, then the endorsers so far by key id.
+    /// The author, followed by the current endorsers in key id order.
     pub signers: Vec<Signer>,
     /// The endorsement policy of the called method.
     pub policy: Policy,
@@ -144,7 +144,8 @@ impl<'a> Simulation<'a> {
         Ok(Proposal { transaction: item.transaction.clone(), signers, policy: (*policy).clone() })
     }
 
-    /// Returns the signer for this key, or `None` if the key may not sign in the next block.
+    /// Returns the signer for this key, or `None` if the key is not allowed to sign in the next
+    /// block.
     ///
     /// # Errors
     /// If the state cannot be read.

@@ -35,8 +35,8 @@
 //!   The author's statement with a forged signature, or with the wrong key, fails check 4.
 //! * Endorsements are outside the signed statement, so any relay can remove or add some. A failure
 //!   of check 14 is therefore void too, and the earlier checks depend only on the statement:
-//!   tampering with endorsements cannot select the outcome. An outcome leaf names only verified
-//!   endorsements, which are those of items that passed check 14.
+//!   tampering with endorsements cannot select the outcome. An outcome leaf records an item's
+//!   endorsements only if the item passed check 14.
 //! * Check 5 precedes check 7, so the replay entries of expired transactions can be deleted.
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -117,7 +117,7 @@ pub(crate) struct RejectedItem<'a> {
 /// An item that passed all checks.
 pub(crate) struct AdmittedItem<'a> {
     pub(crate) item: &'a CheckedTransaction,
-    /// Author first, then endorsers by key id.
+    /// The author, followed by the endorsers in key id order.
     pub(crate) signers: Vec<Signer>,
     pub(crate) contract: Arc<ContractEntry>,
     /// The endorsement policy of the called method.
@@ -219,7 +219,7 @@ impl<'k> Validator<'k> {
             author.pseudonym = Some(on_behalf.pseudonym);
         }
         let rejected = |author, code| Ok(Verdict::Rejected(RejectedItem { item, author, code }));
-        if let Err(code) = in_force(identity, self.parameters.time_ms) {
+        if let Err(code) = check_in_force(identity, self.parameters.time_ms) {
             return rejected(author, code);
         }
         if call.on_behalf.is_some() && !is_node {
@@ -288,7 +288,7 @@ impl<'k> Validator<'k> {
         id: &KeyId,
     ) -> Result<Option<Arc<Identity>>, ViewError> {
         let identity = self.identity(state, id)?;
-        Ok(identity.filter(|identity| in_force(identity, self.parameters.time_ms).is_ok()))
+        Ok(identity.filter(|identity| check_in_force(identity, self.parameters.time_ms).is_ok()))
     }
 
     pub(crate) fn identity(
@@ -296,8 +296,8 @@ impl<'k> Validator<'k> {
         state: &dyn StateView,
         id: &KeyId,
     ) -> Result<Option<Arc<Identity>>, ViewError> {
-        if let Some(known) = self.identities.get(id) {
-            return Ok(known.clone());
+        if let Some(cached) = self.identities.get(id) {
+            return Ok(cached.clone());
         }
         let identity = Registry::new(state).identity(id)?.map(Arc::new);
         self.identities.insert(*id, identity.clone());
@@ -309,8 +309,8 @@ impl<'k> Validator<'k> {
         state: &dyn StateView,
         name: &str,
     ) -> Result<Option<Arc<ContractEntry>>, ViewError> {
-        if let Some(known) = self.contracts.get(name) {
-            return Ok(known.clone());
+        if let Some(cached) = self.contracts.get(name) {
+            return Ok(cached.clone());
         }
         let contract = Registry::new(state).contract(name)?.map(Arc::new);
         self.contracts.insert(name.to_owned(), contract.clone());
@@ -319,8 +319,8 @@ impl<'k> Validator<'k> {
 
     /// Parses and caches a policy. A policy that does not parse permits no calls.
     fn policy(&mut self, text: &str) -> Option<Arc<Policy>> {
-        if let Some(known) = self.policies.get(text) {
-            return known.clone();
+        if let Some(cached) = self.policies.get(text) {
+            return cached.clone();
         }
         let policy = text.parse::<Policy>().ok().map(Arc::new);
         self.policies.insert(text.to_owned(), policy.clone());
@@ -329,7 +329,7 @@ impl<'k> Validator<'k> {
 }
 
 /// Checks that an identity may sign at `time_ms`. The error is the rejection code.
-fn in_force(identity: &Identity, time_ms: u64) -> Result<(), &'static str> {
+fn check_in_force(identity: &Identity, time_ms: u64) -> Result<(), &'static str> {
     if identity.status != IdentityStatus::Active && !mutated("ignore-revocation") {
         return Err(code::IDENTITY_REVOKED);
     }

@@ -53,8 +53,8 @@ pub trait StateView {
 /// and a value or frontier that the tree does not commit to is never used.
 ///
 /// Two things are not checked: single record log entries, which would need the log's inner nodes,
-/// and the completeness of a scan. A store that returns wrong data there leads to a root that
-/// differs from the other nodes' root.
+/// and the completeness of a scan. If the store returns wrong data in these cases, this node
+/// computes a different root from the other nodes.
 pub(crate) struct CheckedView<'a> {
     pub(crate) trie: &'a Trie,
     pub(crate) view: &'a dyn StateView,

@@ -35,19 +35,20 @@ const MAX_REMARK_CELLS: usize = 3;
 /// The fields that a file and its mapping supply.
 #[derive(Debug)]
 pub struct Binding {
-    /// The fields, each once.
+    /// The fields that have a source, without duplicates.
     pub fields: Vec<BoundField>,
     /// Position and heading of each column that supplies no field and is not ignored.
     pub unread: Vec<(usize, String)>,
     pub(crate) spelling: Spelling,
     /// The options, which say what to do with marked rows and which texts are empty.
     pub(crate) mapping: Mapping,
-    /// Whether text is taken as it is written, because the table is our own export.
+    /// Whether text cells are used verbatim, because Precinto itself exported the table.
     pub(crate) is_exact: bool,
     shares_lines: bool,
     /// The columns of dates or numbers, by column index.
     typed_columns: BTreeMap<usize, TypedColumn>,
-    /// Evidence from a workbook's other columns; `None` if the file is not a workbook.
+    /// Signs of spreadsheet conversion in the columns outside `typed_columns`; `None` if the file
+    /// is not a workbook.
     others: Option<ConversionEvidence>,
 }
 
@@ -68,7 +69,7 @@ pub struct BoundField {
     pub column: String,
     origin: Origin,
     steps: Steps,
-    /// Index of the field that [`Rule::when`] names.
+    /// Index of the field specified in [`Rule::when`].
     when: Option<usize>,
 }
 
@@ -77,14 +78,14 @@ enum Origin {
     /// One column, or several that are joined.
     Columns(Vec<usize>),
     Constant(Cell),
-    /// A digest of these columns, which the reader of records appends to the row.
+    /// A hash of the values in these columns. The record import computes it, and appends it to the
+    /// row as the last cell.
     Digest(Vec<usize>),
 }
 
 impl Mapping {
-    /// Binds the mapping to a file's headings. `field` returns the exact name of the field that a
-    /// heading or a key of the mapping stands for. Columns that the mapping does not name are
-    /// matched by their headings.
+    /// Binds the mapping to a file's headings. `field` resolves a heading or a mapping key to the
+    /// exact field name. Columns that are absent from the mapping are matched by their headings.
     ///
     /// # Errors
     /// `bad-columns`, with every problem.
@@ -103,7 +104,8 @@ impl Mapping {
         }
     }
 
-    /// Binds the columns that fit, for a user who is still writing the mapping.
+    /// Binds as many columns as possible and ignores column problems. Use it while the mapping is
+    /// still incomplete.
     ///
     /// # Errors
     /// If an option is invalid.
@@ -124,7 +126,7 @@ impl Mapping {
         let mut fields = Vec::new();
         let mut problems = Vec::new();
         let mut conditions = Vec::new();
-        let mut names = BTreeMap::new();
+        let mut field_indexes = BTreeMap::new();
         let mut used = BTreeSet::new();
         for (key, source) in &self.fields {
             let Some(name) = field(key) else {
@@ -133,17 +135,18 @@ impl Mapping {
             };
             let origin = origin(&source.0, key, &head.headings);
             let Ok(origin) = origin.map_err(|it| problems.push(it)) else { continue };
-            if names.insert(name.clone(), fields.len()).is_some() {
+            if field_indexes.insert(name.clone(), fields.len()).is_some() {
                 problems.push(format!("the mapping names the field {name:?} twice"));
             }
             if matches!(origin, Origin::Digest(_)) && name != "reference" {
                 problems.push(format!("only a reference can be a `digest`, and not {name:?}"));
             }
             let column = match &origin {
-                Origin::Columns(all) => {
-                    used.extend(all.iter().copied());
-                    all.iter()
-                        .map(|at| label(*at, &head.headings[*at]))
+                Origin::Columns(column_indexes) => {
+                    used.extend(column_indexes.iter().copied());
+                    column_indexes
+                        .iter()
+                        .map(|index| label(*index, &head.headings[*index]))
                         .collect::<Vec<_>>()
                         .join(" + ")
                 }
@@ -153,19 +156,24 @@ impl Mapping {
             let steps = Steps::new(source.0.clone(), class(&name));
             fields.push(BoundField { name, column, origin, steps, when: None });
         }
-        let mapped = fields.len();
+        let mapped_count = fields.len();
         let mut unread = Vec::new();
-        for (at, heading) in head.headings.iter().enumerate() {
-            if used.contains(&at) || self.ignores(&head.headings, at) || heading == CUT_OFF_COLUMN {
+        for (index, heading) in head.headings.iter().enumerate() {
+            if used.contains(&index)
+                || self.ignores(&head.headings, index)
+                || heading == CUT_OFF_COLUMN
+            {
                 continue;
             }
             // The mapping takes precedence over a column that happens to have a field's name.
-            match field(heading).filter(|name| names.get(name).is_none_or(|it| *it >= mapped)) {
-                None => unread.push((at, heading.clone())),
-                Some(name) if names.contains_key(&name) => {
-                    let first: &BoundField = &fields[names[&name]];
+            match field(heading)
+                .filter(|name| field_indexes.get(name).is_none_or(|it| *it >= mapped_count))
+            {
+                None => unread.push((index, heading.clone())),
+                Some(name) if field_indexes.contains_key(&name) => {
+                    let first: &BoundField = &fields[field_indexes[&name]];
                     problems.push(match is_same(&first.column, heading) {
-                        true => twice(heading, at),
+                        true => duplicate_column_message(heading, index),
                         false => format!(
                             "both {:?} and {heading:?} could be the field {name}: choose one",
                             first.column
@@ -173,8 +181,8 @@ impl Mapping {
                     });
                 }
                 Some(name) => {
-                    names.insert(name.clone(), fields.len());
-                    let origin = Origin::Columns(vec![at]);
+                    field_indexes.insert(name.clone(), fields.len());
+                    let origin = Origin::Columns(vec![index]);
                     let steps = Steps::new(Rule::default(), class(&name));
                     fields.push(BoundField {
                         name,
@@ -186,21 +194,21 @@ impl Mapping {
                 }
             }
         }
-        for &(at, other) in &conditions {
-            let found = field(other).and_then(|name| names.get(&name).copied());
-            fields[at].when = found.filter(|it| conditions.iter().all(|(at, _)| at != it));
-            if fields[at].when.is_none() {
+        for &(index, other) in &conditions {
+            let found = field(other).and_then(|name| field_indexes.get(&name).copied());
+            fields[index].when = found.filter(|it| conditions.iter().all(|(index, _)| index != it));
+            if fields[index].when.is_none() {
                 problems
                     .push(format!("`when` must name a mapped field without `when`, not {other:?}"));
             }
         }
         let mut typed_columns = BTreeMap::new();
         for field in fields.iter().filter(|it| it.steps.class.is_converted()) {
-            for &at in field.columns() {
+            for &index in field.columns() {
                 typed_columns.insert(
-                    at,
+                    index,
                     TypedColumn {
-                        heading: label(at, &head.headings[at]),
+                        heading: label(index, &head.headings[index]),
                         class: field.steps.class,
                         evidence: ConversionEvidence::default(),
                     },
@@ -232,7 +240,7 @@ pub(crate) fn is_remark(row: &Row) -> bool {
     row.kind != RowKind::Data || filled <= MAX_REMARK_CELLS.min(row.cells.len() / 2)
 }
 
-fn twice(heading: &str, second: usize) -> String {
+fn duplicate_column_message(heading: &str, second: usize) -> String {
     format!(
         "column {heading:?} appears twice; name one by its position, such as \"#{}\"",
         second + 1
@@ -278,22 +286,22 @@ fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String>
     })
 }
 
-/// Returns the index of the column that a mapping names.
+/// Returns the index of `column`, which is a heading or a position such as `#7`.
 fn find(column: &str, headings: &[String]) -> Result<usize, String> {
-    if let Some(at) = position(column, headings).filter(|at| *at < headings.len()) {
-        return Ok(at);
+    if let Some(index) = position(column, headings).filter(|index| *index < headings.len()) {
+        return Ok(index);
     }
     let positions = |is_match: &dyn Fn(&str) -> bool| -> Vec<usize> {
-        (0..headings.len()).filter(|at| is_match(&headings[*at])).collect()
+        (0..headings.len()).filter(|index| is_match(&headings[*index])).collect()
     };
     let mut found = positions(&|it| it == column);
     if found.is_empty() {
         found = positions(&|it| is_same(it, column));
     }
     match found[..] {
-        [at] => Ok(at),
+        [index] => Ok(index),
         [] => Err(format!("column {column:?}, which the mapping names, is missing")),
-        [_, second, ..] => Err(twice(column, second)),
+        [_, second, ..] => Err(duplicate_column_message(column, second)),
     }
 }
 
@@ -301,14 +309,14 @@ impl BoundField {
     /// Returns the indexes of the field's columns; none for a constant or a digest.
     pub(crate) fn columns(&self) -> &[usize] {
         match &self.origin {
-            Origin::Columns(all) => all,
+            Origin::Columns(column_indexes) => column_indexes,
             Origin::Constant(_) | Origin::Digest(_) => &[],
         }
     }
 
-    /// Returns the indexes of the columns from which the field is derived.
+    /// If the field is a digest, returns the indexes of the hashed columns.
     pub(crate) fn digested(&self) -> Option<&[usize]> {
-        if let Origin::Digest(all) = &self.origin { Some(all) } else { None }
+        if let Origin::Digest(column_indexes) = &self.origin { Some(column_indexes) } else { None }
     }
 
     /// Returns the power of ten by which the mapping multiplies the field's numbers.
@@ -316,10 +324,12 @@ impl BoundField {
         self.steps.rule.scale
     }
 
-    /// Returns a rule that gives another field the same values.
+    /// Returns a rule that reads this field's source, for reuse by another field.
     pub(crate) fn rule(&self) -> Rule {
         match self.columns() {
-            [at] if self.is_guessed() => Rule { column: Some(label(*at, "")), ..Rule::default() },
+            [index] if self.is_guessed() => {
+                Rule { column: Some(label(*index, "")), ..Rule::default() }
+            }
             _ => Rule { when: None, ..self.steps.rule.clone() },
         }
     }
@@ -333,11 +343,12 @@ impl BoundField {
 
 impl Binding {
     pub(crate) fn place(&self, row: &Row) -> Place {
-        // A file of 2 GiB has fewer than 2^32 rows.
+        // The cast is safe: files are limited to 2 GiB, so they have fewer than 2^32 rows.
         Place { line: row.line, position: self.shares_lines.then_some(row.position as u32) }
     }
 
-    /// Whether the user chose to leave out a hidden or struck row, or a remark.
+    /// Whether the mapping skips this row, because it is hidden, struck through, or a harmless
+    /// remark.
     pub(crate) fn skips(&self, row: &Row) -> bool {
         (row.hidden && self.mapping.hidden_rows == Some(Decision::Skip))
             || (!row.struck.is_empty() && self.mapping.struck_rows == Some(Decision::Skip))
@@ -371,20 +382,21 @@ impl Binding {
         .concat())
     }
 
-    /// Returns a cell as it was before a spreadsheet converted it, if the user decided so.
-    fn original<'r>(&self, row: &'r Row, at: usize) -> Result<Cow<'r, Cell>, Misread> {
+    /// Returns a cell. If the user chose to undo a spreadsheet's conversion, returns the value from
+    /// before that conversion.
+    fn original<'r>(&self, row: &'r Row, index: usize) -> Result<Cow<'r, Cell>, Misread> {
         let original = self
             .typed_columns
-            .get(&at)
-            .map(|column| column.evidence.original(&row.cells[at]))
+            .get(&index)
+            .map(|column| column.evidence.original(&row.cells[index]))
             .transpose()?;
-        Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[at]), Cow::Owned))
+        Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[index]), Cow::Owned))
     }
 
     /// Returns a cell's text with dates and numbers normalized, so that it does not depend on the
     /// file's format.
-    pub(crate) fn canonical(&self, row: &Row, at: usize) -> String {
-        let cell = self.original(row, at).unwrap_or(Cow::Borrowed(&row.cells[at]));
+    pub(crate) fn canonical(&self, row: &Row, index: usize) -> String {
+        let cell = self.original(row, index).unwrap_or(Cow::Borrowed(&row.cells[index]));
         let number = self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
             true => number.trim_end_matches('0').trim_end_matches('.').into(),
             false => number,
@@ -394,12 +406,13 @@ impl Binding {
         })
     }
 
-    /// Collects evidence about the file's conventions from a row, in the first pass.
+    /// Examines a row during the first pass, to detect conventions such as the decimal sign and the
+    /// date order.
     pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         if let Some(others) = &mut self.others {
-            for (at, cell) in row.cells.iter().enumerate() {
-                match self.typed_columns.get_mut(&at) {
+            for (index, cell) in row.cells.iter().enumerate() {
+                match self.typed_columns.get_mut(&index) {
                     Some(column) if column.class == Class::Date => {
                         column.evidence.date(cell, row.line)
                     }
@@ -409,8 +422,8 @@ impl Binding {
             }
         }
         for BoundField { origin, steps, .. } in &mut self.fields {
-            let Origin::Columns(all) = origin else { continue };
-            for cell in all.iter().map(|at| &row.cells[*at]) {
+            let Origin::Columns(column_indexes) = origin else { continue };
+            for cell in column_indexes.iter().map(|index| &row.cells[*index]) {
                 steps.observe(cell);
                 match steps.class {
                     Class::Number | Class::Percentage | Class::Share => {
@@ -434,10 +447,10 @@ impl Binding {
         }
         let mut cells = Vec::with_capacity(self.fields.len());
         let mut errors = Vec::new();
-        for (at, field) in self.fields.iter().enumerate() {
-            let is_off =
+        for (index, field) in self.fields.iter().enumerate() {
+            let is_disabled =
                 field.when.is_some_and(|other| self.cell(row, other).is_ok_and(|it| it.is_empty()));
-            let cell = if is_off { Ok(Cell::Empty) } else { self.cell(row, at) };
+            let cell = if is_disabled { Ok(Cell::Empty) } else { self.cell(row, index) };
             cells.push(cell.map_err(|it| errors.push(it)).unwrap_or_default());
         }
         if errors.is_empty() { Ok(cells) } else { Err(errors) }
@@ -463,9 +476,9 @@ impl Binding {
                     .with(Decision::remedy("hidden_rows")),
             );
         }
-        if let Some(at) = row.struck.first().filter(|_| self.mapping.struck_rows.is_none()) {
+        if let Some(index) = row.struck.first().filter(|_| self.mapping.struck_rows.is_none()) {
             let hint = "skip or read such rows";
-            let reason = format!("the row is struck through in column {}", at + 1);
+            let reason = format!("the row is struck through in column {}", index + 1);
             return Some(
                 Misread::new(reason, hint)
                     .coded("struck-row")
@@ -484,14 +497,17 @@ impl Binding {
             Cell::Text(_) if self.is_exact => Ok(cell.clone()),
             _ => steps.apply(cell, &self.spelling).map_err(|it| error(cell.text(), it)),
         };
-        let original =
-            |at: &usize| self.original(row, *at).map_err(|it| error(row.cells[*at].text(), it));
+        let original = |index: &usize| {
+            self.original(row, *index).map_err(|it| error(row.cells[*index].text(), it))
+        };
         match origin {
             Origin::Constant(cell) => apply(cell),
             Origin::Digest(_) => row.cells.last().map_or(Ok(Cell::Empty), apply),
-            Origin::Columns(all) if all.len() == 1 => apply(&*original(&all[0])?),
-            Origin::Columns(all) => {
-                let cells = all.iter().map(original).collect::<Result<Vec<_>, _>>()?;
+            Origin::Columns(column_indexes) if column_indexes.len() == 1 => {
+                apply(&*original(&column_indexes[0])?)
+            }
+            Origin::Columns(column_indexes) => {
+                let cells = column_indexes.iter().map(original).collect::<Result<Vec<_>, _>>()?;
                 let cells: Vec<&Cell> = cells.iter().map(|it| &**it).collect();
                 let texts = || cells.iter().map(|it| it.text()).collect::<Vec<_>>().join(" + ");
                 apply(&steps.join(&cells).map_err(|it| error(&texts(), it))?)

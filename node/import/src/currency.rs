@@ -1,4 +1,4 @@
-//! Currencies that a heading names, as in `Value (USD)` and `per EUR`.
+//! Recognizes currency codes in column headings, as in `Value (USD)` and `per EUR`.
 
 use precinto_tabular::fold;
 
@@ -11,13 +11,13 @@ const CODES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD
     RUB RWF SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB TJS TMT TND TOP TRY TTD TWD TZS UAH UGX USD \
     UYU UZS VES VND VUV WST XAF XCD XCG XDR XOF XPF YER ZAR ZMW ZWG";
 
-/// Returns the currency that a word names, in any letter case.
+/// Returns the currency code that equals `word`, ignoring case.
 pub(crate) fn named(word: &str) -> Option<&'static str> {
     CODES.split(' ').find(|code| code.eq_ignore_ascii_case(word))
 }
 
-/// Returns the folded words of a heading.
+/// Splits a heading into words, in lower case and without accents.
 pub(crate) fn words(heading: &str) -> Vec<String> {
-    let is_gap = |it: char| it.is_whitespace() || it.is_ascii_punctuation();
-    heading.split(is_gap).map(fold).filter(|it| !it.is_empty()).collect()
+    let is_separator = |it: char| it.is_whitespace() || it.is_ascii_punctuation();
+    heading.split(is_separator).map(fold).filter(|it| !it.is_empty()).collect()
 }

@@ -4,10 +4,10 @@
 //! # Mental model
 //! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns
 //! to the fields of an import, and reports all problems with columns once. [`aeo`], [`records`] and
-//! [`tables`] then give each cell the meaning of its field. Lists and records are read twice: the
-//! first pass decides what only a whole column or file can show, such as the decimal sign.
-//! [`entries`] reads lists of operators to check, which need no mapping. [`draft`] proposes a
-//! mapping for an unknown file.
+//! [`tables`] then give each cell the meaning of its field. Files of authorizations and records are
+//! read twice. The first pass detects conventions that a single cell cannot reveal, such as the
+//! decimal sign. [`entries`] reads lists of operators to check, which need no mapping. [`draft`]
+//! proposes a mapping for an unknown file.
 //!
 //! # Invariants
 //! * An ambiguous value is refused, with the option that resolves it.

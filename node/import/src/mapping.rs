@@ -48,7 +48,7 @@ pub struct Mapping {
     pub hidden_rows: Option<Decision>,
     /// The handling of rows in which a value is struck through.
     pub struck_rows: Option<Decision>,
-    /// The handling of rows that repeat an amount of their record.
+    /// The handling of a row that repeats an amount from an earlier row of the same record.
     pub equal_rows: Option<Decision>,
     /// Texts that stand for an empty cell, such as `NULL`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -75,7 +75,7 @@ pub enum Decision {
 }
 
 impl Decision {
-    /// Returns the remedy for an option that takes a decision.
+    /// Returns a remedy that asks the user to set `option` to `read` or `skip`.
     pub(crate) fn remedy(option: &'static str) -> Box<Remedy> {
         Remedy::new(option, &["read", "skip"])
     }
@@ -99,7 +99,8 @@ pub struct Rule {
     pub columns: Vec<String>,
     /// Text between the joined values; a space by default.
     pub join: Option<String>,
-    /// Columns from whose values a reference is derived, for a table that has none.
+    /// For a table without a reference column: the columns whose values are hashed to generate a
+    /// reference.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub digest: Vec<String>,
     /// A constant in place of a column.
@@ -121,7 +122,8 @@ pub struct Rule {
     pub when: Option<String>,
 }
 
-// Not `untagged`, whose error would not name a misspelt key.
+// Implemented by hand, because the error from `#[serde(untagged)]` would not identify a misspelt
+// key.
 impl<'de> Deserialize<'de> for Source {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Source, D::Error> {
         struct Either;
@@ -182,11 +184,11 @@ impl Mapping {
     }
 
     /// Whether the user chose not to read a column.
-    pub(crate) fn ignores(&self, headings: &[String], at: usize) -> bool {
-        let names = |it: &String| {
-            position(it, headings).map_or_else(|| is_same(it, &headings[at]), |it| it == at)
+    pub(crate) fn ignores(&self, headings: &[String], index: usize) -> bool {
+        let matches_column = |it: &String| {
+            position(it, headings).map_or_else(|| is_same(it, &headings[index]), |it| it == index)
         };
-        self.ignore.iter().any(names)
+        self.ignore.iter().any(matches_column)
     }
 
     /// Whether the user declared a remark harmless. Case, spaces, accents and punctuation do not
@@ -195,22 +197,24 @@ impl Mapping {
         self.harmless.iter().any(|it| is_same(it, remark))
     }
 
-    /// Whether the mapping names a heading, or `field` finds a field for it.
+    /// Whether a heading is used in the mapping, or is recognized by the function `field`.
     pub fn is_known(&self, heading: &str, field: impl Fn(&str) -> Option<String>) -> bool {
-        let mut named = self.fields.values().flat_map(|it| it.0.column.iter().chain(&it.0.columns));
-        field(heading).is_some() || named.any(|column| is_same(column, heading))
+        let mut mapped_columns =
+            self.fields.values().flat_map(|it| it.0.column.iter().chain(&it.0.columns));
+        field(heading).is_some() || mapped_columns.any(|column| is_same(column, heading))
     }
 }
 
-/// Returns the index that a name such as `#7` stands for, unless that name is a heading.
+/// Converts a position such as `#7` to a zero-based index. Returns `None` if a column has exactly
+/// that text as its heading.
 pub(crate) fn position(name: &str, headings: &[String]) -> Option<usize> {
-    let at = name.strip_prefix('#')?.parse::<usize>().ok()?.checked_sub(1)?;
-    headings.iter().all(|it| it != name).then_some(at)
+    let index = name.strip_prefix('#')?.parse::<usize>().ok()?.checked_sub(1)?;
+    headings.iter().all(|it| it != name).then_some(index)
 }
 
 /// Returns the heading of a column, or its position if it has no heading.
-pub(crate) fn label(at: usize, heading: &str) -> String {
-    if heading.is_empty() { format!("#{}", at + 1) } else { heading.into() }
+pub(crate) fn label(index: usize, heading: &str) -> String {
+    if heading.is_empty() { format!("#{}", index + 1) } else { heading.into() }
 }
 
 /// Whether two headings differ only in case, spaces, punctuation and accents.
@@ -219,13 +223,13 @@ pub(crate) fn is_same(one: &str, other: &str) -> bool {
     one == other || (!folded.is_empty() && folded == fold(other))
 }
 
-/// Returns the form in which coded values are compared. Punctuation between digits counts, so `4.0`
-/// is 4 and not 40.
+/// Normalizes a code for comparison. Punctuation in numbers is significant, so `4.0` equals `4` and
+/// not `40`.
 pub(crate) fn code_key(text: &str) -> String {
     let text = &*ascii(text);
-    let whole = text.strip_suffix(".0").unwrap_or(text);
-    if whole.bytes().all(|it| it.is_ascii_digit()) {
-        format!("#{}", whole.trim_start_matches('0'))
+    let integer_part = text.strip_suffix(".0").unwrap_or(text);
+    if integer_part.bytes().all(|it| it.is_ascii_digit()) {
+        format!("#{}", integer_part.trim_start_matches('0'))
     } else if text.contains(char::is_alphabetic) {
         fold(text)
     } else {

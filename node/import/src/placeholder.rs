@@ -1,4 +1,4 @@
-//! Placeholder texts that mean that a cell has no value.
+//! Recognizes placeholders for a missing value, such as `NULL` or `n/a`.
 
 use precinto_tabular::fold;
 
@@ -32,7 +32,8 @@ pub(crate) fn is_marker(text: &str) -> bool {
         || text.strip_prefix("Err:").is_some_and(|it| it.parse::<u16>().is_ok())
 }
 
-/// Whether the text is any placeholder for a code or a name, written by software or by a person.
+/// Whether the text stands for a missing code or name. This covers software markers, and words that
+/// people write, such as "unknown".
 pub(crate) fn is_placeholder(text: &str) -> bool {
     if text.contains(|it: char| it.is_ascii_digit()) {
         return is_marker(text);

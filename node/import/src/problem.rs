@@ -13,12 +13,12 @@ const MAX_VALUE_SHOWN: usize = 60;
 /// Maximum number of examples in a notice.
 const MAX_LISTED: usize = 20;
 
-/// The identity of a row in its file. Places sort in the order of the file.
+/// The location of a row in its file. Values sort in file order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Place {
     /// Line on which the row begins, from 1.
     pub line: u64,
-    /// Position among the rows, from 1, if rows share a line.
+    /// The row's position, counted from 1. Set only if the file has several rows on one line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<u32>,
 }
@@ -44,11 +44,11 @@ pub struct Notice {
     pub code: &'static str,
     /// The human-readable message.
     pub detail: String,
-    /// For `spelling`: the [`cause`](precinto_tabular::Finding::cause).
+    /// The [`cause`](precinto_tabular::Finding::cause), if `code` is `spelling`.
     pub cause: Option<&'static str>,
     /// The value that the notice concerns, or the list with which `detail` ends.
     pub value: Option<String>,
-    /// For `spelling`: the line of the value.
+    /// The line that contains `value`, if `code` is `spelling`.
     pub line: Option<u64>,
     /// The option with which the user can change how the file is read.
     pub remedy: Option<Box<Remedy>>,
@@ -109,7 +109,7 @@ impl Examples {
 pub struct RowError {
     /// Line of the file, from 1.
     pub line: u64,
-    /// Position among the rows, from 1, if rows share a line.
+    /// The row's position, counted from 1. Set only if the file has several rows on one line.
     #[serde(default)]
     pub position: Option<u32>,
     /// The column; empty if the error concerns the whole row.
@@ -128,7 +128,7 @@ pub struct RowError {
 }
 
 impl RowError {
-    /// Returns an error of a whole row.
+    /// Creates an error about a whole row.
     pub fn of_row(
         place: impl Into<Place>,
         reason: impl Into<String>,
@@ -137,7 +137,7 @@ impl RowError {
         RowError::of_cell(place, "", "", misread(reason, hint))
     }
 
-    /// Returns an error of one cell.
+    /// Creates an error about one cell.
     pub fn of_cell(
         place: impl Into<Place>,
         column: &str,
@@ -151,8 +151,7 @@ impl RowError {
         RowError { line, position, field, value, reason, hint, code: code.into(), remedy }
     }
 
-    /// Returns the error for a validation error of `document`, at the row and the column of its
-    /// value.
+    /// Converts a validation error in `document` into a row error at the given row and column.
     pub fn of_fault(
         (place, column): (Place, String),
         fault: Problem,
@@ -184,7 +183,7 @@ impl RowError {
     }
 }
 
-/// Returns the start of a value, for a message.
+/// Truncates a long value for display in a message.
 pub(crate) fn shortened(value: &str) -> String {
     let start: String = value.chars().take(MAX_VALUE_SHOWN).collect();
     if start.len() < value.len() { start + "..." } else { start }

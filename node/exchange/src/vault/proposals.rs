@@ -37,13 +37,13 @@ pub struct Proposal {
     /// to any version.
     #[n(5)]
     pub follows: Option<u32>,
-    /// For an erasure of replaced versions: the number of the first version that stays.
+    /// If set, the proposal is to erase the record's versions below this version number.
     #[n(6)]
     pub erases_before: Option<u32>,
 }
 
 impl Proposal {
-    /// Whether the proposal files a document.
+    /// Whether the proposal is a filing, as opposed to a withdrawal or an erasure.
     pub fn files(&self) -> bool {
         self.withdrawal.is_none() && self.erases_before.is_none()
     }
@@ -89,18 +89,18 @@ impl Vault {
         after: Option<&RecordId>,
         limit: usize,
     ) -> Result<Vec<Proposal>, VaultError> {
-        let first =
+        let start_key =
             after.map_or(vec![record_type as u8], |id| [key(record_type, id), vec![0]].concat());
-        let mode = IteratorMode::From(&first, Direction::Forward);
-        let mut found = Vec::new();
+        let mode = IteratorMode::From(&start_key, Direction::Forward);
+        let mut proposals = Vec::new();
         for item in self.db.iterator_cf(self.table(PROPOSALS), mode).take(limit) {
             let (key, value) = item?;
             if key.first() != Some(&(record_type as u8)) {
                 break;
             }
-            found.push(decode(PROPOSALS, &value)?);
+            proposals.push(decode(PROPOSALS, &value)?);
         }
-        Ok(found)
+        Ok(proposals)
     }
 
     /// Deletes a record's proposal once it is decided.

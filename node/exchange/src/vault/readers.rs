@@ -1,4 +1,5 @@
-//! Access reports from partners' nodes: the notarized reads of this member's records there.
+//! Access reports received from partners. Each report lists how this member's records were read at
+//! one partner node, which notarizes the report.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -24,8 +25,8 @@ const MAX_SHOWN: usize = 200;
 const ALARM_FACTOR: u64 = 10;
 const MIN_USUAL_READS: u64 = 100;
 
-/// Maximum number of training reads of one record in one period that raises no alarm. Each training
-/// run reads every record once, so this limits runs and not records.
+/// A period raises an alarm if one record is read for training more often than this. Each training
+/// run reads every record once, so the threshold is a number of runs.
 const USUAL_TRAINING_RUNS: u32 = 50;
 
 /// Progress in collecting access reports from one node of another member.
@@ -34,15 +35,15 @@ pub struct ReportProgress {
     /// Number of the node's notarized periods that need no further request.
     #[n(0)]
     pub requested: u64,
-    /// Number of those periods for which the node had no report, or a report that differs from the
-    /// notarized one.
+    /// Number of requested periods for which the node had no report, or a report that differs from
+    /// the notarized one.
     #[n(1)]
     pub unreported: u64,
     /// End of the last reported period, in ledger time (Unix time in milliseconds); 0 before the
     /// first report.
     #[n(2)]
     pub reported_ms: u64,
-    /// Moving average of the ordinary reads per period.
+    /// Moving average of the reads per period, excluding reads for model training.
     #[n(3)]
     usual: u64,
 }
@@ -154,9 +155,9 @@ impl Vault {
             if !holders.iter().any(|it| it.member == *member) {
                 continue;
             }
-            let at = delivery_key(reads.record_type, &reads.id, (member, node));
+            let key_prefix = delivery_key(reads.record_type, &reads.id, (member, node));
             // The time is inverted, so that the newest period sorts first.
-            let key = [at, (!until_ms).to_be_bytes().into(), cbor::encode(&reads)].concat();
+            let key = [key_prefix, (!until_ms).to_be_bytes().into(), cbor::encode(&reads)].concat();
             let read_by = ReadBy { reads, until_ms, transaction: *transaction };
             batch.put_cf(self.table(READERS), key, cbor::encode(&read_by));
         }

@@ -18,7 +18,7 @@ use super::{
 
 /// Maximum number of entries in an access report, which must fit into a peer message. The rest go
 /// into the next report.
-const MAX_LISTED: usize = 20_000;
+const MAX_REPORT_ENTRIES: usize = 20_000;
 
 /// Time for which owners can request an access report, in milliseconds: 30 days.
 const RETENTION_MS: u64 = 30 * 24 * 60 * 60 * 1000;
@@ -34,17 +34,22 @@ pub(super) struct UnreportedReads {
 }
 
 impl Vault {
-    /// Counts reads of records. Each item names the record's owner.
+    /// Adds reads to the counts for the next access reports. Each item pairs a record's owner with
+    /// the reads of that record.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn record_reads(&self, read: &[(MemberId, Reads)], now_ms: u64) -> Result<(), VaultError> {
+    pub fn record_reads(
+        &self,
+        new_reads: &[(MemberId, Reads)],
+        now_ms: u64,
+    ) -> Result<(), VaultError> {
         let _guard = self.reading.lock();
         let mut batch = WriteBatch::default();
-        for (owner, reads) in read {
+        for (owner, reads) in new_reads {
             let key = unreported_key(owner, reads);
-            let before: Option<UnreportedReads> = self.read(READS, &key)?;
-            let (since_ms, count) = before.map_or((now_ms, 0), |it| (it.since_ms, it.reads.count));
+            let stored: Option<UnreportedReads> = self.read(READS, &key)?;
+            let (since_ms, count) = stored.map_or((now_ms, 0), |it| (it.since_ms, it.reads.count));
             let reads = Reads { count: count.saturating_add(reads.count), ..reads.clone() };
             batch.put_cf(
                 self.table(READS),
@@ -70,8 +75,8 @@ impl Vault {
         let mut lists = BTreeMap::new();
         for owner in owners {
             let mut reads = self.oldest_unreported(owner)?;
-            for it in &reads {
-                batch.delete_cf(self.table(READS), unreported_key(owner, it));
+            for entry in &reads {
+                batch.delete_cf(self.table(READS), unreported_key(owner, entry));
             }
             reads.sort_unstable();
             lists.insert(owner.clone(), ReadingList { salt: random(), reads });
@@ -81,8 +86,8 @@ impl Vault {
         for (owner, list) in reports {
             batch.put_cf(self.table(REPORTS), report_key(until_ms, owner), cbor::encode(&list));
         }
-        let oldest = until_ms.saturating_sub(RETENTION_MS).to_be_bytes();
-        batch.delete_range_cf(self.table(REPORTS), [0; 8], oldest);
+        let cutoff_key = until_ms.saturating_sub(RETENTION_MS).to_be_bytes();
+        batch.delete_range_cf(self.table(REPORTS), [0; 8], cutoff_key);
         self.db.write_opt(batch, Synced)?;
         Ok(root)
     }
@@ -124,7 +129,7 @@ impl Vault {
             }
             let UnreportedReads { since_ms, reads } = decode(READS, &value)?;
             oldest.insert((reads.is_training(), since_ms, key), reads);
-            if oldest.len() > MAX_LISTED {
+            if oldest.len() > MAX_REPORT_ENTRIES {
                 oldest.pop_last();
             }
         }

@@ -9,18 +9,19 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{Cipher, Entry, KEYS, Packer, RECORDS, TERMS, Vault, VaultError, format};
 
-/// Keys in the default table, one per format with new terms. Each row holds the key at which
-/// indexing continues. It is empty when indexing is complete, and absent before it starts.
+/// The keys under which the default table stores the indexing position, one for each format that
+/// added terms. The stored value is the key of the next record to index. The value is absent before
+/// indexing starts, and empty once it is complete.
 const POSITIONS: [(u32, &[u8]); 3] = [(2, b"reindexed"), (3, b"reindexed-3"), (4, POSITION)];
 
 /// The entry of [`POSITIONS`] that this release advances.
 const POSITION: &[u8] = b"reindexed-4";
 
 /// Number of records per step. A step blocks all other reads and writes of records.
-const STEP: usize = 64;
+const RECORDS_PER_STEP: usize = 64;
 
 impl Vault {
-    /// Returns the newest format whose terms every record has.
+    /// Returns the newest format for which all records have been indexed.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -50,14 +51,15 @@ impl Vault {
         let mut rows = self.db.iterator_cf(self.table(KEYS), mode);
         let mut batch = WriteBatch::default();
         let mut packer = Packer::new();
-        for row in rows.by_ref().take(STEP) {
+        for row in rows.by_ref().take(RECORDS_PER_STEP) {
             let (name, wrapped) = row?;
             let encrypted =
                 match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from) {
                     Err(error) if error.is_damage() => None,
                     encrypted => encrypted?,
                 };
-            // The key of a file has no record. A damaged record gets its terms when it is replaced.
+            // Skip keys that belong to files, and skip damaged records. A damaged record gets its
+            // terms when it is replaced.
             let Some((key, encrypted)) = ring.unwrap(&name, &wrapped).zip(encrypted) else {
                 continue;
             };

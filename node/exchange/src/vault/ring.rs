@@ -39,8 +39,9 @@ pub(super) struct Ring {
 }
 
 impl Ring {
-    /// Creates the ring of a new vault. It derives from the node's key, so a member that has lost
-    /// its vault but not its key finds its records on the ledger under the same ids.
+    /// Creates the ring of a new vault by deriving it from the node's key. A member that loses its
+    /// vault but still has that key therefore derives the same record ids, and can find its records
+    /// on the ledger.
     fn new(key: &[u8; 32]) -> Ring {
         Ring {
             cipher: ring_cipher(key),
@@ -54,13 +55,19 @@ impl Ring {
     fn open(key: &[u8; 32], encrypted: &[u8]) -> Option<Ring> {
         let cipher = ring_cipher(key);
         let keys = cipher.decrypt(RING, encrypted)?;
-        let own = |key: &[u8; 32]| Zeroizing::new(*key);
+        let copy_key = |key: &[u8; 32]| Zeroizing::new(*key);
         let (wrapping, terms, ids, previous) = match keys.as_chunks().0 {
             [wrapping, terms, ids] => (wrapping, terms, ids, None),
-            [wrapping, terms, ids, previous] => (wrapping, terms, ids, Some(own(previous))),
+            [wrapping, terms, ids, previous] => (wrapping, terms, ids, Some(copy_key(previous))),
             _ => return None,
         };
-        Some(Ring { cipher, wrapping: own(wrapping), previous, terms: own(terms), ids: own(ids) })
+        Some(Ring {
+            cipher,
+            wrapping: copy_key(wrapping),
+            previous,
+            terms: copy_key(terms),
+            ids: copy_key(ids),
+        })
     }
 
     fn encrypted(&self) -> Vec<u8> {
@@ -152,7 +159,7 @@ impl Vault {
             let Some(last) = names.last() else { break };
             from = [&last[..], &[0]].concat();
             count += names.len();
-            self.rewrap_some(&names)?;
+            self.rewrap_batch(&names)?;
         }
         {
             let mut ring = self.ring.write();
@@ -168,7 +175,7 @@ impl Vault {
         Ok(count)
     }
 
-    fn rewrap_some(&self, names: &[Box<[u8]>]) -> Result<(), VaultError> {
+    fn rewrap_batch(&self, names: &[Box<[u8]>]) -> Result<(), VaultError> {
         let ring = self.ring.write();
         let mut batch = WriteBatch::default();
         for name in names {

@@ -1,4 +1,4 @@
-//! Searches in the [`index`](super::index).
+//! Record search, using the vault's [`index`](super::index).
 
 use precinto_protocol::{hash::Hash, records::RecordId};
 use rocksdb::{DBIterator, Direction, IteratorMode, ReadOptions};
@@ -13,14 +13,15 @@ pub const MAX_FOUND: usize = 1000;
 
 /// Maximum number of index rows that one search scans, which takes about a tenth of a second.
 /// Without the limit, a rare combination of frequent terms would block a thread for a long time.
-const MAX_STEPS: usize = 50_000;
+const MAX_SCANNED_ROWS: usize = 50_000;
 
 /// A search query.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Search {
     /// Name of the record type.
     pub kind: String,
-    /// Terms that a record must all have. Put the rarest first. An empty list matches all records.
+    /// A record matches only if it has all these terms. Put the rarest term first. An empty list
+    /// matches all records.
     pub terms: Vec<String>,
     /// Earliest record time, inclusive, as Unix time in milliseconds.
     pub from_ms: u64,
@@ -30,7 +31,7 @@ pub struct Search {
     pub after: Option<IndexPosition>,
     /// Maximum number of results: 1 to [`MAX_FOUND`].
     pub limit: usize,
-    /// Whether the order is reversed.
+    /// Whether to return the oldest records first instead of the newest.
     pub oldest_first: bool,
 }
 
@@ -80,9 +81,10 @@ impl Vault {
         let mut commitments = Vec::new();
         let next = self.each_match(search, |position| {
             match self.at(position) {
-                // The damage hides which record was at this position.
+                // Skip a position whose stored data is damaged, because its record cannot be
+                // identified.
                 Err(error) if error.is_damage() => {}
-                here => commitments.extend(here?),
+                result => commitments.extend(result?),
             }
             Ok(commitments.len())
         })?;
@@ -106,8 +108,8 @@ impl Vault {
         Ok((positions, next))
     }
 
-    /// Like [`Vault::positions`], for the records that have all terms of any of the `lookups`
-    /// instead of [`Search::terms`].
+    /// Like [`Vault::positions`], but uses `lookups` instead of [`Search::terms`]. Each lookup is a
+    /// list of terms. A record matches if it has all the terms of at least one lookup.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -130,7 +132,8 @@ impl Vault {
         }
         positions.sort_unstable_by_key(order);
         positions.dedup();
-        // The page ends where it is full, or where the first lookup stopped.
+        // End the page at the result limit, or at the earliest position where a lookup stopped,
+        // whichever comes first.
         ends.extend(positions.get(search.limit.clamp(1, MAX_FOUND) - 1).copied());
         let next = ends.into_iter().min_by_key(order);
         positions.retain(|it| next.is_none_or(|end| order(it) <= order(&end)));
@@ -149,14 +152,16 @@ impl Vault {
         if tokens.is_empty() {
             tokens.push(self.index.token(&search.kind, ""));
         }
-        let (first, others) = tokens.split_first().expect("there is one at least");
+        let (first_token, other_tokens) = tokens.split_first().expect("there is one at least");
         let newest = IndexPosition { time_ms: search.until_ms, head: [0; 8] };
         let oldest = IndexPosition { time_ms: search.from_ms, head: [0xff; 8] };
         let rows = match (search.oldest_first, search.after) {
-            (false, Some(after)) => self.scan(first, &index::key_after(first, &after)),
-            (false, None) => self.scan(first, &index::key(first, &newest)),
-            (true, Some(after)) => self.scan_back(first, index::key(first, &after).to_vec()),
-            (true, None) => self.scan_back(first, index::key_after(first, &oldest)),
+            (false, Some(after)) => self.scan(first_token, &index::key_after(first_token, &after)),
+            (false, None) => self.scan(first_token, &index::key(first_token, &newest)),
+            (true, Some(after)) => {
+                self.scan_back(first_token, index::key(first_token, &after).to_vec())
+            }
+            (true, None) => self.scan_back(first_token, index::key_after(first_token, &oldest)),
         };
         for (step, item) in rows.enumerate() {
             let position = index::position(&item?.0)?;
@@ -167,13 +172,14 @@ impl Vault {
             if is_past_end {
                 return Ok(None);
             }
-            let mut has_all = true;
-            for token in others {
+            let mut has_all_terms = true;
+            for token in other_tokens {
                 let key = index::key(token, &position);
-                has_all = has_all && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
+                has_all_terms =
+                    has_all_terms && self.db.get_pinned_cf(self.table(TERMS), key)?.is_some();
             }
-            let is_full = has_all && visit(position)? >= search.limit.clamp(1, MAX_FOUND);
-            if is_full || step + 1 >= MAX_STEPS {
+            let is_full = has_all_terms && visit(position)? >= search.limit.clamp(1, MAX_FOUND);
+            if is_full || step + 1 >= MAX_SCANNED_ROWS {
                 return Ok(Some(position));
             }
         }

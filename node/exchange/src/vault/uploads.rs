@@ -1,5 +1,5 @@
-//! Files that no record refers to. Their age counts from the modification time of their content, so
-//! a restore resets it.
+//! Expiry of uploaded files that no record refers to. A file's age is measured from its
+//! modification time on disk, so restoring a backup resets the age.
 
 use std::{
     fs::{self, File},
@@ -11,7 +11,7 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{FILES, KEYS, Synced, Vault, VaultError};
 
-/// Key in the default table for the time from which uploads expire in this vault.
+/// The key under which the default table stores the time when upload expiry was enabled.
 const EXPIRING_SINCE: &[u8] = b"uploads-since";
 
 impl Vault {
@@ -48,7 +48,8 @@ impl Vault {
     }
 
     /// Returns the time at which expiry was enabled in this vault. The first call stores `now_ms`
-    /// as that time. Files that were uploaded under an earlier release age only from then on.
+    /// as that time. For files uploaded under an earlier release, the age is measured from that
+    /// time.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`].
@@ -60,8 +61,8 @@ impl Vault {
         Ok(now_ms)
     }
 
-    /// Deletes a file unless a document names it, and returns whether it did. [`Vault::wipe`] then
-    /// removes the file's key.
+    /// Deletes a file unless a document refers to it, and returns whether it did. [`Vault::wipe`]
+    /// then removes the file's key.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].

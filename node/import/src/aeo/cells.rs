@@ -30,10 +30,10 @@ const FORMAT_AS_TEXT_HINT: &str =
 /// Error code for a value that a spreadsheet converted.
 const CHANGED_BY_SPREADSHEET: &str = "changed-by-spreadsheet";
 
-/// Hint for a Mexican RFC whose check digit does not fit.
+/// Hint for an irregular RFC: a Mexican tax id whose check digit is wrong.
 pub(super) const IRREGULAR_RFC: &str = "check the RFC, and accept it if it was issued like this";
 
-/// Digits that a spreadsheet stores exactly.
+/// Maximum number of digits that a spreadsheet stores without rounding.
 const MAX_EXACT_DIGITS: usize = 15;
 
 /// Checks the rows of one file.
@@ -88,11 +88,12 @@ impl Checker {
         if !fields.errors.is_empty() {
             return Err(fields.errors);
         }
-        let is_code = |it: &str| it.len() == 2 && it.bytes().all(|it| it.is_ascii_uppercase());
+        let is_country_code =
+            |it: &str| it.len() == 2 && it.bytes().all(|it| it.is_ascii_uppercase());
         let address = match (city, country) {
             _ if name.is_none() => None,
             (None, None) => None,
-            (Some(city), Some(country)) if is_code(&country) && !is_placeholder(&city) => {
+            (Some(city), Some(country)) if is_country_code(&country) && !is_placeholder(&city) => {
                 Some(Address { city, country })
             }
             _ => {
@@ -101,7 +102,7 @@ impl Checker {
             }
         };
         let is_irregular = |(scheme, it): &(Scheme, String)| scheme.normalize(it).is_err();
-        let read = || {
+        let build_row = || {
             let consent = consent?;
             let publish = publish?;
             let valid_until = valid_until?;
@@ -123,7 +124,7 @@ impl Checker {
                 address: address.map(|it| intern(&mut self.addresses, it)),
             })
         };
-        Ok(read().expect("a field that cannot be read is an error"))
+        Ok(build_row().expect("a field that cannot be read is an error"))
     }
 }
 
@@ -146,18 +147,18 @@ struct Fields<'a> {
 }
 
 impl<'a> Fields<'a> {
-    /// Returns the first cell of a field that is not empty.
+    /// Returns the field's first non-empty cell.
     fn get(&self, field: &str) -> Option<&'a Cell> {
         let cells = self.cells;
-        self.checker.columns.places(field).map(|at| &cells[at]).find(|it| !it.is_empty())
+        self.checker.columns.places(field).map(|index| &cells[index]).find(|it| !it.is_empty())
     }
 
     fn heading(&self, field: &str) -> Option<&'a str> {
         let columns: &'a Columns = &self.checker.columns;
-        columns.places(field).next().map(|at| columns.binding.fields[at].column.as_str())
+        columns.places(field).next().map(|index| columns.binding.fields[index].column.as_str())
     }
 
-    /// Records an error of a field's value.
+    /// Records an error about a field's value, and returns `None`.
     fn reject<T>(
         &mut self,
         field: &str,
@@ -171,8 +172,8 @@ impl<'a> Fields<'a> {
 
     fn reject_value<T>(&mut self, field: &str, value: &str, misread: Misread) -> Option<T> {
         // The error has the field's name, unless the file calls the column something else.
-        let is_other = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
-        let column = self.heading(field).filter(is_other).unwrap_or(field);
+        let prefers_heading = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
+        let column = self.heading(field).filter(prefers_heading).unwrap_or(field);
         self.errors.push(RowError::of_cell(self.place, column, value, misread));
         None
     }
@@ -181,7 +182,7 @@ impl<'a> Fields<'a> {
         self.get(field).or_else(|| self.reject(field, "missing", "is empty", hint))
     }
 
-    /// Returns a text with single spaces between its words.
+    /// Reads a text field and normalizes its whitespace. Rejects invisible characters.
     fn words(&mut self, field: &str) -> Option<String> {
         let text = plain(self.get(field)?.text());
         let Some(character) = first_invisible(&text) else { return Some(text) };
@@ -207,8 +208,8 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Returns the fields with the row's status and its date. A former member's row has its own
-    /// status in other fields.
+    /// Returns the names of the fields that hold the row's status and status date. If the issuer
+    /// has left the network, an export has these values in `OWN_STATUS_COLUMNS`.
     fn status_fields(&self) -> [&'static str; 2] {
         if self.get(OWN_STATUS_COLUMNS[0]).is_some() { OWN_STATUS_COLUMNS } else { STATUS_COLUMNS }
     }
@@ -268,13 +269,13 @@ impl<'a> Fields<'a> {
         }
         let scheme = self.required("scheme", "write the identifier's scheme, such as uy-rut");
         let scheme =
-            scheme.and_then(|it| self.named("scheme", it.text(), Scheme::ALL, Scheme::name));
+            scheme.and_then(|it| self.enum_variant("scheme", it.text(), Scheme::ALL, Scheme::name));
         let written = self.code("identifier", "write the operator's identifier")?;
         let scheme = scheme?;
         let is_number = self.get("identifier").is_some_and(is_bare_number);
         if is_number && scheme == Scheme::Aeo {
-            // This scheme has neither a fixed length nor a check digit that would reveal lost
-            // zeros.
+            // Reject a numeric cell, which may have lost leading zeros. This scheme has no fixed
+            // length or check digit that would reveal the loss.
             return self.reject(
                 "identifier",
                 CHANGED_BY_SPREADSHEET,
@@ -282,18 +283,18 @@ impl<'a> Fields<'a> {
                 FORMAT_AS_TEXT_HINT,
             );
         }
-        let whole = self.with_check_digit(scheme, written)?;
+        let full_identifier = self.with_check_digit(scheme, written)?;
         let may_be_export = has_tag || self.checker.columns.is_message;
         let normalized = match self.checker.accept_irregular_rfc || may_be_export {
-            true => scheme.normalize_lenient(&whole),
-            false => scheme.normalize(&whole),
+            true => scheme.normalize_lenient(&full_identifier),
+            false => scheme.normalize(&full_identifier),
         };
         let (code, error) = match normalized {
             Ok(identifier) => return Some((scheme, identifier)),
             Err(error @ IdentifierError::CheckDigit { .. }) => ("check-digit", error.to_string()),
             Err(error) => ("bad-identifier", error.to_string()),
         };
-        let is_irregular = scheme.normalize_lenient(&whole).is_ok();
+        let is_irregular = scheme.normalize_lenient(&full_identifier).is_ok();
         let hint = if is_irregular {
             IRREGULAR_RFC
         } else if is_number || written.contains("E+") || written.contains("e+") {
@@ -301,16 +302,17 @@ impl<'a> Fields<'a> {
         } else {
             "correct the identifier; the import never guesses one"
         };
-        let reason = error.strip_prefix(&format!("{whole:?} ")).unwrap_or(&error);
+        let reason = error.strip_prefix(&format!("{full_identifier:?} ")).unwrap_or(&error);
         let remedy = is_irregular.then(|| Remedy::open("accept_irregular_rfc"));
         self.reject_value(
             "identifier",
-            &whole,
+            &full_identifier,
             Misread { remedy, ..Misread::new(reason, hint).coded(code) },
         )
     }
 
-    /// Returns the identifier with the check digit that a separate column holds.
+    /// Returns the identifier. If the file has a separate check digit column, appends that digit
+    /// unless the identifier already includes it.
     fn with_check_digit(&mut self, scheme: Scheme, written: &str) -> Option<String> {
         const FIELD: &str = "check_digit";
         if self.heading(FIELD).is_none() {
@@ -318,9 +320,9 @@ impl<'a> Fields<'a> {
         }
         let is_dash = |it: char| matches!(it, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}');
         let suffix = written.rsplit_once(is_dash).map(|(_, it)| it.trim());
-        let Some(digit) = self.get(FIELD).map(|it| without_point(it.text())) else {
-            // In these schemes, a number without its check digit can be another taxpayer's complete
-            // number.
+        let Some(digit) = self.get(FIELD).map(|it| without_zero_decimals(it.text())) else {
+            // Require the check digit in these schemes: without it, the number could be mistaken
+            // for another taxpayer's complete number.
             let schemes = [Scheme::ClRut, Scheme::CoNit, Scheme::GtNit, Scheme::PyRuc];
             if schemes.contains(&scheme) && suffix.is_none() {
                 return self.reject(
@@ -345,7 +347,9 @@ impl<'a> Fields<'a> {
         }
         let digit = format!("{digit:0>width$}");
         match suffix.filter(|it| it.len() == width) {
-            Some(own) if own.eq_ignore_ascii_case(&digit) => Some(written.into()),
+            Some(included_digit) if included_digit.eq_ignore_ascii_case(&digit) => {
+                Some(written.into())
+            }
             Some(_) => {
                 let hint = "correct the identifier or the check digit";
                 self.reject(
@@ -356,11 +360,14 @@ impl<'a> Fields<'a> {
                 )
             }
             None => {
-                let whole = format!("{}-{digit}", without_point(written));
+                let full_identifier = format!("{}-{digit}", without_zero_decimals(written));
                 // An identifier of full length already ends with its check digit.
                 let is_complete = written.to_uppercase().ends_with(&digit.to_uppercase())
-                    && matches!(scheme.normalize(&whole), Err(IdentifierError::Shape { .. }));
-                Some(if is_complete { written.into() } else { whole })
+                    && matches!(
+                        scheme.normalize(&full_identifier),
+                        Err(IdentifierError::Shape { .. })
+                    );
+                Some(if is_complete { written.into() } else { full_identifier })
             }
         }
     }
@@ -375,8 +382,8 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Returns the value of an enumeration with this name.
-    fn named<T: Copy>(
+    /// Finds the enum variant in `all` whose name matches `written`. Records an error if none does.
+    fn enum_variant<T: Copy>(
         &mut self,
         field: &str,
         written: &str,
@@ -394,7 +401,8 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Returns the sorted union of the values that `read` finds for each name of a set.
+    /// Reads a field that holds several names, such as `AEOC+AEOS`. Converts each name with `read`,
+    /// and returns the values sorted and without duplicates.
     fn set<T: Ord>(
         &mut self,
         field: &str,
@@ -402,7 +410,7 @@ impl<'a> Fields<'a> {
     ) -> Option<Vec<T>> {
         let cells = self.cells;
         let checker = self.checker;
-        let texts = checker.columns.places(field).map(|at| cells[at].text());
+        let texts = checker.columns.places(field).map(|index| cells[index].text());
         let names = texts.flat_map(|it| it.split(['+', ',', ';', '/', '|', '\n'])).map(str::trim);
         let mut set = Vec::new();
         for name in names.filter(|it| !it.is_empty()) {
@@ -432,7 +440,8 @@ impl<'a> Fields<'a> {
     fn roles(&mut self) -> Option<Vec<SupplyChainRole>> {
         self.set("roles", |fields, name| {
             let name = labels::role(name).unwrap_or(name);
-            let role = fields.named("roles", name, SupplyChainRole::ALL, SupplyChainRole::name);
+            let role =
+                fields.enum_variant("roles", name, SupplyChainRole::ALL, SupplyChainRole::name);
             role.map(|it| vec![it])
         })
     }
@@ -480,7 +489,7 @@ fn is_digits(text: &str) -> bool {
 
 /// Removes the `.0` or `,00` that a spreadsheet appends to a whole number. In `805.000` the point
 /// separates thousands.
-fn without_point(text: &str) -> &str {
+fn without_zero_decimals(text: &str) -> &str {
     match text.split_once(['.', ',']) {
         Some((whole, "0" | "00")) if is_digits(whole) => whole,
         _ => text,

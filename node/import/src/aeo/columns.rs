@@ -1,4 +1,4 @@
-//! The fields of a list, and the columns that hold them.
+//! Matches the columns of an AEO import file to the fields of an authorization.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{Binding, Error, Mapping, RowError, sheets, steps::Class};
 
-/// Columns that every list has, in the order of an export.
+/// The required columns of an import file, in the order that an export writes them.
 pub const COLUMNS: [&str; 9] = [
     "scheme",
     "identifier",
@@ -32,22 +32,23 @@ pub const OPERATOR: &str = "operator";
 /// Columns that an export has after [`OPERATOR`]: the status, and the time since which it applies.
 pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
 
-/// Columns with which an export ends.
+/// The last columns of an export: the operator's name and address.
 pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
 
-/// Additional columns in the export of a former member: the authorization's own status, which
-/// `status` shows as `issuer-left`, and the time of that status.
+/// Extra columns in an export of a former member's authorizations. There, `status` shows
+/// `issuer-left`, so these columns hold the authorization's underlying status and the time when it
+/// began.
 pub const OWN_STATUS_COLUMNS: [&str; 2] = ["own_status", "own_status_since"];
 
-/// The column that the export of another member's authorizations adds: the time since which the
-/// exporting member withholds the holder's benefits. An import does not read it.
+/// An extra column in an export of another member's authorizations. It shows when the exporting
+/// member began to withhold the holder's benefits. An import does not read it.
 pub const WITHHELD_COLUMN: &str = "withheld_since";
 
 /// The number of [`COLUMNS`], plus one for [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
-/// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número"
-/// is absent because it often counts the rows.
+/// Each field with its alternative headings in English, Spanish, Portuguese and French, normalized
+/// by `fold`. "Número" is left out, because such a column often holds row numbers.
 const FIELDS: [(&str, &str); 19] = [
     ("scheme", "identifierscheme esquema tipodeidentificador typedidentifiant"),
     ("identifier", "identificador identifiant"),
@@ -85,11 +86,13 @@ const FIELDS: [(&str, &str); 19] = [
     (WITHHELD_COLUMN, ""),
 ];
 
-/// Headings that match a field only if no other column suggests that they mean something else.
+/// A rule for vague headings, such as "name". Such a heading is not accepted for `field` if another
+/// column suggests a different meaning.
 pub(super) struct AmbiguousHeadings {
     field: &'static str,
     vague: &'static str,
-    /// Parts of the other column's folded heading.
+    /// Space-separated substrings. The match is in doubt if the normalized heading of an unread
+    /// column contains one of them.
     others: &'static str,
 }
 
@@ -103,7 +106,8 @@ const AMBIGUOUS_NAME: AmbiguousHeadings = AmbiguousHeadings {
              nomedaempresa nomeempresarial nomdelentreprise",
 };
 
-/// Applies if the values of the column "number" look like row numbers.
+/// A column "number" that holds 1, 2, 3 and so on may be a row counter, if another column mentions
+/// a certificate or an authorization.
 pub(super) const AMBIGUOUS_NUMBER: AmbiguousHeadings = AmbiguousHeadings {
     field: "number",
     vague: "number",
@@ -117,7 +121,7 @@ pub fn fields() -> Vec<(String, bool)> {
     offered.map(|(name, _)| ((*name).to_owned(), COLUMNS.contains(name))).collect()
 }
 
-/// Returns the field that a heading names. The entries of a JSON array are the fields `types/0`,
+/// Returns the field that matches a heading. The entries of a JSON array are the fields `types/0`,
 /// `types/1` and so on.
 pub fn field(heading: &str) -> Option<String> {
     if let Some(("types" | "roles", index)) = heading.split_once('/')
@@ -126,8 +130,8 @@ pub fn field(heading: &str) -> Option<String> {
         return Some(heading.to_owned());
     }
     let folded = fold(heading);
-    let is_match = |(name, others): &&(&str, &str)| {
-        fold(name) == folded || others.split_whitespace().any(|it| it == folded)
+    let is_match = |(name, aliases): &&(&str, &str)| {
+        fold(name) == folded || aliases.split_whitespace().any(|it| it == folded)
     };
     FIELDS
         .iter()
@@ -152,7 +156,7 @@ pub fn likely_field(heading: &str) -> Option<String> {
     })
 }
 
-/// Returns a hint for a word that is none of the known names.
+/// Returns a hint for an unknown word. It suggests the closest names in `known`, or lists them all.
 pub(super) fn suggestion(word: &str, known: &[&str]) -> String {
     let near: Vec<String> = nearest(word, known).iter().map(|it| format!("{it:?}")).collect();
     if near.is_empty() {
@@ -168,9 +172,9 @@ pub(super) struct Columns {
     pub(super) unread: Vec<String>,
     /// Whether the rows are JSON objects, which may leave fields out.
     pub(super) is_json: bool,
-    /// Whether the rows come from an XML message, which has neither consent nor publication.
+    /// Whether the rows come from an XML message, which has no `consent` or `publish` field.
     pub(super) is_message: bool,
-    /// The unread columns that the user did not ignore.
+    /// The unread columns to scan for statuses. Columns that the user chose to ignore are excluded.
     pub(super) watched: Vec<UnreadColumn>,
 }
 
@@ -195,38 +199,42 @@ impl Columns {
     /// Binds the columns, and reports all missing ones in one error.
     pub(super) fn bind(head: &Head, mapping: &Mapping) -> Result<Columns, Error> {
         sheets::check(head, mapping.sheet.is_some(), is_adverse)?;
-        let read = head
+        let headings = head
             .headings
             .iter()
             .enumerate()
-            .filter(|(at, _)| !mapping.ignores(&head.headings, *at));
-        // One of the explorer's labels matches a field only if no other heading names that field.
-        let named = read.clone().filter(|it| labels::column(it.1).is_none());
-        let named: BTreeSet<String> = named.filter_map(|it| field(it.1)).collect();
-        let find =
+            .filter(|(index, _)| !mapping.ignores(&head.headings, *index));
+        // Collect the fields that have a standard heading. The explorer's labels are only a
+        // fallback for the remaining fields.
+        let standard_fields = headings.clone().filter(|it| labels::column(it.1).is_none());
+        let standard_fields: BTreeSet<String> =
+            standard_fields.filter_map(|it| field(it.1)).collect();
+        let find_field =
             |heading: &str| match labels::column(heading).or_else(|| labels::date(head, heading)) {
-                Some(name) => (!named.contains(name)).then(|| name.to_owned()),
+                Some(name) => (!standard_fields.contains(name)).then(|| name.to_owned()),
                 None => likely_field(heading),
             };
-        let has_name = read
+        let has_name = headings
             .map(|it| it.1)
             .chain(mapping.fields.keys())
             .any(|it| field(it).as_deref() == Some("name"));
-        // An address is stored only together with a name.
+        // Without a name column, skip city and country unless they are mapped explicitly: an
+        // address is stored only together with a name.
         let is_read = |heading: &str, field: &str| {
             has_name || !matches!(field, "city" | "country") || mapping.fields.contains_key(heading)
         };
         let binding =
-            mapping.bind(head, |it| find(it).filter(|field| is_read(it, field)), class)?;
-        let is_unread = |(at, heading): &(usize, &String)| {
-            let is_other = mapping.ignores(&head.headings, *at)
-                || binding.unread.iter().any(|(it, _)| it == at);
-            is_other && !heading.is_empty()
+            mapping.bind(head, |it| find_field(it).filter(|field| is_read(it, field)), class)?;
+        let is_unread = |(index, heading): &(usize, &String)| {
+            let is_skipped = mapping.ignores(&head.headings, *index)
+                || binding.unread.iter().any(|(it, _)| it == index);
+            is_skipped && !heading.is_empty()
         };
         let unread = head.headings.iter().enumerate().filter(is_unread);
         let unread = unread.map(|(_, heading)| heading.clone()).collect();
         let is_json = matches!(head.format, Format::Json | Format::JsonLines);
-        let watched = binding.unread.iter().map(|(at, _)| UnreadColumn::new(head, *at)).collect();
+        let watched =
+            binding.unread.iter().map(|(index, _)| UnreadColumn::new(head, *index)).collect();
         let is_message = head.format == Format::Xml;
         let columns = Columns { binding, unread, is_json, is_message, watched };
         columns.check().map_err(|error| error.at(head.line))?;
@@ -242,10 +250,11 @@ impl Columns {
             !may_be_absent && self.places(name).next().is_none()
         };
         let missing: Vec<&str> = COLUMNS.into_iter().filter(is_missing).collect();
-        let others = self.binding.unread.iter().map(|(_, heading)| heading.as_str());
+        let unread_headings = self.binding.unread.iter().map(|(_, heading)| heading.as_str());
         if !missing.is_empty() {
             let mut problems = vec![format!("missing columns: {}", missing.join(", "))];
-            let misspelt = others.filter(|it| !it.is_empty() && !nearest(it, &missing).is_empty());
+            let misspelt =
+                unread_headings.filter(|it| !it.is_empty() && !nearest(it, &missing).is_empty());
             problems.extend(
                 misspelt
                     .map(|it| format!("column {it:?} is unknown: {}", suggestion(it, &missing))),
@@ -255,8 +264,9 @@ impl Columns {
                 .with(Remedy::new("fields", &missing)));
         }
         self.check_ambiguous(&AMBIGUOUS_NAME)?;
-        let mut marks = others.filter(|it| status::is_heading(it) || status::is_mark(it));
-        match marks.next() {
+        let mut status_headings =
+            unread_headings.filter(|it| status::is_heading(it) || status::is_mark(it));
+        match status_headings.next() {
             Some(heading) if !self.is_json => Err(status_error(heading, "looks like a status")),
             _ => Ok(()),
         }
@@ -268,10 +278,11 @@ impl Columns {
             bound.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
         let fields = self.binding.fields.iter().enumerate();
-        fields.filter(move |(_, it)| is_match(&it.name)).map(|(at, _)| at)
+        fields.filter(move |(_, it)| is_match(&it.name)).map(|(index, _)| index)
     }
 
-    /// Refuses a field that a vague heading matched, if an unread column casts doubt on the match.
+    /// Fails if a field was matched by a vague heading, and an unread column casts doubt on that
+    /// match.
     pub(super) fn check_ambiguous(
         &self,
         AmbiguousHeadings { field, vague, others }: &AmbiguousHeadings,
@@ -294,9 +305,9 @@ impl Columns {
     /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant
     /// an authorization without an end.
     pub(super) fn check_keys(&self, row: &Row) -> Result<(), Vec<RowError>> {
-        let is_unknown = |(at, heading): &&(usize, String)| {
+        let is_unknown = |(index, heading): &&(usize, String)| {
             self.is_json
-                && !row.cells[*at].is_empty()
+                && !row.cells[*index].is_empty()
                 && !matches!(field(heading).as_deref(), Some("city" | "country"))
         };
         let error = |(_, heading): &(usize, String)| {
@@ -315,9 +326,9 @@ impl Columns {
     /// suspended. A mapping cannot supply the missing status, so the check finds `issuer-left` even
     /// in an ignored or translated cell.
     pub(super) fn check_former(&self, row: &Row, cells: &[Cell]) -> Result<(), Vec<RowError>> {
-        let [own, _] = OWN_STATUS_COLUMNS;
+        let [own_status, _] = OWN_STATUS_COLUMNS;
         if row.cells.iter().all(|it| it.text() != ISSUER_LEFT)
-            || self.places(own).any(|at| !cells[at].is_empty())
+            || self.places(own_status).any(|index| !cells[index].is_empty())
         {
             return Ok(());
         }
@@ -333,7 +344,7 @@ impl Columns {
     /// If such a cell may hold a status that the import would lose.
     pub(super) fn check_unread(&mut self, row: &Row) -> Result<(), Error> {
         let check =
-            |watch: &mut UnreadColumn| watch.check(&row.cells[watch.at], &self.binding.spelling);
+            |column: &mut UnreadColumn| column.check(&row.cells[column.at], &self.binding.spelling);
         self.watched.iter_mut().try_for_each(check).map_err(|error| error.at(row.line))
     }
 }

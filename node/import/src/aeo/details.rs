@@ -55,7 +55,7 @@ impl Holder {
     }
 }
 
-/// Returns a text with composed accents, and single spaces between its words.
+/// Normalizes a text: composes Unicode accents, and leaves a single space between words.
 pub(super) fn plain(text: &str) -> String {
     composed(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -79,15 +79,17 @@ impl Row {
 }
 
 /// Returns a copy of an `aeo` record with a new legal name, or `None` if the record already has
-/// that name. If `may_be_cut` is set, `name` also matches the recorded name truncated to the length
-/// limit of a WCO message.
-pub(super) fn renamed(existing: &Value, name: &str, may_be_cut: bool) -> Option<Value> {
+/// that name. If `may_be_truncated` is set, `name` also matches the recorded name truncated to the
+/// length limit of a WCO message.
+pub(super) fn renamed(existing: &Value, name: &str, may_be_truncated: bool) -> Option<Value> {
     let mut record = existing.clone();
-    let legal = record.pointer_mut("/names/0/name")?;
-    let known = plain(legal.as_str().unwrap_or_default());
-    if known == name || (may_be_cut && wco::cut(&known, wco::MAX_NAME) == name) {
+    let legal_name = record.pointer_mut("/names/0/name")?;
+    let recorded_name = plain(legal_name.as_str().unwrap_or_default());
+    if recorded_name == name
+        || (may_be_truncated && wco::cut(&recorded_name, wco::MAX_NAME) == name)
+    {
         return None;
     }
-    *legal = name.into();
+    *legal_name = name.into();
     Some(record)
 }

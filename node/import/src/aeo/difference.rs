@@ -72,7 +72,7 @@ pub enum Verdict {
     Unchanged,
     /// These fields differ, so the authorization must be amended.
     Amend(Vec<Change>, Amendment),
-    /// The ledger has this number for another operator.
+    /// On the ledger, the row's authorization number belongs to another operator.
     OtherOperator,
     /// The row cannot be applied.
     Conflict {
@@ -98,11 +98,13 @@ pub enum Amendment {
     Renewal,
     /// The first day of the latest period is corrected.
     Correction,
-    /// Only the withdrawal of the consent, because the authorization has ended or expired.
+    /// Only the consent is withdrawn. Other terms stay unchanged, for example because the
+    /// authorization has ended or expired.
     Consent,
 }
 
-/// The meaning of a new first day in a row that does not evidently renew its authorization.
+/// The user's choice of how to interpret a changed `valid_from`, if the row is not clearly a
+/// renewal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FirstDay {
     /// A new period begins on that day.
@@ -112,7 +114,8 @@ pub enum FirstDay {
 }
 
 impl Amendment {
-    /// Returns the name that the API uses, unless this is an ordinary amendment.
+    /// Returns the API's name for this kind of amendment, or `None` for an ordinary change of
+    /// terms.
     pub fn name(self) -> Option<&'static str> {
         match self {
             Amendment::Terms | Amendment::Ahead => None,
@@ -167,9 +170,9 @@ impl Verdict {
             (tag, written) => tag.or(written),
         };
         let Some(recorded) = ledger.get(&row.number) else {
-            if let Some(twin) = operator.and_then(|it| ledger.similar_number(it, &row.number)) {
+            if let Some(similar) = operator.and_then(|it| ledger.similar_number(it, &row.number)) {
                 let reason = format!(
-                    "the operator has the number {twin}, which differs only by leading zeros or a prefix"
+                    "the operator has the number {similar}, which differs only by leading zeros or a prefix"
                 );
                 let hint = "write the number as the ledger has it, as text; grant a second authorization separately";
                 return Verdict::conflict("similar-number", reason, hint);
@@ -201,10 +204,10 @@ impl Verdict {
         if operator != Some(recorded.operator) {
             return Verdict::OtherOperator;
         }
-        Self::of_known(row, recorded, first_day)
+        Self::compare_recorded(row, recorded, first_day)
     }
 
-    fn of_known(
+    fn compare_recorded(
         row: &Row,
         recorded: &RecordedAuthorization,
         first_day: Option<FirstDay>,
@@ -235,18 +238,18 @@ impl Verdict {
         {
             return withdrawal;
         }
-        let last = recorded.last();
-        let is_open = recorded.standing != Standing::Expired;
-        let changes = differences(last);
-        let ends = |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST);
+        let latest = recorded.last();
+        let is_unexpired = recorded.standing != Standing::Expired;
+        let changes = differences(latest);
+        let last_day = |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST);
         if changes.is_empty() || differences((recorded.valid_from, &recorded.terms)).is_empty() {
             return Verdict::Unchanged;
         }
-        let earlier: Vec<_> =
-            recorded.versions.iter().flat_map(|it| dated((it.0, &it.1))).collect();
-        let mut undone = changes.clone();
-        undone.retain(|it| earlier.contains(&(it.field, it.to.clone())));
-        let is_extended = ends(&row.terms) > ends(last.1);
+        let earlier_values: Vec<_> =
+            recorded.versions.iter().flat_map(|it| column_values((it.0, &it.1))).collect();
+        let mut reverting_changes = changes.clone();
+        reverting_changes.retain(|it| earlier_values.contains(&(it.field, it.to.clone())));
+        let is_extended = last_day(&row.terms) > last_day(latest.1);
         let later_amendment = || {
             let hint = "see the authorization's history; correct the file, or amend the authorization separately";
             Verdict::conflict(
@@ -255,12 +258,12 @@ impl Verdict {
                 hint,
             )
         };
-        let amendment = match (row.valid_from.cmp(&last.0), first_day) {
-            (Ordering::Equal, _) if last.0 != recorded.valid_from => Amendment::Ahead,
+        let amendment = match (row.valid_from.cmp(&latest.0), first_day) {
+            (Ordering::Equal, _) if latest.0 != recorded.valid_from => Amendment::Ahead,
             // An amendment made now would replace the pending amendment, so a renewal would be
             // lost.
             (Ordering::Equal, _) if recorded.later.is_some() => return later_amendment(),
-            (Ordering::Equal, _) if is_open => Amendment::Terms,
+            (Ordering::Equal, _) if is_unexpired => Amendment::Terms,
             (Ordering::Equal, _) if is_extended => Amendment::Extension,
             (Ordering::Equal, _) => {
                 let hint = "only a later last day or a new period changes an expired authorization: correct the file";
@@ -271,12 +274,16 @@ impl Verdict {
                 ));
             }
             _ if row.valid_from == recorded.valid_from => return later_amendment(),
-            // The file is outdated. The check for earlier terms below refuses the row.
-            _ if undone.iter().any(|it| it.field == "valid_from") => Amendment::Correction,
-            // A mistyped first day may have shifted the last day too. No renewal begins in the
-            // first half of a period.
+            // The row has an earlier version's first day, so the file is outdated. The
+            // `earlier-terms` check below refuses the row.
+            _ if reverting_changes.iter().any(|it| it.field == "valid_from") => {
+                Amendment::Correction
+            }
+            // Accept a correction if the new first day is in the first half of the recorded period,
+            // which is too early for a renewal. This holds even if the last day is later: the
+            // typing error may have shifted both dates.
             (Ordering::Greater, Some(FirstDay::Correct))
-                if row.valid_from.0 - last.0.0 < (ends(last.1).0 - last.0.0) / 2 =>
+                if row.valid_from.0 - latest.0.0 < (last_day(latest.1).0 - latest.0.0) / 2 =>
             {
                 Amendment::Correction
             }
@@ -299,25 +306,25 @@ impl Verdict {
                 };
                 return Verdict::conflict(
                     "other-start",
-                    format!("valid_from on the ledger is {}", last.0),
+                    format!("valid_from on the ledger is {}", latest.0),
                     hint,
                 );
             }
         };
         // A renewal may repeat earlier terms, but must not restore a consent that was withdrawn.
-        undone.retain(|it| {
+        reverting_changes.retain(|it| {
             amendment != Amendment::Renewal || (it.field == "consent" && it.to == "yes")
         });
 
         if row.identifier.is_none() {
             let hint = "add scheme and identifier to amend the authorization";
-            let reason = format!("the ledger has different values for {}", fields(&changes));
+            let reason = format!("the ledger has different values for {}", field_names(&changes));
             return Verdict::conflict("no-identifier", reason, hint);
         }
-        if !undone.is_empty() {
+        if !reverting_changes.is_empty() {
             let reason = format!(
                 "the row has earlier terms, and would undo an amendment of {}",
-                fields(&undone)
+                field_names(&reverting_changes)
             );
             let hint = "correct the file; to return to these terms, amend the authorization, or restore them";
             return Verdict::conflict("earlier-terms", reason, hint);
@@ -327,32 +334,33 @@ impl Verdict {
 }
 
 /// The names of the fields that differ.
-fn fields(changes: &[Change]) -> String {
+fn field_names(changes: &[Change]) -> String {
     changes.iter().map(|change| change.field).collect::<Vec<_>>().join(", ")
 }
 
-/// Formats a first day and its terms as in an import file, each with its column name.
-fn dated(
+/// Returns the column name and the text of `valid_from` and of each term, formatted as in an import
+/// file.
+fn column_values(
     (valid_from, terms): (Date, &ListedTerms),
 ) -> impl Iterator<Item = (&'static str, String)> + use<> {
     [("valid_from", valid_from.to_string())].into_iter().chain(texts(terms))
 }
 
 fn changes(listed: (Date, &ListedTerms), recorded: (Date, &ListedTerms)) -> Vec<Change> {
-    let pairs = dated(recorded).zip(dated(listed));
+    let pairs = column_values(recorded).zip(column_values(listed));
     let differ = pairs.filter(|((_, from), (_, to))| from != to);
     differ.map(|((field, from), (_, to))| Change { field, from, to }).collect()
 }
 
 /// Formats the terms as in an import file, each with its column name.
 pub(super) fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
-    let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
+    let yes_no = |flag: bool| if flag { "yes" } else { "no" }.to_owned();
     [
         ("types", joined(&terms.types)),
         ("roles", joined(&terms.roles)),
         ("valid_until", terms.valid_until.map(|date| date.to_string()).unwrap_or_default()),
-        ("consent", yes(terms.consent)),
-        ("publish", yes(terms.publish)),
+        ("consent", yes_no(terms.consent)),
+        ("publish", yes_no(terms.publish)),
     ]
 }
 
@@ -405,14 +413,14 @@ mod tests {
     #[test]
     fn other_terms_are_amended_with_every_field_that_differs() {
         let row = row();
-        let mut there = recorded(&row, Standing::Suspended);
-        there.terms.types.remove(0);
-        there.terms.valid_until = Date::parse("2027-01-01");
-        there.terms.publish = true;
-        let Verdict::Amend(changes, Amendment::Terms) = verdict(&row, there) else {
+        let mut on_ledger = recorded(&row, Standing::Suspended);
+        on_ledger.terms.types.remove(0);
+        on_ledger.terms.valid_until = Date::parse("2027-01-01");
+        on_ledger.terms.publish = true;
+        let Verdict::Amend(changes, Amendment::Terms) = verdict(&row, on_ledger) else {
             panic!("not amended")
         };
-        assert_eq!(fields(&changes), "types, valid_until, publish");
+        assert_eq!(field_names(&changes), "types, valid_until, publish");
         assert_eq!((changes[0].from.as_str(), changes[0].to.as_str()), ("AEOS", "AEOC+AEOS"));
         assert_eq!((changes[1].from.as_str(), changes[1].to.as_str()), ("2027-01-01", ""));
     }
@@ -424,10 +432,10 @@ mod tests {
             other => panic!("{other:?}"),
         };
         let mut row = row();
-        let there = |standing| recorded(&row, standing);
-        let valid = there(Standing::Valid);
-        let revoked = there(Standing::Revoked);
-        let expired = there(Standing::Expired);
+        let on_ledger = |standing| recorded(&row, standing);
+        let valid = on_ledger(Standing::Valid);
+        let revoked = on_ledger(Standing::Revoked);
+        let expired = on_ledger(Standing::Expired);
         assert_eq!(reason(&row, revoked), "the authorization is revoked");
         let other = RecordedAuthorization { operator: Hash([8; 32]), ..valid.clone() };
         assert_eq!(verdict(&row, other), Verdict::OtherOperator);
@@ -511,14 +519,16 @@ mod tests {
     #[test]
     fn an_old_file_does_not_restore_a_withdrawn_consent() {
         let mut row = row();
-        let mut there = recorded(&row, Standing::Valid);
-        there.terms.consent = false;
-        there.versions = vec![(row.valid_from, there.terms.clone())];
-        assert!(matches!(verdict(&row, there.clone()), Verdict::Amend(..)));
-        there.versions.insert(0, (row.valid_from, ListedTerms::clone(&row.terms)));
-        // The old row was edited, so it equals no version as a whole.
+        let mut on_ledger = recorded(&row, Standing::Valid);
+        on_ledger.terms.consent = false;
+        on_ledger.versions = vec![(row.valid_from, on_ledger.terms.clone())];
+        assert!(matches!(verdict(&row, on_ledger.clone()), Verdict::Amend(..)));
+        on_ledger.versions.insert(0, (row.valid_from, ListedTerms::clone(&row.terms)));
+        // Edit the old row, so that it matches no recorded version exactly.
         Arc::make_mut(&mut row.terms).valid_until = Date::parse("2040-01-01");
-        let Verdict::Conflict { reason, .. } = verdict(&row, there) else { panic!("no conflict") };
+        let Verdict::Conflict { reason, .. } = verdict(&row, on_ledger) else {
+            panic!("no conflict")
+        };
         assert!(reason.ends_with("undo an amendment of consent"), "{reason}");
     }
 
@@ -527,8 +537,8 @@ mod tests {
         let mut row = row();
         row.identifier = None;
         row.operator = Some(TAG);
-        let there = recorded(&row, Standing::Valid);
-        let ledger = Ledger::from_iter([(row.number.clone(), there)]);
+        let on_ledger = recorded(&row, Standing::Valid);
+        let ledger = Ledger::from_iter([(row.number.clone(), on_ledger)]);
         assert_eq!(Verdict::of(&row, None, &ledger, None), Verdict::Unchanged);
         assert!(matches!(Verdict::of(&row, None, &Ledger::new(), None), Verdict::Conflict { .. }));
         Arc::make_mut(&mut row.terms).consent = false;

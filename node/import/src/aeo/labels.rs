@@ -30,9 +30,9 @@ const COLUMNS: [(&str, &str); 8] = [
     ),
 ];
 
-/// Short headings for the dates of validity. They match only if they have no group heading above
-/// them, or one of [`VALIDITY`].
-const ENDS: [(&str, &str); 2] = [
+/// Short headings for the validity dates, such as "From" and "To". They match only if the group
+/// heading above them is empty or is one of [`VALIDITY`].
+const DATE_HEADINGS: [(&str, &str); 2] = [
     ("valid_from", "from desde de du inicio debut"),
     ("valid_until", "to until hasta ate au fin fim"),
 ];
@@ -66,10 +66,11 @@ pub(super) fn column(heading: &str) -> Option<&'static str> {
     find(&COLUMNS, heading)
 }
 
-/// Returns the field of a heading such as `Validité/Du`, in one row or two.
+/// Returns the date field for a heading such as `Validité/Du`. The two parts may also be in two
+/// heading rows, one above the other.
 pub(super) fn date(head: &Head, heading: &str) -> Option<&'static str> {
-    let (group, own) = heading.split_once('/').unwrap_or(("", heading));
-    let field = find(&ENDS, own)?;
+    let (group, subheading) = heading.split_once('/').unwrap_or(("", heading));
+    let field = find(&DATE_HEADINGS, subheading)?;
     let above = head.headings.iter().zip(&head.groups).find(|it| it.0 == heading);
     let group = fold(above.map_or(group, |it| it.1));
     (group.is_empty() || VALIDITY.contains(&&*group)).then_some(field)

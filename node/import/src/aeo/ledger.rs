@@ -1,5 +1,5 @@
-//! The member's recorded authorizations, and the detection of numbers that a spreadsheet may have
-//! altered.
+//! The member's authorizations on the ledger, with a lookup for authorization numbers that a
+//! spreadsheet may have altered.
 
 use std::{borrow::Cow, collections::BTreeMap, ops::Deref};
 
@@ -11,7 +11,8 @@ use super::RecordedAuthorization;
 #[derive(Default, Debug)]
 pub struct Ledger {
     by_number: BTreeMap<String, RecordedAuthorization>,
-    /// The numbers with leading zeros, by their operator and their spelling without the zeros.
+    /// An index of the authorization numbers that have leading zeros. The key is the operator's
+    /// lookup tag and the number without those zeros.
     padded: BTreeMap<(Hash, String), String>,
 }
 
@@ -23,8 +24,8 @@ impl Ledger {
 
     /// Adds an authorization.
     pub fn insert(&mut self, number: String, recorded: RecordedAuthorization) {
-        if let Cow::Owned(bare) = without_zeros(&number) {
-            self.padded.insert((recorded.operator, bare), number.clone());
+        if let Cow::Owned(unpadded) = without_zeros(&number) {
+            self.padded.insert((recorded.operator, unpadded), number.clone());
         }
         self.by_number.insert(number, recorded);
     }
@@ -34,15 +35,15 @@ impl Ledger {
         self.by_number.get_mut(number)
     }
 
-    /// Finds a recorded number of the operator that differs from `number` only by leading zeros, or
-    /// by a prefix that a spreadsheet's display format added.
+    /// Finds an authorization of `operator` whose number is nearly `number`. The two may differ by
+    /// leading zeros, or by a prefix that a spreadsheet's display format added.
     pub(super) fn similar_number(&self, operator: Hash, number: &str) -> Option<&String> {
-        let bare = without_zeros(number);
-        let stored = bare.trim_start_matches(|it: char| !it.is_ascii_digit());
-        let mut known =
-            [&*bare, stored].into_iter().filter_map(|it| self.by_number.get_key_value(it));
-        let plain = known.find(|it| it.1.operator == operator).map(|it| it.0);
-        plain.or_else(|| self.padded.get(&(operator, bare.to_string())))
+        let unpadded = without_zeros(number);
+        let unprefixed = unpadded.trim_start_matches(|it: char| !it.is_ascii_digit());
+        let mut candidates =
+            [&*unpadded, unprefixed].into_iter().filter_map(|it| self.by_number.get_key_value(it));
+        let direct_match = candidates.find(|it| it.1.operator == operator).map(|it| it.0);
+        direct_match.or_else(|| self.padded.get(&(operator, unpadded.to_string())))
     }
 }
 
@@ -64,13 +65,13 @@ impl FromIterator<(String, RecordedAuthorization)> for Ledger {
 
 /// Removes the leading zeros of each run of digits. The result is borrowed if there are none.
 pub(super) fn without_zeros(number: &str) -> Cow<'_, str> {
-    let mut bare = String::new();
+    let mut unpadded = String::new();
     let mut rest = number.chars().peekable();
     while let Some(next) = rest.next() {
-        let is_leading = next == '0' && !bare.ends_with(|it: char| it.is_ascii_digit());
+        let is_leading = next == '0' && !unpadded.ends_with(|it: char| it.is_ascii_digit());
         if !(is_leading && rest.peek().is_some_and(char::is_ascii_digit)) {
-            bare.push(next);
+            unpadded.push(next);
         }
     }
-    if bare == number { number.into() } else { bare.into() }
+    if unpadded == number { number.into() } else { unpadded.into() }
 }

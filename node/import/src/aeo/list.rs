@@ -22,7 +22,7 @@ use crate::{
     Error, Mapping, Notice, RowError, binding::is_remark, problem::Examples, survey::Table,
 };
 
-/// Number of errors after which a file is refused as a whole; bounds the memory that errors take.
+/// A file with more errors than this is refused entirely, which limits memory use.
 const MAX_ERRORS: usize = 500_000;
 
 /// The checked content of a file.
@@ -32,9 +32,9 @@ pub struct List {
     pub head: Head,
     /// Each field that the file has, with the heading of its column.
     pub columns: Vec<(String, String)>,
-    /// Valid rows, by line.
+    /// The valid rows, in file order.
     pub rows: Vec<Row>,
-    /// Errors of the other rows, by line.
+    /// The errors of the invalid rows, in file order.
     pub errors: Vec<RowError>,
     /// Headings of the columns that are not read.
     pub unread: Vec<String>,
@@ -64,8 +64,8 @@ impl List {
         List::read_as(&mut input, mapping, accept_irregular_rfc, false)
     }
 
-    /// Reads a file. With `is_trial`, which a draft mapping sets, the unread columns of invalid
-    /// rows are checked too, because those rows may become valid in a later run.
+    /// Reads a file. `is_trial` is set when a draft mapping is being tested. The unread columns are
+    /// then checked in invalid rows too, because those rows may become valid in a later run.
     pub(super) fn read_as(
         mut input: impl Read + Seek,
         mapping: &Mapping,
@@ -99,8 +99,8 @@ impl List {
                 remarks.add_row(&row);
                 return Ok(());
             }
-            let mut own = comments.remove(&row.line).unwrap_or_default();
-            let number = own
+            let mut row_comments = comments.remove(&row.line).unwrap_or_default();
+            let number = row_comments
                 .first()
                 .and_then(|_| columns.binding.cell(&row, columns.places("number").next()?).ok());
             let cells = columns.binding.cells(&row).and_then(|cells| {
@@ -109,27 +109,30 @@ impl List {
             });
             match cells.and_then(|cells| checker.check(place, &cells)) {
                 Ok(checked) => {
-                    // A remark may explain the status that the row states.
+                    // Look for hidden statuses only in rows that count as valid. If a row states
+                    // another status, its remarks probably just explain that status.
                     if checked.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid) {
                         checker.columns.check_unread(&row)?;
                     } else {
-                        own.clear();
+                        row_comments.clear();
                     }
                     rows.push(checked);
                 }
-                Err(found) => {
+                Err(row_errors) => {
                     if !checker.columns.is_json && !checker.columns.is_message {
                         remarks.add_row(&row);
                     }
                     if is_trial && !is_remark(&row) && row.problem.is_none() {
                         checker.columns.check_unread(&row)?;
                     }
-                    errors.extend(found);
+                    errors.extend(row_errors);
                 }
             }
             let number = number.as_ref().map(Cell::text).filter(|it| !it.is_empty());
-            own.iter().for_each(|text| remarks.add("comment", Some(row.line), text, number));
-            check_count(&errors)
+            row_comments
+                .iter()
+                .for_each(|text| remarks.add("comment", Some(row.line), text, number));
+            check_error_limit(&errors)
         })?;
         for (line, texts) in comments {
             texts.iter().for_each(|text| remarks.add("comment", Some(line), text, None));
@@ -154,21 +157,26 @@ impl List {
         let mut columns: Vec<(String, String)> =
             binding.fields.into_iter().map(|it| (it.name, it.column)).collect();
         if columns.iter().all(|(field, _)| field != "name") {
-            // An address is stored only together with a name.
+            // Without a name column, report city and country as unread: an address is stored only
+            // together with a name.
             let address =
                 columns.extract_if(.., |(field, _)| field == "city" || field == "country");
             unread.extend(address.map(|(_, heading)| heading));
         }
         let watched = watched.into_iter().filter(|it| !it.column.samples.is_empty());
         let mut unknown = Vec::new();
-        for watch in watched {
-            unread.extend(head.headings[watch.at].is_empty().then(|| watch.column.heading.clone()));
-            unknown.push(watch.column);
+        for unread_column in watched {
+            unread.extend(
+                head.headings[unread_column.at]
+                    .is_empty()
+                    .then(|| unread_column.column.heading.clone()),
+            );
+            unknown.push(unread_column.column);
         }
         let mut lines = Examples::default();
         unaddressed.iter().for_each(|line| lines.add(format_args!("line {line}")));
-        let ignored = "ignored addresses, because an address needs a city and a two-letter country code, such as UY";
-        notices.extend(lines.notice("ignored-address", ignored));
+        let notice_text = "ignored addresses, because an address needs a city and a two-letter country code, such as UY";
+        notices.extend(lines.notice("ignored-address", notice_text));
         let (sender, is_partial) =
             message.as_ref().map_or((None, false), |it| (it.sender.clone(), it.is_partial));
         Ok(List {
@@ -191,7 +199,7 @@ impl List {
     }
 }
 
-fn check_count(errors: &[RowError]) -> Result<(), Error> {
+fn check_error_limit(errors: &[RowError]) -> Result<(), Error> {
     let Some(first) = errors.first().filter(|_| errors.len() > MAX_ERRORS) else { return Ok(()) };
     let RowError { field, value, reason, hint, .. } = first;
     let line = first.place();
@@ -210,33 +218,37 @@ fn remove_repeated(
     rows: &mut Vec<Row>,
     errors: &mut Vec<RowError>,
 ) -> Result<Option<Notice>, Error> {
-    // Sorted indexes take far less memory than a map of the numbers without their zeros.
-    let key = |at: usize| (&rows[at].identifier, rows[at].operator);
+    // Group the rows by operator by sorting their indexes. This takes far less memory than one map
+    // of all authorization numbers.
+    let key = |index: usize| (&rows[index].identifier, rows[index].operator);
     let mut order: Vec<usize> = (0..rows.len()).collect();
-    order.sort_by_key(|at| key(*at));
-    let mut twins = HashMap::new();
-    for of_operator in order.chunk_by(|one, next| key(*one) == key(*next)).filter(|it| it.len() > 1)
+    order.sort_by_key(|index| key(*index));
+    let mut equivalent_rows = HashMap::new();
+    for operator_rows in
+        order.chunk_by(|one, next| key(*one) == key(*next)).filter(|it| it.len() > 1)
     {
-        let mut firsts = HashMap::new();
-        for &at in of_operator {
-            let first = *firsts.entry(without_zeros(&rows[at].number)).or_insert(at);
-            twins.extend((first != at).then_some((at, first)));
+        let mut first_by_number = HashMap::new();
+        for &index in operator_rows {
+            let first = *first_by_number.entry(without_zeros(&rows[index].number)).or_insert(index);
+            equivalent_rows.extend((first != index).then_some((index, first)));
         }
     }
-    let mut firsts: HashMap<&str, usize> = HashMap::with_capacity(rows.len());
+    let mut first_by_number: HashMap<&str, usize> = HashMap::with_capacity(rows.len());
     let mut is_first = Vec::with_capacity(rows.len());
-    let mut equal = Examples::default();
-    for (at, row) in rows.iter().enumerate() {
-        let first = *firsts.entry(&row.number).or_insert(at);
-        // An export has lookup tags, and may have both numbers because the ledger has both.
-        let first = twins.get(&at).filter(|_| row.operator.is_none()).map_or(first, |it| *it);
-        is_first.push(first == at);
-        if first == at {
+    let mut exact_duplicates = Examples::default();
+    for (index, row) in rows.iter().enumerate() {
+        let first = *first_by_number.entry(&row.number).or_insert(index);
+        // In a row with a lookup tag, leading zeros are significant. Such a row comes from an
+        // export, and the ledger may really hold both spellings of the number.
+        let first =
+            equivalent_rows.get(&index).filter(|_| row.operator.is_none()).map_or(first, |it| *it);
+        is_first.push(first == index);
+        if first == index {
             continue;
         }
         let Row { place, number, .. } = &rows[first];
         if (Row { place: *place, ..row.clone() }) == rows[first] {
-            equal.add(row.place);
+            exact_duplicates.add(row.place);
             continue;
         }
         let reason = match *number == row.number {
@@ -244,7 +256,8 @@ fn remove_repeated(
             false => format!("differs only by leading zeros from {number} on line {place}"),
         };
         let hint = "remove one of the two rows; authorization numbers must be unique";
-        // Neither of two rows that contradict each other can be trusted.
+        // If the two rows contradict each other, reject the earlier row too: neither can be
+        // trusted.
         if is_first[first]
             && (Row { place: *place, number: number.clone(), ..row.clone() }) != rows[first]
         {
@@ -262,9 +275,9 @@ fn remove_repeated(
         }
         let error = RowError::of_row(row.place, reason, hint).coded("repeated-number");
         errors.push(RowError { field: "number".into(), value: row.number.clone(), ..error });
-        check_count(errors)?;
+        check_error_limit(errors)?;
     }
     let mut is_first = is_first.into_iter();
     rows.retain(|_| is_first.next() == Some(true));
-    Ok(equal.notice("equal-rows", "these lines repeat an earlier row, and count once"))
+    Ok(exact_duplicates.notice("equal-rows", "these lines repeat an earlier row, and count once"))
 }

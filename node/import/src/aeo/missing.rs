@@ -18,24 +18,26 @@ pub(super) const NOT_LISTED: &str = "not-listed";
 /// Up to this many missing authorizations are exempt from the [`MISSING_SHARE_DIVISOR`] check.
 const MAX_MISSING_UNCHECKED: usize = 3;
 
-/// A file may be truncated if it lacks more than 1/N of the authorizations in force. This is N.
+/// A file is suspected to be incomplete if it lacks more than `1 / MISSING_SHARE_DIVISOR` of the
+/// authorizations in force.
 const MISSING_SHARE_DIVISOR: usize = 10;
 
 /// The client's information on whether an import file is complete, and the user's choices about
 /// missing authorizations.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Completeness {
-    /// The reason with which the absent authorizations are suspended.
+    /// The reason to record when suspending the missing authorizations; `None` suspends nothing.
     pub suspend: Option<ReasonClass>,
     /// The number of suspensions that the user has confirmed.
     pub expected: Option<usize>,
-    /// Rows whose number is unknown, because they could not be read.
+    /// Number of rows that could not be read, so that their authorization numbers are unknown.
     pub unread_rows: usize,
     /// Whether the file says that it has only additions or changes.
     pub is_partial: bool,
 }
 
-/// The authorizations that have not ended or expired, and that a list lacks.
+/// The authorizations that are missing from an import file, excluding those that have ended or
+/// expired.
 #[derive(Debug)]
 pub struct MissingAuthorizations {
     /// The missing authorizations, sorted by number. Each has the batch request that suspends it,
@@ -53,22 +55,22 @@ impl MissingAuthorizations {
     pub fn of<'a>(
         numbers: &[String],
         issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
-        list: Completeness,
+        completeness: Completeness,
     ) -> MissingAuthorizations {
-        let counts = |it: &StandingAuthorization| is_in_force(it.standing);
-        let mut unknown: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
+        let counts_as_in_force = |it: &StandingAuthorization| is_in_force(it.standing);
+        let mut unmatched_numbers: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
         let mut absent = Vec::new();
         let mut in_force = 0;
         let mut replaceable = Vec::new();
         let mut unlisted = BTreeMap::new();
         for (it, versions) in issued {
-            in_force += usize::from(counts(it));
-            if unknown.remove(it.authorization.number.as_str()) {
-                replaceable.extend((!counts(it)).then_some(it));
+            in_force += usize::from(counts_as_in_force(it));
+            if unmatched_numbers.remove(it.authorization.number.as_str()) {
+                replaceable.extend((!counts_as_in_force(it)).then_some(it));
                 continue;
             }
             unlisted.insert(it.authorization.number.as_str(), it);
-            if counts(it) || it.standing == Standing::Suspended {
+            if counts_as_in_force(it) || it.standing == Standing::Suspended {
                 absent.push((it, versions));
             }
         }
@@ -77,29 +79,35 @@ impl MissingAuthorizations {
             let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());
             if let Some(next) = next.filter(|it| it.authorization.operator != old.operator) {
                 unlisted.remove(next.authorization.number.as_str());
-                replaceable.extend((!counts(next)).then_some(next));
+                replaceable.extend((!counts_as_in_force(next)).then_some(next));
             }
         }
         absent.retain(|it| unlisted.contains_key(it.0.authorization.number.as_str()));
-        // A spreadsheet may have dropped a number's leading zeros. Only the user can decide that,
-        // so such an authorization is not suspended.
-        let unpadded: BTreeSet<_> = unknown.into_iter().map(without_zeros).collect();
-        let is_due = |it: &StandingAuthorization| {
-            counts(it) && !unpadded.contains(&without_zeros(&it.authorization.number))
+        // Do not suspend an authorization whose number matches a row except for leading zeros. A
+        // spreadsheet may have dropped the zeros, and only the user can confirm that.
+        let unpadded: BTreeSet<_> = unmatched_numbers.into_iter().map(without_zeros).collect();
+        let should_suspend = |it: &StandingAuthorization| {
+            counts_as_in_force(it) && !unpadded.contains(&without_zeros(&it.authorization.number))
         };
         absent.sort_by_key(|it| &it.0.authorization.number);
-        let due = absent.iter().filter(|it| is_due(it.0)).count();
-        let refusal = list.suspend.filter(|_| due > 0).and_then(|_| list.refusal(due, in_force));
-        let suspension = |(it, follows): (&StandingAuthorization, usize)| {
-            let request = list.suspend.filter(|_| is_due(it) && refusal.is_none()).map(|reason| {
-                json!({
-                    "action": Action::Suspend.name(),
-                    "number": it.authorization.number,
-                    "class": reason.name(),
-                    "reference": NOT_LISTED,
-                    "follows": follows,
-                })
-            });
+        let suspension_count = absent.iter().filter(|it| should_suspend(it.0)).count();
+        let refusal = completeness
+            .suspend
+            .filter(|_| suspension_count > 0)
+            .and_then(|_| completeness.refusal(suspension_count, in_force));
+        let suspension = |(it, version_count): (&StandingAuthorization, usize)| {
+            let request = completeness
+                .suspend
+                .filter(|_| should_suspend(it) && refusal.is_none())
+                .map(|reason| {
+                    json!({
+                        "action": Action::Suspend.name(),
+                        "number": it.authorization.number,
+                        "class": reason.name(),
+                        "reference": NOT_LISTED,
+                        "follows": version_count,
+                    })
+                });
             (it.clone(), request)
         };
         MissingAuthorizations {
@@ -111,7 +119,7 @@ impl MissingAuthorizations {
 }
 
 impl Completeness {
-    fn refusal(self, due: usize, in_force: usize) -> Option<Error> {
+    fn refusal(self, suspension_count: usize, in_force: usize) -> Option<Error> {
         if self.is_partial {
             let message =
                 "the message has only additions or changes, so it does not show what is missing";
@@ -124,14 +132,15 @@ impl Completeness {
             );
             return Some(Error::new("unread-rows", message, "correct the invalid rows"));
         }
-        let is_many = (due > MAX_MISSING_UNCHECKED && due * MISSING_SHARE_DIVISOR > in_force)
-            || due * 2 > in_force;
+        let is_many = (suspension_count > MAX_MISSING_UNCHECKED
+            && suspension_count * MISSING_SHARE_DIVISOR > in_force)
+            || suspension_count * 2 > in_force;
         // A lower count than the user confirmed is fine: another import may have made some of the
         // suspensions in the meantime.
-        (is_many && self.expected.is_none_or(|it| it < due)).then(|| {
-            let message = format!("the file lacks {due} of the {in_force} authorizations in force, and may be truncated");
+        (is_many && self.expected.is_none_or(|it| it < suspension_count)).then(|| {
+            let message = format!("the file lacks {suspension_count} of the {in_force} authorizations in force, and may be truncated");
             Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")
-                .with(Remedy::new("expect_missing", &[due.to_string()]))
+                .with(Remedy::new("expect_missing", &[suspension_count.to_string()]))
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Decides whether an imported company name is filed in the operator's `aeo` record.
+//! Decides whether to write an imported company name to the operator's `aeo` record.
 
 use precinto_protocol::aeo::Scheme;
 use serde_json::{Value, json};
@@ -44,7 +44,7 @@ pub enum Naming {
 /// The reason why a name is not filed. The row's authorization is imported nevertheless.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NameRefusal {
-    /// Name of the cause, which is the same for all rows that it concerns.
+    /// A code for the cause. Rows that are refused for the same cause share the code.
     pub code: String,
     /// The cause.
     pub reason: String,
@@ -53,18 +53,19 @@ pub struct NameRefusal {
 }
 
 impl Naming {
-    /// Decides on the name of a row; a row without a name changes nothing.
+    /// Decides how the company name in a row changes the operator's record. A row without a name
+    /// changes nothing.
     ///
     /// # Errors
     /// If filing the name is impossible, or could overwrite another change.
     pub fn of(row: &Row, record: NamedRecord<'_>) -> Result<Naming, NameRefusal> {
         let Some(name) = &row.name else { return Ok(Naming::Unchanged) };
-        let may_be_cut = row.omissions.end_of_name;
+        let may_be_truncated = row.omissions.end_of_name;
         let refuse = |code: &str, reason: &str, hint| {
             Err(NameRefusal { code: code.into(), reason: reason.into(), hint })
         };
         match (record, row.details()) {
-            (NamedRecord::Proposed(it), _) if renamed(it, name, may_be_cut).is_none() => {
+            (NamedRecord::Proposed(it), _) if renamed(it, name, may_be_truncated).is_none() => {
                 Ok(Naming::Proposed)
             }
             (NamedRecord::Proposed(_) | NamedRecord::Withdrawing, _) => refuse(
@@ -74,11 +75,12 @@ impl Naming {
             ),
             (NamedRecord::Filed(filed), _) => {
                 let from = filed["names"][0]["name"].as_str().unwrap_or_default().to_owned();
-                let changed = renamed(filed, name, may_be_cut);
+                let changed = renamed(filed, name, may_be_truncated);
                 Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
-            // The missing record may be this operator's. It must not be overwritten, and needs no
-            // identifier.
+            // Refuse until the node has caught up: one of the records that it lacks may be this
+            // operator's. This check precedes the identifier check, because only a new record needs
+            // an identifier.
             (NamedRecord::Absent { is_behind: true }, _) => refuse(
                 "not-caught-up",
                 "this node does not have all of your administration's aeo records",
@@ -96,7 +98,7 @@ impl Naming {
     /// Adds `identifiers` to the record of a merged operator, if the record lacks them.
     #[must_use]
     pub fn merging(mut self, record: NamedRecord<'_>, identifiers: &[(Scheme, String)]) -> Naming {
-        let add = |document: &mut Value| {
+        let add_identifiers = |document: &mut Value| {
             let known = Holder::of(document).identifiers;
             let new = identifiers.iter().filter(|it| !known.contains(it));
             if let Some(all) = document["identifiers"].as_array_mut() {
@@ -104,10 +106,12 @@ impl Naming {
             }
         };
         match (&mut self, record) {
-            (Naming::New(document) | Naming::Renamed { document, .. }, _) => add(document),
+            (Naming::New(document) | Naming::Renamed { document, .. }, _) => {
+                add_identifiers(document)
+            }
             (Naming::Unchanged, NamedRecord::Filed(filed)) => {
                 let mut document = filed.clone();
-                add(&mut document);
+                add_identifiers(&mut document);
                 if document != *filed {
                     return Naming::Merged(document);
                 }
@@ -119,7 +123,7 @@ impl Naming {
 }
 
 impl NameRefusal {
-    /// Explains the first validation error of the record, by its JSON pointer and its hint.
+    /// Builds a refusal from the JSON pointer and the hint of the record's first validation error.
     pub fn of_invalid(pointer: &str, hint: &str) -> NameRefusal {
         let (reason, hint) = match pointer {
             "/addresses" => (

@@ -1,4 +1,4 @@
-//! The plan of one row: the only place that decides what an import does with it.
+//! Plans the import of one row. No other code decides what an import does with a row.
 
 use precinto_protocol::{
     aeo::{
@@ -29,10 +29,10 @@ pub struct PlanOptions {
     pub statuses: Option<ReasonClass>,
     /// Whether a row may return to the terms of an earlier version.
     pub restore: bool,
-    /// Whether differing terms and names are only reported.
+    /// Whether to only report changed terms and names, without applying them.
     pub no_amend: bool,
-    /// The meaning of a new first day that is not evidently a renewal. If it is `None`, such a row
-    /// is a conflict.
+    /// The interpretation of a changed `valid_from` that is not clearly a renewal. If `None`, such
+    /// a row is a conflict.
     pub first_day: Option<FirstDay>,
     /// The reason to record when suspending authorizations that the file lacks, and when
     /// reinstating those that it lists again.
@@ -42,7 +42,8 @@ pub struct PlanOptions {
 /// The ledger state that is needed to plan one row.
 #[derive(Debug)]
 pub struct Facts {
-    /// The number to which the row applies: its own, or that of a successor.
+    /// The number of the authorization that the row applies to. This is the number in the row,
+    /// unless a successor has replaced that authorization.
     pub number: String,
     /// The operator of the authorization with that number.
     pub operator: Option<Hash>,
@@ -59,10 +60,10 @@ pub struct Facts {
     /// The member's authorization with the row's number, and its other authorizations for the row's
     /// operator.
     pub ledger: Ledger,
-    /// The versions of the authorization with the row's number, or else of its
-    /// [`Facts::similar_number`].
+    /// The timeline of the row's authorization. If the ledger lacks that authorization, this is the
+    /// timeline of the one that [`Facts::similar_number`] finds.
     pub timeline: Option<Timeline>,
-    /// The history to which the timeline belongs.
+    /// The recorded versions from which `timeline` was built.
     history: Vec<standing::Recorded>,
     /// The current date, by ledger time.
     pub today: Date,
@@ -73,7 +74,7 @@ pub struct Facts {
 }
 
 impl Facts {
-    /// Creates the facts of a row that the ledger does not have.
+    /// Creates the initial facts for a row, with no authorizations added yet.
     pub fn new(number: String, tag: Option<Hash>, now_ms: u64, renews: bool) -> Facts {
         Facts {
             number,
@@ -117,10 +118,10 @@ impl Facts {
         let is_suspended_as =
             |reference| status.action == aeo::Action::Suspend && status.reference == reference;
         let is_absence = is_suspended_as(NOT_LISTED);
-        self.was_mistyped = history.iter().enumerate().any(|(at, it)| {
+        self.was_mistyped = history.iter().enumerate().any(|(index, it)| {
             it.transition.action == aeo::Action::Annul
                 && it.transition.class == Some(ReasonClass::Correction)
-                && manual_suspension_ms(&history[..at], it.recorded_ms).is_none()
+                && manual_suspension_ms(&history[..index], it.recorded_ms).is_none()
         });
         let manual_ms = manual_suspension_ms(history, now_ms);
         self.timeline = Some(Timeline {
@@ -135,9 +136,9 @@ impl Facts {
         self.ledger.insert(present.authorization.number, recorded);
     }
 
-    /// Returns the periods after `last_day` that would keep their old status if an amendment set
-    /// that last day now.
-    fn kept_after(&self, last_day: Date) -> Vec<KeptStatus> {
+    /// Simulates an amendment, made now, that ends the validity on `last_day`. Returns the periods
+    /// after that day whose status would stay unchanged, because backdating is limited.
+    fn unchanged_periods_after(&self, last_day: Date) -> Vec<KeptStatus> {
         let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
         let reach_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
         let mut amendment = self.history[deciding_at(moments, *now_ms).terms].clone();
@@ -169,8 +170,8 @@ impl Facts {
         }
     }
 
-    /// Converts an authorization for comparison with a row. If the row names the operator by an
-    /// alias, the result has the alias's lookup tag.
+    /// Converts an authorization for comparison with a row. If the row identifies the operator by
+    /// an alias, the result has the alias's lookup tag.
     fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> RecordedAuthorization {
         let recorded = RecordedAuthorization::from(authorization);
         let alias = self.listed(row).filter(|_| self.aliased.contains(&recorded.operator));
@@ -186,18 +187,19 @@ fn manual_suspension_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u
     let at_ms = now_ms.max(moments.first()?.effective_ms);
     let mut relevant = statuses_after(&moments, at_ms);
     relevant.push(deciding_at(&moments, at_ms).status);
-    let is_replaced = |at: usize| {
-        let mut later = moments[at + 1..].iter().filter(|it| it.status.is_some());
-        later.any(|it| it.effective_ms < moments[at].effective_ms)
+    let is_replaced = |index: usize| {
+        let mut later = moments[index + 1..].iter().filter(|it| it.status.is_some());
+        later.any(|it| it.effective_ms < moments[index].effective_ms)
     };
-    let is_unlifted =
-        |at: &usize| history[*at].transition.action != aeo::Action::Reinstate || is_replaced(*at);
+    let is_unlifted = |index: &usize| {
+        history[*index].transition.action != aeo::Action::Reinstate || is_replaced(*index)
+    };
     relevant.extend((0..history.len()).rev().take_while(is_unlifted));
-    relevant.retain(|at| {
-        let it = &history[*at].transition;
+    relevant.retain(|index| {
+        let it = &history[*index].transition;
         it.action == aeo::Action::Suspend && ![FROM_LIST, NOT_LISTED].contains(&&*it.reference)
     });
-    relevant.into_iter().map(|at| moments[at].effective_ms).max()
+    relevant.into_iter().map(|index| moments[index].effective_ms).max()
 }
 
 /// The actions that an import takes for a row.
@@ -265,30 +267,33 @@ impl Refusal {
         Refusal { error, cause: Some(cause), status: None }
     }
 
-    /// Adds the suspension that a row states, if the row names an authorization of the ledger.
+    /// Adds a suspension to this refusal if statuses are being applied, and the row lists an
+    /// existing authorization as suspended or ended.
     #[must_use]
     pub fn with_suspension(self, row: &Row, facts: &Facts, options: PlanOptions) -> Refusal {
         let number = facts.similar_number(row).unwrap_or(&facts.number);
         let known = facts.ledger.get(number).zip(facts.timeline.as_ref());
-        let is_out = row
+        let is_suspended_or_ended = row
             .status
             .as_ref()
             .is_some_and(|it| matches!(it.listed, StatedStatus::Suspended | StatedStatus::Ended));
-        let Some(reason) = options.statuses.filter(|_| is_out && known.is_some()) else {
+        let Some(reason) = options.statuses.filter(|_| is_suspended_or_ended && known.is_some())
+        else {
             return self;
         };
         let rules = Statuses { reason, today: facts.today, renews: facts.renews };
         let mut row = Row { number: number.clone(), ..row.clone() };
-        let mut decided = rules.decide(&row, known, false);
-        // Without a usable date, the suspension counts from its recording.
-        if decided
+        let mut decision = rules.decide(&row, known, false);
+        // If the row's date is unusable, retry without it. The suspension then takes effect when it
+        // is recorded.
+        if decision
             .as_ref()
             .is_err_and(|it| ["bad-status-date", "status-in-future"].contains(&&*it.code))
         {
             row.since = Since::Unstated;
-            decided = rules.decide(&row, known, false);
+            decision = rules.decide(&row, known, false);
         }
-        match decided {
+        match decision {
             Ok(status) => Refusal { status: status.filter(StatusChange::suspends), ..self },
             // Keep the original error. The authorization may belong to another firm, so an error
             // about its status would mislead.
@@ -315,8 +320,8 @@ impl Plan {
             let to = facts.number.clone();
             plan.changes.push(Change { field: "number", from: row.number.clone(), to });
         }
-        // The contract cannot find an authorization by an alias, so the request names only the
-        // number.
+        // The contract cannot find an authorization by an alias, so remove the identifier and rely
+        // on the authorization number.
         let request = plan.request.as_mut().and_then(Value::as_object_mut);
         if let Some(request) = request.filter(|_| facts.is_merged()) {
             request.retain(|field, _| field != "scheme" && field != "identifier");
@@ -343,23 +348,23 @@ impl Plan {
         );
         let amendment =
             if let Verdict::Amend(_, amendment) = verdict { Some(amendment) } else { None };
-        let amends = amendment.filter(|_| !options.no_amend);
+        let applied_amendment = amendment.filter(|_| !options.no_amend);
         let last_day = match known {
-            Some((it, _)) if matches!(amends, None | Some(Amendment::Consent)) => {
+            Some((it, _)) if matches!(applied_amendment, None | Some(Amendment::Consent)) => {
                 it.last().1.valid_until
             }
             _ => row.terms.valid_until,
         };
-        let is_over = last_day.is_some_and(|last| last < today);
+        let has_expired = last_day.is_some_and(|last| last < today);
         let standing =
             known.map(
                 |(it, timeline)| {
-                    if is_over { it.standing } else { timeline.unexpired(it.standing) }
+                    if has_expired { it.standing } else { timeline.unexpired(it.standing) }
                 },
             );
-        let is_back = known.is_some_and(|it| it.1.was_missing)
+        let is_listed_again = known.is_some_and(|it| it.1.was_missing)
             && row.status.as_ref().is_none_or(|it| it.listed == StatedStatus::Valid);
-        let reason = options.statuses.or(options.suspend_missing.filter(|_| is_back));
+        let reason = options.statuses.or(options.suspend_missing.filter(|_| is_listed_again));
         if let Some(error) = disagreement(row, standing, today).filter(|_| reason.is_none()) {
             return Err(error.into());
         }
@@ -370,7 +375,9 @@ impl Plan {
                 let (reason, hint) = facts.other_operator(row);
                 return Err(conflict("number-taken", reason, &hint));
             }
-            Verdict::Amend(..) if !renews && amends.is_some_and(|it| it.name().is_some()) => {
+            Verdict::Amend(..)
+                if !renews && applied_amendment.is_some_and(|it| it.name().is_some()) =>
+            {
                 let reason = "this channel's aeo contract cannot renew an authorization, correct a first day, or amend after the end";
                 let hint = "the members must upgrade the contract aeo by a proposal (docs/operating/UPGRADING.md)";
                 return Err(conflict("contract-outdated", reason.into(), hint));
@@ -380,9 +387,12 @@ impl Plan {
             Verdict::Unchanged => ("unchanged", Vec::new()),
         };
         let rules = reason.map(|reason| Statuses { reason, today, renews });
-        let status = rules.map(|it| it.decide(row, known, amends.is_some())).transpose()?.flatten();
+        let status = rules
+            .map(|it| it.decide(row, known, applied_amendment.is_some()))
+            .transpose()?
+            .flatten();
         let is_skipped = status.as_ref().is_some_and(StatusChange::skips_row);
-        let mut request = match known.zip(amends) {
+        let mut request = match known.zip(applied_amendment) {
             Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
             None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
         };
@@ -390,7 +400,7 @@ impl Plan {
         // `status_since`, but no earlier than the contract allows backdating.
         let old_end = known
             .and_then(|it| it.0.terms.valid_until)
-            .filter(|_| amends == Some(Amendment::Extension));
+            .filter(|_| applied_amendment == Some(Amendment::Extension));
         let is_valid = row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Valid);
         let since_ms =
             row.since.span_ms().filter(|_| is_valid && rules.is_some()).map_or(0, |it| it.0);
@@ -405,31 +415,35 @@ impl Plan {
                 to: Date::of_ms(resumed_ms).to_string(),
             });
         }
-        let valid_from =
-            known.filter(|_| amends.is_none()).map_or(row.valid_from, |it| it.0.last().0);
-        let is_now = |it: &&StatusChange| {
+        let valid_from = known
+            .filter(|_| applied_amendment.is_none())
+            .map_or(row.valid_from, |it| it.0.last().0);
+        let applies_now = |it: &&StatusChange| {
             it.request.is_some()
                 && it.effective_ms.is_none_or(|it| it < today.end_ms().max(valid_from.end_ms()))
         };
-        let before = known.map(|it| it.0.standing);
-        let standing = match (status.as_ref().filter(is_now), standing) {
+        let previous_standing = known.map(|it| it.0.standing);
+        let standing = match (status.as_ref().filter(applies_now), standing) {
             (_, Some(ended @ (Standing::Revoked | Standing::Withdrawn | Standing::Annulled))) => {
                 ended
             }
-            _ if is_over || (before == Some(Standing::Expired) && today < valid_from) => {
+            _ if has_expired
+                || (previous_standing == Some(Standing::Expired) && today < valid_from) =>
+            {
                 Standing::Expired
             }
             (Some(change), _) if change.suspends() => Standing::Suspended,
             (None, Some(Standing::Suspended)) => Standing::Suspended,
             _ if today < valid_from
-                && (matches!(before, None | Some(Standing::NotYetValid))
-                    || amends == Some(Amendment::Correction)) =>
+                && (matches!(previous_standing, None | Some(Standing::NotYetValid))
+                    || applied_amendment == Some(Amendment::Correction)) =>
             {
                 Standing::NotYetValid
             }
             _ => Standing::Valid,
         };
-        let passed_day = last_day.filter(|_| is_over && amends == Some(Amendment::Terms));
+        let past_last_day =
+            last_day.filter(|_| has_expired && applied_amendment == Some(Amendment::Terms));
         Ok(Plan {
             verdict: if status.is_some() && (is_skipped || verdict == "unchanged") {
                 "status"
@@ -438,7 +452,7 @@ impl Plan {
             },
             changes,
             amendment,
-            kept: passed_day.map(|it| facts.kept_after(it)).unwrap_or_default(),
+            kept: past_last_day.map(|it| facts.unchanged_periods_after(it)).unwrap_or_default(),
             partner: facts.partner.clone().filter(|_| request.is_some()),
             request,
             status,

@@ -1,4 +1,4 @@
-//! The proposals of a [draft](crate::draft) mapping for an import file of authorizations.
+//! Suggests the columns and values for a [draft mapping](crate::draft) of an AEO import file.
 
 use std::collections::BTreeSet;
 
@@ -30,14 +30,14 @@ const CHECK_DIGIT_SCHEMES: [Scheme; 9] = [
     Scheme::UyRut,
 ];
 
-/// Minimum number of distinct valid identifiers for inferring their scheme. One number in eleven
-/// passes a check by chance.
+/// A scheme is inferred only if at least this many distinct identifiers are valid in it. Fewer
+/// would be unreliable: one random number in eleven has a correct check digit.
 const MIN_VALID_IDENTIFIERS: usize = 3;
 
 pub(crate) struct AuthorizationTarget;
 
 /// Whether the text is a non-empty list of names that all pass `test`.
-fn is_set(text: &str, test: impl Fn(&str) -> bool) -> bool {
+fn is_list_of(text: &str, test: impl Fn(&str) -> bool) -> bool {
     let mut names = text
         .split(['+', ',', ';', '/', '|', '\n'])
         .map(str::trim)
@@ -53,9 +53,10 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
     };
     Some(match field {
         "scheme" => Scheme::ALL.iter().any(|it| fold(it.name()) == fold(text)),
-        "types" => is_set(text, |it| parse_types(&fold(it).to_uppercase()).is_some()),
-        "roles" => is_set(text, is_role),
-        // A draft must not offer to translate a status that may hide a suspension.
+        "types" => is_list_of(text, |it| parse_types(&fold(it).to_uppercase()).is_some()),
+        "roles" => is_list_of(text, is_role),
+        // Treat `issuer-left` as understood, so that the draft does not offer to translate it. A
+        // translation could hide a suspension.
         "status" => {
             StatedStatus::read(text).is_some() || text == precinto_protocol::proof::ISSUER_LEFT
         }
@@ -64,13 +65,16 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
     })
 }
 
-/// Infers the scheme of a column: the only scheme whose check digit fits nearly all values, alone
-/// or joined with the column `digits`. If several fit, a heading such as `RUT` decides.
+/// Infers a column's identifier scheme from check digits. A scheme matches if nearly all values are
+/// valid in it, either alone or with the check digit from the column `digits` appended. If several
+/// schemes match, a heading such as `RUT` decides.
 fn infer_scheme(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
     let fits = |scheme: &Scheme, digits: Option<&Column>| {
         let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());
-        let whole = rows.map(|(at, it)| it.clone() + digits.map_or("", |it| &it.first[at]));
-        let (valid, invalid): (Vec<_>, Vec<_>) = whole.partition(|it| scheme.normalize(it).is_ok());
+        let identifiers =
+            rows.map(|(index, it)| it.clone() + digits.map_or("", |it| &it.first[index]));
+        let (valid, invalid): (Vec<_>, Vec<_>) =
+            identifiers.partition(|it| scheme.normalize(it).is_ok());
         BTreeSet::from_iter(&valid).len() >= MIN_VALID_IDENTIFIERS
             && valid.len() > 4 * invalid.len()
     };

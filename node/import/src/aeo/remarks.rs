@@ -14,14 +14,14 @@ use crate::{
     problem::{Examples, shortened},
 };
 
-/// Maximum number of remarks that one refusal names.
-const MAX_NAMED: usize = 50;
+/// Maximum number of remarks listed in one error.
+const MAX_LISTED_REMARKS: usize = 50;
 
 /// The remarks of a list that may state a status. Each stops the import until the user declares it
 /// harmless.
 pub(super) struct Remarks<'a> {
     mapping: &'a Mapping,
-    /// The cause of the refusal, with its line.
+    /// The error message and line number for the first unresolved remark.
     first: Option<(String, Option<u64>)>,
     /// The unresolved remarks, spelled as the user must list them under `harmless`.
     open: Vec<String>,
@@ -46,8 +46,8 @@ impl<'a> Remarks<'a> {
         remarks
     }
 
-    /// Checks a note or an invalid row. It may state the status of other rows, which would be
-    /// granted as valid if it were simply skipped.
+    /// Checks a note or an invalid row for status words. Such a row may apply to other rows, as a
+    /// subheading "Suspended" does. Skipping it would import those rows as valid.
     pub(super) fn add_row(&mut self, row: &Row) {
         if is_remark(row) && row.cells.iter().any(|it| is_adverse(it.text())) {
             let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
@@ -55,8 +55,8 @@ impl<'a> Remarks<'a> {
         }
     }
 
-    /// Adds a remark. A cell comment is identified together with its row's `number`, because the
-    /// same text may later appear on another row.
+    /// Adds a remark. For a cell comment, `number` is the row's authorization number. It becomes
+    /// part of the remark's name, because the same text may later appear on another row.
     pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));
@@ -66,7 +66,7 @@ impl<'a> Remarks<'a> {
         self.first.get_or_insert_with(|| {
             (format!("the {kind} {:?} may state a status", shortened(&text)), line)
         });
-        if self.open.len() < MAX_NAMED && !self.open.contains(&name) {
+        if self.open.len() < MAX_LISTED_REMARKS && !self.open.contains(&name) {
             self.open.push(name);
         }
     }
@@ -92,7 +92,8 @@ impl<'a> Remarks<'a> {
     }
 }
 
-/// Whether an authorization number includes a status. `BAJA-7` may be a region's number.
+/// Whether an authorization number contains a status word. Ambiguous words count only if the number
+/// has a space: in `BAJA-7`, `BAJA` may be a region.
 pub(super) fn marks_number(number: &str) -> bool {
     if number.contains(' ') {
         is_adverse(number)
@@ -101,28 +102,31 @@ pub(super) fn marks_number(number: &str) -> bool {
     }
 }
 
-/// Whether a name includes a status that punctuation, a legal form or capitals set apart.
+/// Whether a company name contains a status, as in `Acme (suspended)`. The status must be set apart
+/// by punctuation or capital letters, or come after a legal form such as `Ltd`.
 pub(super) fn marks_name(name: &str) -> bool {
     let name = name.replace('.', "");
-    let all = words(&name).collect::<Vec<_>>().join(" ");
-    if !ADVERSE.finds(&all) && !DOUBTFUL.finds(&all) {
+    let all_words = words(&name).collect::<Vec<_>>().join(" ");
+    if !ADVERSE.finds(&all_words) && !DOUBTFUL.finds(&all_words) {
         return false;
     }
-    let is_status = |(at, clause): (usize, &str)| {
-        let all: Vec<String> = words(clause).collect();
-        let after = all.iter().rposition(|it| LEGAL_FORMS.finds(it)).map_or(0, |it| it + 1);
-        let rest = &all[after..];
+    let is_status = |(clause_index, clause): (usize, &str)| {
+        let all_words: Vec<String> = words(clause).collect();
+        let legal_form_end =
+            all_words.iter().rposition(|it| LEGAL_FORMS.finds(it)).map_or(0, |it| it + 1);
+        let rest = &all_words[legal_form_end..];
         let rest = &rest[rest.iter().take_while(|it| FILLERS.finds(it)).count()..];
-        let length = ADVERSE.leading(rest).or_else(|| DOUBTFUL.leading(rest).filter(|_| at > 0));
+        let length =
+            ADVERSE.leading(rest).or_else(|| DOUBTFUL.leading(rest).filter(|_| clause_index > 0));
         length.is_some_and(|it| {
             rest[it..].iter().take_while(|it| !SINCE.finds(it)).all(|it| FILLERS.finds(it))
         })
     };
-    let is_stressed = |word: &str| {
+    let is_uppercase_status = |word: &str| {
         word.chars().all(char::is_uppercase)
             && name.contains(char::is_lowercase)
             && StatedStatus::read(word).is_some_and(|it| it != StatedStatus::Valid)
     };
     let clauses = name.split(|it| "()[]（）*,;:/–—\n".contains(it)).flat_map(|it| it.split(" -"));
-    clauses.enumerate().any(is_status) || name.split([' ', '-']).any(is_stressed)
+    clauses.enumerate().any(is_status) || name.split([' ', '-']).any(is_uppercase_status)
 }

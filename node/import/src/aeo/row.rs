@@ -1,4 +1,4 @@
-//! A checked row of a list.
+//! A validated row of an AEO import file.
 
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
@@ -36,12 +36,11 @@ pub struct ListedTerms {
 /// values for them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Omissions {
-    /// Whether the file omits the consent. The row's terms then have "no".
+    /// Whether the format has no `consent` field. If so, `consent` is `false` in the row's terms.
     pub consent: bool,
-    /// Whether the file does not say if the identifier is published, which is then "no" in the
-    /// row's terms.
+    /// Whether the format has no `publish` field. If so, `publish` is `false` in the row's terms.
     pub publish: bool,
-    /// Whether the file has only the start of a long name.
+    /// Whether the format truncates long names.
     pub end_of_name: bool,
 }
 
@@ -50,7 +49,7 @@ pub struct Omissions {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(into = "ListedRow", try_from = "ListedRow")]
 pub struct Row {
-    /// Place of the row in its file.
+    /// The position of the row in its file.
     pub place: Place,
     /// The operator's identifier, normalized. A row without an identifier has a lookup tag.
     pub identifier: Option<(Scheme, String)>,
@@ -79,15 +78,16 @@ pub struct Row {
 }
 
 impl Row {
-    /// Returns the row's terms, with the values of `known` where the file has none.
-    pub(super) fn terms_over(&self, known: &ListedTerms) -> Cow<'_, ListedTerms> {
+    /// Returns the row's terms. Fields that the file's format cannot express are taken from
+    /// `recorded`.
+    pub(super) fn terms_over(&self, recorded: &ListedTerms) -> Cow<'_, ListedTerms> {
         let Omissions { consent, publish, .. } = self.omissions;
         let mut terms = Cow::Borrowed(&*self.terms);
         if consent {
-            terms.to_mut().consent = known.consent;
+            terms.to_mut().consent = recorded.consent;
         }
         if publish {
-            terms.to_mut().publish = known.publish;
+            terms.to_mut().publish = recorded.publish;
         }
         terms
     }
@@ -114,18 +114,18 @@ impl Row {
             request["scheme"] = scheme.name().into();
             request["identifier"] = identifier.as_str().into();
         }
-        if let Some(last) = terms.valid_until {
-            request["valid_until"] = last.to_string().into();
+        if let Some(last_day) = terms.valid_until {
+            request["valid_until"] = last_day.to_string().into();
         }
         match amends {
             Some((RecordedAuthorization { record, versions, .. }, amendment)) => {
-                let dated = match amendment {
+                let date_field = match amendment {
                     Amendment::Ahead => Some("effective"),
                     Amendment::Renewal => Some("renew_from"),
                     Amendment::Correction => Some("correct_from"),
                     Amendment::Terms | Amendment::Extension | Amendment::Consent => None,
                 };
-                if let Some(field) = dated {
+                if let Some(field) = date_field {
                     request[field] = self.valid_from.to_string().into();
                 }
                 if let Some(record) = record {
@@ -150,7 +150,7 @@ impl Row {
     pub fn understood(&self) -> BTreeMap<&'static str, String> {
         let identifier = self.identifier.as_ref().map(|(scheme, it)| format!("{scheme} {it}"));
         let address = self.address.as_deref();
-        let others = [
+        let basic_fields = [
             ("identifier", identifier),
             ("number", Some(self.number.clone())),
             ("name", self.name.clone()),
@@ -159,12 +159,13 @@ impl Row {
             ("valid_from", Some(self.valid_from.to_string())),
             ("status", self.status.as_ref().map(|it| it.listed.name().to_owned())),
         ];
-        let others = others.into_iter().map(|(field, text)| (field, text.unwrap_or_default()));
+        let basic_fields =
+            basic_fields.into_iter().map(|(field, text)| (field, text.unwrap_or_default()));
         let is_omitted = |field: &str| {
             (field == "consent" && self.omissions.consent)
                 || (field == "publish" && self.omissions.publish)
         };
-        let all = others.chain(texts(&self.terms));
+        let all = basic_fields.chain(texts(&self.terms));
         all.filter(|(field, text)| !text.is_empty() && !is_omitted(field)).collect()
     }
 }

@@ -72,19 +72,19 @@ pub enum Decision {
 }
 
 impl Decision {
-    /// Sets this decision in the rows with these numbers.
+    /// Applies this decision to the rows whose authorization numbers are in `numbers`.
     ///
     /// # Errors
-    /// If no row has one of the numbers, or that row has the other decision.
+    /// If a number matches no row, or its row already has the opposite decision.
     pub fn set(self, rows: &mut [Row], numbers: &[String]) -> Result<(), String> {
-        let normal = |it: &String| normalize_number(it).unwrap_or_else(|| shortened(it));
-        let mut open: BTreeSet<String> = numbers.iter().map(normal).collect();
-        for row in rows.iter_mut().filter(|it| open.remove(&it.number)) {
+        let normalize = |it: &String| normalize_number(it).unwrap_or_else(|| shortened(it));
+        let mut unmatched: BTreeSet<String> = numbers.iter().map(normalize).collect();
+        for row in rows.iter_mut().filter(|it| unmatched.remove(&it.number)) {
             if row.decision.replace(self).is_some_and(|it| it != self) {
                 return Err(format!("{} cannot be both reinstated and kept suspended", row.number));
             }
         }
-        open.first().map_or(Ok(()), |it| Err(format!("no valid row has the number {it:?}")))
+        unmatched.first().map_or(Ok(()), |it| Err(format!("no valid row has the number {it:?}")))
     }
 }
 
@@ -92,26 +92,28 @@ impl Decision {
 const HEADINGS: &str =
     "status standing state estado estatus situacion situacao statut etat situation";
 
-/// Beginnings of words in a heading that marks or dates a status, such as `Revoked on` or `Activo`.
+/// Word prefixes that identify the heading of a status flag or a status date, such as `Suspended`
+/// or `Revoked on`.
 const MARKS: &str = "suspen revo annul anul cancel withdr cassa inactiv inativ inactif";
 
-/// Complete words that have the same effect in a heading as [`MARKS`].
+/// Like [`MARKS`], but matched as whole words, such as `Activo`.
 const FLAGS: &str = "active activo activa ativo ativa actif vigente baja retirado retire";
 
 fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|it| it == word)
 }
 
-/// Whether a heading names a status, such as `Status` or `Situação do certificado`.
+/// Whether this is the heading of a status column, such as `Status` or `Situação do certificado`.
 pub(super) fn is_heading(heading: &str) -> bool {
     words(heading).any(|word| is_in(HEADINGS, &word) || word.contains("status"))
 }
 
-/// Whether a heading names a status flag or a status date, such as `Suspended` or `Revoked on`.
+/// Whether this is the heading of a status flag or a status date, such as `Suspended` or
+/// `Revoked on`.
 pub(super) fn is_mark(heading: &str) -> bool {
-    let marks =
+    let is_status_word =
         |word: String| MARKS.split(' ').any(|it| word.starts_with(it)) || is_in(FLAGS, &word);
-    words(heading).any(marks)
+    words(heading).any(is_status_word)
 }
 
 impl StatedStatus {
@@ -131,18 +133,18 @@ impl StatedStatus {
     }
 }
 
-/// Returns the error of a row whose status disagrees with its authorization on the ledger, or with
-/// a new grant.
+/// Returns an error if the row's status disagrees with `standing`, the status on the ledger. If
+/// `standing` is `None`, compares the row with the status that a new grant would have.
 pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Option<RowError> {
     use Standing::{Annulled, Expired, NotYetValid, Revoked, Suspended, Valid, Withdrawn};
     let listed = row.status.as_ref()?.listed;
-    let is_over = row.terms.valid_until.is_some_and(|last| last < today);
+    let has_expired = row.terms.valid_until.is_some_and(|last| last < today);
     let hint = match (listed, standing) {
         (StatedStatus::Valid, None | Some(Valid | NotYetValid | Expired))
         | (StatedStatus::Suspended, Some(Suspended))
         | (StatedStatus::Ended, Some(Revoked | Withdrawn | Annulled))
         | (StatedStatus::Expired, Some(Expired)) => return None,
-        (StatedStatus::Expired, None | Some(Valid | Suspended)) if is_over => return None,
+        (StatedStatus::Expired, None | Some(Valid | Suspended)) if has_expired => return None,
         (_, Some(Revoked | Withdrawn | Annulled)) => {
             "correct the status, or grant an authorization with a new number"
         }
@@ -165,13 +167,13 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
         Some(standing) => format!("disagrees with the ledger, where {} is {standing}", row.number),
         None => format!("cannot be imported: {} would become valid", row.number),
     };
-    let is_settled = listed != StatedStatus::Expired
+    let can_apply_status = listed != StatedStatus::Expired
         && !matches!(standing, Some(Revoked | Withdrawn | Annulled));
-    let remedy = is_settled.then(|| Remedy::open("statuses"));
+    let remedy = can_apply_status.then(|| Remedy::open("statuses"));
     Some(RowError { remedy, ..status_error(row, "status-differs", reason, hint) })
 }
 
-/// Returns an error of a row's status.
+/// Builds an error that points to the row's status cell.
 pub(super) fn status_error(
     row: &Row,
     code: &'static str,

@@ -1,4 +1,5 @@
-//! Rows whose number the ledger has under another identifier.
+//! Handles rows whose authorization number is already on the ledger, but with a different operator
+//! identifier.
 //!
 //! An authorization never changes its operator. After a merger, the issuer declares the new
 //! identifier as an alias. After a typing error, the issuer annuls the authorization, and the
@@ -16,11 +17,11 @@ use super::{Facts, Row, StatedStatus};
 /// Returns the number of an authorization's successor: `T-1-R1` for `T-1`, and then `T-1-R2`.
 /// Returns `None` if that number is too long.
 pub(super) fn successor(number: &str) -> Option<String> {
-    let counted = number.rsplit_once("-R").and_then(|(base, text)| {
+    let base_and_count = number.rsplit_once("-R").and_then(|(base, text)| {
         let count = text.parse::<u8>().ok().filter(|it| it.to_string() == text)?;
         Some((base, u16::from(count)))
     });
-    let (base, count) = counted.unwrap_or((number, 0));
+    let (base, count) = base_and_count.unwrap_or((number, 0));
     normalize_number(&format!("{base}-R{}", count + 1))
 }
 
@@ -35,7 +36,7 @@ fn has_ended(standing: Standing) -> bool {
 }
 
 impl Facts {
-    /// Returns the row with the number of the authorization to which it applies.
+    /// Returns the row with its authorization number replaced by [`Facts::number`].
     pub fn row<'a>(&self, row: &'a Row) -> Cow<'a, Row> {
         if row.number == self.number {
             return Cow::Borrowed(row);
@@ -43,22 +44,22 @@ impl Facts {
         Cow::Owned(Row { number: self.number.clone(), ..row.clone() })
     }
 
-    /// Returns the lookup tag by which a row names its operator.
+    /// Returns the lookup tag of the operator in the row.
     pub fn listed(&self, row: &Row) -> Option<Hash> {
         self.tag.or(row.operator)
     }
 
-    /// Whether the row names the authorization's operator by an alias.
+    /// Whether the row's identifier is an alias of the authorization's operator.
     pub fn is_merged(&self) -> bool {
         self.operator.is_some_and(|it| self.aliased.contains(&it))
     }
 
-    fn is_own(&self, row: &Row) -> bool {
+    fn is_same_operator(&self, row: &Row) -> bool {
         self.is_merged() || self.operator == self.listed(row)
     }
 
-    /// If the row's number is unknown, returns a recorded number of the same operator that a
-    /// spreadsheet may have altered into it.
+    /// If the row's authorization number is not on the ledger, looks for a nearly equal number of
+    /// the same operator. A spreadsheet may have altered the number.
     pub fn similar_number(&self, row: &Row) -> Option<&String> {
         let is_unknown = !self.ledger.contains_key(&self.number);
         self.ledger.similar_number(self.listed(row).filter(|_| is_unknown)?, &self.number)
@@ -70,8 +71,9 @@ impl Facts {
         let standing = self.ledger.get(&self.number)?.standing;
         let is_listed_ended =
             row.status.as_ref().is_some_and(|it| it.listed == StatedStatus::Ended);
-        let is_meant = self.is_own(row) && (is_listed_ended || !has_ended(standing));
-        if is_meant || is_in_force(standing) { None } else { successor(&self.number) }
+        let applies_to_original =
+            self.is_same_operator(row) && (is_listed_ended || !has_ended(standing));
+        if applies_to_original || is_in_force(standing) { None } else { successor(&self.number) }
     }
 
     /// Whether the row applies to `successor` instead of this authorization. The successor need not
@@ -79,19 +81,23 @@ impl Facts {
     pub fn applies_to_successor(&self, row: &Row, successor: &Facts) -> bool {
         match successor.operator {
             Some(operator) => Some(operator) != self.operator,
-            None => self.was_mistyped && !self.is_own(row),
+            None => self.was_mistyped && !self.is_same_operator(row),
         }
     }
 
     /// Returns the reason and the hint for a row whose number belongs to another operator.
     pub(super) fn other_operator(&self, row: &Row) -> (String, String) {
-        let tagged = |tag: Option<Hash>| {
+        let describe_tag = |tag: Option<Hash>| {
             let tag = tag.map(|it| it.to_hex()).unwrap_or_default();
             format!("the identifier with the lookup tag {tag}")
         };
-        let written = |(scheme, value): &(_, String)| format!("{scheme} {value}");
-        let old = self.identifier.as_ref().map_or_else(|| tagged(self.operator), written);
-        let new = row.identifier.as_ref().map_or_else(|| tagged(row.operator), written);
+        let describe_identifier = |(scheme, value): &(_, String)| format!("{scheme} {value}");
+        let old = self
+            .identifier
+            .as_ref()
+            .map_or_else(|| describe_tag(self.operator), describe_identifier);
+        let new =
+            row.identifier.as_ref().map_or_else(|| describe_tag(row.operator), describe_identifier);
         let number = &self.number;
         let reason = format!("{number} is recorded for {old}, but the row has {new}");
         let next = successor(number);

@@ -2,7 +2,7 @@
 //! statuses.
 //!
 //! A change takes effect at the row's `status_since`, or else when it is recorded. The request
-//! names the version on which the decision is based, so the contract refuses the request if a
+//! includes the version on which the decision is based, so the contract refuses the request if a
 //! colleague has changed the authorization since.
 
 use precinto_protocol::aeo::{
@@ -27,7 +27,7 @@ pub(super) const FROM_LIST: &str = "from-list";
 /// The parts of an authorization's history that a status change depends on.
 #[derive(Clone, Debug)]
 pub struct Timeline {
-    /// One moment for each version, oldest first.
+    /// The effective time and status of each version, oldest first.
     pub moments: Vec<Moment>,
     /// The ledger time.
     pub now_ms: u64,
@@ -38,7 +38,8 @@ pub struct Timeline {
     /// Whether the current suspension, or a scheduled one, was made manually instead of by an
     /// import.
     pub is_manual: bool,
-    /// The start of a manually scheduled suspension that an import's suspension has replaced.
+    /// If an import's suspension replaced a manually scheduled one, the time when the manual
+    /// suspension was to start.
     pub displaced_ms: Option<u64>,
 }
 
@@ -50,7 +51,7 @@ pub struct StatusChange {
     pub code: &'static str,
     /// A human-readable description of the change, or of the reason why none is needed.
     pub detail: String,
-    /// The start day of the suspension or reinstatement that this change ends. It lets the user
+    /// The date of the suspension or reinstatement that this change reverses. It helps the user to
     /// notice an outdated file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
@@ -116,7 +117,8 @@ impl StatusChange {
     }
 }
 
-/// Returns the earliest effective time that the contract accepts during all of today and tomorrow.
+/// Returns the earliest time to which a change can be backdated, even if its request is sent as
+/// late as the end of tomorrow.
 pub(super) fn earliest_ms(today: Date) -> u64 {
     (today.end_ms() + DAY_MS).saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)
 }
@@ -141,18 +143,19 @@ impl Statuses {
             Some((recorded, _)) if !amends => recorded.last().1.valid_until,
             _ => row.terms.valid_until,
         };
-        let is_over = last_day.is_some_and(|last| last < self.today);
+        let has_expired = last_day.is_some_and(|last| last < self.today);
         let standing =
             known.map(
                 |(it, timeline)| {
-                    if is_over { it.standing } else { timeline.unexpired(it.standing) }
+                    if has_expired { it.standing } else { timeline.unexpired(it.standing) }
                 },
             );
         let listed = row.status.as_ref().map_or(StatedStatus::Valid, |it| it.listed);
-        let is_back = row.status.is_none() && known.is_some_and(|it| it.1.was_missing) && !is_over;
-        let differs = match disagreement(row, standing, self.today) {
-            Some(differs) => differs,
-            None if is_back => status_error(
+        let is_listed_again =
+            row.status.is_none() && known.is_some_and(|it| it.1.was_missing) && !has_expired;
+        let mismatch_error = match disagreement(row, standing, self.today) {
+            Some(mismatch_error) => mismatch_error,
+            None if is_listed_again => status_error(
                 row,
                 "status-differs",
                 "disagrees with the ledger",
@@ -163,11 +166,11 @@ impl Statuses {
         let has_ended =
             matches!(standing, Some(Standing::Revoked | Standing::Withdrawn | Standing::Annulled));
         if has_ended || listed == StatedStatus::Expired {
-            return Err(differs);
+            return Err(mismatch_error);
         }
-        // An expired authorization still needs the change if the row's status began before its last
-        // day ended.
-        let began_in_time = |last: Date| {
+        // Apply the change even to an expired authorization, if the row's status began before the
+        // expiry.
+        let began_before_expiry = |last: Date| {
             row.since
                 .span_ms()
                 .is_some_and(|it| self.renews && it.0.max(earliest_ms(self.today)) < last.end_ms())
@@ -176,7 +179,7 @@ impl Statuses {
             None if listed == StatedStatus::Ended => {
                 StatusChange::new(NOT_GRANTED, "not granted, because the authorization has ended")
             }
-            _ if is_over && !last_day.is_some_and(began_in_time) => {
+            _ if has_expired && !last_day.is_some_and(began_before_expiry) => {
                 StatusChange::new("expired", "no change, because the authorization has expired")
             }
             None => {
@@ -188,7 +191,9 @@ impl Statuses {
                     self.effective_ms(row, row.valid_from.start_ms())?,
                 )
             }
-            Some((_, timeline)) => self.of_known(row, listed, timeline, amends)?.ok_or(differs)?,
+            Some((_, timeline)) => {
+                self.decide_existing(row, listed, timeline, amends)?.ok_or(mismatch_error)?
+            }
         };
         Ok(Some(change))
     }
@@ -196,9 +201,10 @@ impl Statuses {
     /// Decides the status change for an existing authorization. Returns `None` if no change leads
     /// to the listed status.
     ///
-    /// Only the timeline is used. It may be newer than [`RecordedAuthorization::standing`], and the
-    /// request's `follows` field guards it against concurrent changes.
-    fn of_known(
+    /// The decision uses the timeline, because [`RecordedAuthorization::standing`] may be older.
+    /// The request's `follows` field makes the contract refuse the request if the timeline has
+    /// changed since.
+    fn decide_existing(
         self,
         row: &Row,
         listed: StatedStatus,
@@ -211,11 +217,11 @@ impl Statuses {
         else {
             return Ok(None);
         };
-        let scheduled = statuses_after(moments, at_ms).into_iter().map(|at| moments[at]);
-        let (ends, others): (Vec<Moment>, Vec<Moment>) =
+        let scheduled = statuses_after(moments, at_ms).into_iter().map(|index| moments[index]);
+        let (scheduled_ends, scheduled_changes): (Vec<Moment>, Vec<Moment>) =
             scheduled.partition(|it| it.status.is_some_and(AeoStatus::is_terminal));
         let day = |it: &Moment| Date::of_ms(it.effective_ms);
-        let recorded = |it: &Moment| {
+        let already_recorded = |it: &Moment| {
             let detail = format!(
                 "no change, because the ledger has it as {} from {}",
                 it.status.unwrap_or(present),
@@ -226,10 +232,12 @@ impl Statuses {
         let wanted =
             if listed == StatedStatus::Valid { AeoStatus::Valid } else { AeoStatus::Suspended };
         match listed {
-            StatedStatus::Ended if present.is_terminal() => return recorded(&timeline.present()),
+            StatedStatus::Ended if present.is_terminal() => {
+                return already_recorded(&timeline.present());
+            }
             _ if present.is_terminal() => return Ok(None),
             StatedStatus::Valid | StatedStatus::Suspended if present == wanted => {
-                return recorded(&timeline.present());
+                return already_recorded(&timeline.present());
             }
             StatedStatus::Valid if row.decision == Some(Decision::KeepSuspended) => {
                 return Ok(Some(StatusChange::new("kept", "stays suspended, as you decided")));
@@ -254,31 +262,39 @@ impl Statuses {
                 "import a current list, or change the status separately",
             ));
         }
-        let first =
+        let valid_from =
             if amends { first_day(moments).min(row.valid_from) } else { first_day(moments) };
-        let effective_ms =
-            self.effective_ms(row, undone_ms.unwrap_or(first.start_ms()))?.filter(|_| !is_older);
-        let is_by_then =
+        let effective_ms = self
+            .effective_ms(row, undone_ms.unwrap_or(valid_from.start_ms()))?
+            .filter(|_| !is_older);
+        let takes_effect_in_time =
             |it: &&Moment| effective_ms.is_some_and(|time_ms| it.effective_ms <= time_ms);
-        let is_scheduled = others.first().filter(|it| it.status == Some(wanted)).filter(is_by_then);
-        let began = Date::of_ms(began_ms);
+        let matching_change = scheduled_changes
+            .first()
+            .filter(|it| it.status == Some(wanted))
+            .filter(takes_effect_in_time);
+        let start_date = Date::of_ms(began_ms);
         let follows = moments.len() + usize::from(amends);
         let with_request = |code, action, detail: String| {
             let change = StatusChange {
-                undoes: undone_ms.map(|_| began.to_string()),
+                undoes: undone_ms.map(|_| start_date.to_string()),
                 ..StatusChange::new(code, detail)
             };
             Ok(Some(self.with_request(row, change, (action, follows), effective_ms)))
         };
-        let is_out = present == AeoStatus::Suspended || is_scheduled.is_some();
-        match (listed, ends.first(), is_scheduled) {
-            (StatedStatus::Ended, Some(end), _) if is_out || is_by_then(&end) => recorded(end),
+        let counts_as_suspended = present == AeoStatus::Suspended || matching_change.is_some();
+        match (listed, scheduled_ends.first(), matching_change) {
+            (StatedStatus::Ended, Some(end), _)
+                if counts_as_suspended || takes_effect_in_time(&end) =>
+            {
+                already_recorded(end)
+            }
             (StatedStatus::Ended, Some(end), _) => with_request(
                 "suspend",
                 Action::Suspend,
                 format!("to suspend until its end on {}", day(end)),
             ),
-            (StatedStatus::Ended, None, _) if *has_proposal && is_out => {
+            (StatedStatus::Ended, None, _) if *has_proposal && counts_as_suspended => {
                 let detail = "stays suspended until the pending proposal is approved";
                 Ok(Some(StatusChange::new("proposal-pending", detail)))
             }
@@ -287,7 +303,7 @@ impl Statuses {
                 Action::Suspend,
                 "to suspend until the pending proposal is approved".into(),
             ),
-            (StatedStatus::Ended, None, _) if !self.renews && !is_out => {
+            (StatedStatus::Ended, None, _) if !self.renews && !counts_as_suspended => {
                 let detail = "to suspend; until the channel's aeo contract is upgraded, only a second import proposes the revocation";
                 with_request("suspend", Action::Suspend, detail.into())
             }
@@ -295,9 +311,9 @@ impl Statuses {
                 let detail = "to propose its revocation, and to keep it suspended until another person approves";
                 with_request("revoke", Action::Revoke, detail.into())
             }
-            (_, _, Some(change)) => recorded(change),
+            (_, _, Some(change)) => already_recorded(change),
             (StatedStatus::Valid, end, None) => {
-                if let Some(next) = others.first().or(end) {
+                if let Some(next) = scheduled_changes.first().or(end) {
                     let reason =
                         format!("contradicts a change that is scheduled for {}", day(next));
                     let hint = "correct the status, or reinstate the authorization separately";
@@ -312,10 +328,10 @@ impl Statuses {
                     let hint = "reinstate the authorization separately, and schedule that suspension again";
                     return Err(status_error(row, "status-scheduled", reason, hint));
                 }
-                let began = timeline.displaced_ms.map_or(began, Date::of_ms);
+                let start_date = timeline.displaced_ms.map_or(start_date, Date::of_ms);
                 if timeline.is_manual && row.since == Since::Unstated && row.decision.is_none() {
                     let reason = format!(
-                        "has no date, and would end the suspension of {began}, which is not marked as an import's"
+                        "has no date, and would end the suspension of {start_date}, which is not marked as an import's"
                     );
                     let hint = "the list may be older than the suspension: add status_since, or decide this row";
                     return Err(status_error(row, "status-undated", reason, hint));
@@ -324,12 +340,13 @@ impl Statuses {
                 with_request(
                     "reinstate",
                     Action::Reinstate,
-                    format!("to reinstate, which ends the suspension of {began}{cause}"),
+                    format!("to reinstate, which ends the suspension of {start_date}{cause}"),
                 )
             }
             _ => {
-                let undone = undone_ms.map(|_| format!(", after the reinstatement of {began}"));
-                let replaced = others.first().map(|it| {
+                let undone =
+                    undone_ms.map(|_| format!(", after the reinstatement of {start_date}"));
+                let replaced = scheduled_changes.first().map(|it| {
                     format!("; this replaces the suspension that is scheduled for {}", day(it))
                 });
                 with_request(
@@ -345,8 +362,8 @@ impl Statuses {
         }
     }
 
-    /// Returns the time from which the row's status counts, but not before `floor_ms` or the
-    /// contract's limit.
+    /// Returns the time when the row's status takes effect, or `None` if the row has no date. The
+    /// result is never earlier than `floor_ms` or the contract's backdating limit.
     fn effective_ms(self, row: &Row, floor_ms: u64) -> Result<Option<u64>, RowError> {
         if row.since == Since::Unreadable {
             let hint = "write status_since as YYYY-MM-DD, or as a time with its offset";

@@ -9,10 +9,10 @@ use super::{
 use crate::{Error, mapping::label, placeholder::is_marker, problem::shortened};
 
 /// Maximum number of distinct sample values for an unknown column.
-const SAMPLES: usize = 5;
+const MAX_SAMPLES: usize = 5;
 
-/// A column with values that the import does not understand, and that the user has neither mapped
-/// nor ignored.
+/// A non-empty column that the import does not recognize. The user has neither mapped nor ignored
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownColumn {
     /// The heading, or the position if there is none.
@@ -28,12 +28,13 @@ enum ColumnKind {
     Status,
     /// A flag or a date for a suspension or a revocation.
     Mark,
-    /// A level or a place, where the Spanish `Baja` does not mean "deregistered".
+    /// A column such as a risk level or a city. There, the Spanish `Baja` means "low" or is a place
+    /// name, and does not mean "deregistered".
     Level,
     Other,
 }
 
-/// An unread column whose cells are examined.
+/// A column that is not imported, but is scanned for statuses.
 pub(super) struct UnreadColumn {
     pub at: usize,
     pub column: UnknownColumn,
@@ -47,7 +48,7 @@ impl UnreadColumn {
         let group = head.groups.get(at).map_or("", String::as_str);
         let kind = if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
             ColumnKind::Mark
-        } else if is_only(&HEADINGS, words(heading)) {
+        } else if has_only_words_from(&HEADINGS, words(heading)) {
             ColumnKind::Status
         } else if words(heading).any(|it| LEVELS.finds(&it)) {
             ColumnKind::Level
@@ -62,10 +63,10 @@ impl UnreadColumn {
         }
     }
 
-    /// Examines a cell of a row that would be a valid authorization.
+    /// Checks this column's cell in a row that would be imported as valid.
     ///
     /// # Errors
-    /// If the cell may say that the authorization is not valid.
+    /// If the cell suggests that the authorization is not valid.
     pub(super) fn check(&mut self, cell: &Cell, spelling: &Spelling) -> Result<(), Error> {
         let text = cell.text();
         let samples = &mut self.column.samples;
@@ -94,26 +95,28 @@ impl UnreadColumn {
                 &format!("may hold a status: {:?}", shortened(text)),
             ));
         }
-        if samples.len() < SAMPLES && !samples.contains(&shortened(text)) {
+        if samples.len() < MAX_SAMPLES && !samples.contains(&shortened(text)) {
             samples.push(shortened(text));
         }
         Ok(())
     }
 }
 
-/// Whether a text may say that an authorization is not valid.
+/// Whether a text suggests that an authorization is not valid.
 pub(super) fn is_adverse(text: &str) -> bool {
-    let all = words(text).collect::<Vec<_>>().join(" ");
-    let is_status =
-        |clause: &str| is_only(&DOUBTFUL, words(clause).take_while(|it| !SINCE.finds(it)));
-    ADVERSE.finds(&all)
+    let normalized = words(text).collect::<Vec<_>>().join(" ");
+    let is_status = |clause: &str| {
+        has_only_words_from(&DOUBTFUL, words(clause).take_while(|it| !SINCE.finds(it)))
+    };
+    ADVERSE.finds(&normalized)
         || StatedStatus::read(text).is_some_and(|it| it != StatedStatus::Valid)
         // A comma does not end a clause, because it also separates the parts of an address.
-        || (DOUBTFUL.finds(&all) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
+        || (DOUBTFUL.finds(&normalized) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
 }
 
-/// Whether all `words` other than fillers are in `list`, and there is at least one such word.
-fn is_only(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
+/// Whether all `words` are in `list`, ignoring filler words such as "the". Returns `false` if only
+/// filler words are present.
+fn has_only_words_from(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
     let mut words = words.filter(|it| !FILLERS.finds(it)).peekable();
     words.peek().is_some() && words.all(|it| list.finds(&it))
 }

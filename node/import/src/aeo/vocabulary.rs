@@ -63,8 +63,9 @@ pub(super) static ADVERSE: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// Words that also occur in addresses, names and goods: `Baja California`, `suspension parts`. They
-/// count only if the rest of their clause is [`FILLERS`].
+/// Ambiguous status words, which also occur in addresses, names and goods: `Baja California`,
+/// `suspension parts`. Such a word counts as a status only if the other words of its clause are in
+/// [`FILLERS`].
 pub(super) static DOUBTFUL: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "suspension,susp,revocation,cancellation,withdrawal,expired,lapsed,invalid,blocked,disabled,closed,baja,\
@@ -76,7 +77,8 @@ pub(super) static DOUBTFUL: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// Words that date or qualify a status, or name the authorization.
+/// Filler words that may accompany a status word, such as "certificate", "temporarily", "date" or
+/// "the".
 pub(super) static FILLERS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "aeo,oea,уэо,certific*,authori*,autori*,licen*,opera*,agrément,current,actual,atual,tempor*,provis*,defin*,\
@@ -86,7 +88,7 @@ pub(super) static FILLERS: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// Words after which a clause gives the date or the reason of a status.
+/// Words that introduce the date or the reason of a status, such as "since" or "due".
 pub(super) static SINCE: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "since,from,until,on,due,pending,desde,hasta,por,según,res,resolución,até,depuis,jusqu,seit,ab,am,bis,dal,\
@@ -112,7 +114,8 @@ pub(super) static LEVELS: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// The last words of legal forms, which end a company's name.
+/// Legal forms that end a company's name, such as `Ltd`. For a form of several words, only the last
+/// word is listed.
 pub(super) static LEGAL_FORMS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "sa,sas,sarl,srl,sl,spa,sac,cv,ltd,ltda,limited,llc,inc,plc,corp,gmbh,ag,kg,bv,nv,kft,zrt,sro,oo,ab,oy,aş",
@@ -122,17 +125,21 @@ pub(super) static LEGAL_FORMS: LazyLock<Phrases> = LazyLock::new(|| {
 /// Returns the words of a text in lower case, without accents and Arabic vowel signs.
 pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
     let is_letter = |it: char| it.is_alphabetic() || ('\u{300}'..='\u{36f}').contains(&it);
-    let plain = |it: char| match it {
+    let normalize_letter = |it: char| match it {
         '\u{640}' | '\u{64b}'..='\u{652}' => None,
         'أ' | 'إ' | 'آ' => Some('ا'),
         'ı' => Some('i'),
         other => Some(other),
     };
     let words = text.split(move |it: char| !is_letter(it)).filter(|it| !it.is_empty()).map(fold);
-    words.map(move |it| if it.is_ascii() { it } else { it.chars().filter_map(plain).collect() })
+    words.map(
+        move |it| {
+            if it.is_ascii() { it } else { it.chars().filter_map(normalize_letter).collect() }
+        },
+    )
 }
 
-/// Returns the status that a whole text names.
+/// Parses a status. The entire text must match an entry of `STATUSES`.
 pub(super) fn status(text: &str) -> Option<StatedStatus> {
     static BY_WORDS: LazyLock<BTreeMap<Vec<String>, StatedStatus>> = LazyLock::new(|| {
         let entries = |(listed, all): (StatedStatus, &'static str)| {
@@ -148,10 +155,10 @@ pub(super) struct Phrases(AhoCorasick);
 
 impl Phrases {
     fn new(list: &str) -> Phrases {
-        let edge = |is_open: bool| if is_open { "" } else { " " };
+        let boundary = |has_wildcard: bool| if has_wildcard { "" } else { " " };
         let pattern = |it: &str| {
             let phrase = words(it).collect::<Vec<_>>().join(" ");
-            [edge(it.starts_with('*')), &phrase, edge(it.ends_with('*'))].concat()
+            [boundary(it.starts_with('*')), &phrase, boundary(it.ends_with('*'))].concat()
         };
         Phrases(AhoCorasick::new(list.split(',').map(pattern)).expect("the lists are small"))
     }
@@ -164,7 +171,8 @@ impl Phrases {
         found.map(|it| text[..it.end()].split_whitespace().count()).max()
     }
 
-    /// Whether an entry occurs in these [`words`], which are separated by spaces.
+    /// Whether the text contains any entry. The text must be the output of [`words`], joined by
+    /// spaces.
     pub(super) fn finds(&self, words: &str) -> bool {
         self.0.is_match(&[" ", words, " "].concat())
     }

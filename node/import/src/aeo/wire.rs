@@ -12,8 +12,8 @@ use super::{
 };
 use crate::Place;
 
-/// A row of a list, with normalized values. `schemas/openapi.json` describes the fields, as
-/// `PlanRow`.
+/// A row of an AEO import file, with normalized values. The schema `PlanRow` in
+/// `schemas/openapi.json` describes its fields.
 #[serde_with::skip_serializing_none]
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -138,8 +138,8 @@ impl TryFrom<ListedRow> for Row {
             number: normalize_number(&row.number).ok_or_else(|| invalid("number", &row.number))?,
             valid_from: date("valid_from", &row.valid_from)?,
             terms: Arc::new(ListedTerms {
-                types: set("types", &row.types)?,
-                roles: set("roles", &row.roles)?,
+                types: parse_set("types", &row.types)?,
+                roles: parse_set("roles", &row.roles)?,
                 valid_until: row.valid_until.map(|it| date("valid_until", &it)).transpose()?,
                 consent: row.consent.unwrap_or(false),
                 publish: row.publish.unwrap_or(false),
@@ -166,8 +166,8 @@ fn parse<T: FromStr>(field: &str, text: &str) -> Result<T, String> {
     text.parse().map_err(|_| invalid(field, text))
 }
 
-/// Returns the named values, sorted and each once.
-fn set<T: FromStr + Ord>(field: &str, names: &[String]) -> Result<Vec<T>, String> {
+/// Parses `names` into a sorted list without duplicates. Fails if the list is empty.
+fn parse_set<T: FromStr + Ord>(field: &str, names: &[String]) -> Result<Vec<T>, String> {
     let mut set = names.iter().map(|it| parse(field, it)).collect::<Result<Vec<T>, _>>()?;
     set.sort_unstable();
     set.dedup();

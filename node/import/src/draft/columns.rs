@@ -12,7 +12,7 @@ use crate::{
     mapping::{is_same, label},
 };
 
-/// Maximum number of columns that are examined. Later columns get no proposal.
+/// Maximum number of columns to examine. The draft mapping ignores any further columns.
 const MAX_COLUMNS: usize = 256;
 
 /// Maximum number of distinct values to store for a column. A column with more is not treated as a
@@ -30,7 +30,8 @@ pub(crate) struct Column {
     pub heading: String,
     /// The name by which a mapping refers to the column.
     pub name: String,
-    /// The first distinct values, in the order of the file, each with its number of rows.
+    /// The first distinct values in file order. Each is paired with the number of rows that contain
+    /// it.
     pub values: Vec<(Cell, u64)>,
     /// The column's text in the first rows, for comparing columns row by row.
     pub first: Vec<String>,
@@ -76,9 +77,9 @@ impl Column {
 
     /// Returns the share of rows whose value passes `test`, among the rows counted in `values`.
     pub(crate) fn share(&self, test: impl Fn(&Cell) -> bool) -> f64 {
-        let all: u64 = self.values.iter().map(|it| it.1).sum();
+        let total: u64 = self.values.iter().map(|it| it.1).sum();
         let passed: u64 = self.values.iter().filter(|it| test(&it.0)).map(|it| it.1).sum();
-        passed as f64 / all.max(1) as f64
+        passed as f64 / total.max(1) as f64
     }
 
     /// Whether more than half of the values pass a test.
@@ -96,30 +97,31 @@ impl Column {
         self.values.iter().zip(1_u64..).all(|(it, count)| it.0.text() == count.to_string())
     }
 
-    /// Whether most values are dates or times, under some convention.
+    /// Whether most values look like dates or times, with either order of day and month.
     pub(crate) fn has_dates(&self) -> bool {
         let spelling = spelling(None);
         let is_date = |cell: &Cell| {
-            let is_other = |code| matches!(code, "bad-date" | "bad-time" | "serial-date");
-            spelling.time(cell).err().is_none_or(|it| !is_other(it.code))
+            let means_not_a_date = |code| matches!(code, "bad-date" | "bad-time" | "serial-date");
+            spelling.time(cell).err().is_none_or(|it| !means_not_a_date(it.code))
         };
         self.share(is_date) > 0.5
     }
 
-    /// Whether most values are numbers, under some convention.
+    /// Whether most values are numbers, with either a decimal point or a decimal comma.
     pub(crate) fn has_numbers(&self) -> bool {
         let signs = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
         self.share(|cell| signs.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
     }
 }
 
-/// Returns default parsing conventions with the zone UTC, so that only a malformed value fails.
+/// Returns default parsing rules. The zone is set to UTC, so that a time without an offset is
+/// accepted.
 pub(crate) fn spelling(decimal: Option<DecimalSign>) -> Spelling {
     Spelling::new(Format::default(), DayOrder::default(), None, Some("UTC"), decimal)
         .expect("UTC is a zone")
 }
 
-/// Reads the columns of a file. `field` returns the field that a heading names.
+/// Reads the columns of a file. `field` resolves a heading to a field name.
 pub(super) fn read(
     input: &mut (impl Read + Seek),
     mapping: &Mapping,
@@ -139,8 +141,8 @@ pub(super) fn read(
         |(_, columns): &mut (Head, Vec<Column>), row| {
             if row.kind == RowKind::Data && row.problem.is_none() {
                 for (column, cell) in columns.iter_mut().zip(row.cells) {
-                    let is_void = mapping.empty.iter().any(|it| it == cell.text());
-                    column.add(if is_void { Cell::Empty } else { cell });
+                    let is_empty_marker = mapping.empty.iter().any(|it| it == cell.text());
+                    column.add(if is_empty_marker { Cell::Empty } else { cell });
                 }
             }
             Ok(())

@@ -1,5 +1,5 @@
-//! Names of fields and codes in the explorer's languages, and of countries. `scripts/labels.py`
-//! writes the data.
+//! Translated labels of fields, codes and countries, in the explorer's languages.
+//! `scripts/labels.py` generates the data files.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -12,12 +12,12 @@ const DATA: [&str; 2] =
 /// `MDMA (ecstasy)`.
 const ALTERNATIVES: [&str; 5] = [" or ", " o ", " ou ", "(", ")"];
 
-/// The codes of one list, with their names.
+/// One code list, such as the countries or the units, with the labels of its codes.
 #[derive(Default)]
 pub(crate) struct Labels {
     /// Each code with its English name.
     pub codes: Vec<(&'static str, &'static str)>,
-    /// The codes that have each folded name.
+    /// Maps each label, normalized by `fold`, to the codes that have that label.
     by_name: BTreeMap<String, Vec<&'static str>>,
 }
 
@@ -43,7 +43,7 @@ static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
     lists
 });
 
-/// Returns `cooling unit` for `In the cooling unit`.
+/// Strips leading prepositions and articles: `In the cooling unit` becomes `cooling unit`.
 fn without_preposition(mut name: &str) -> &str {
     while let Some((word, rest)) = name.split_once(' ')
         && (word.chars().count() <= 3 || word.eq_ignore_ascii_case("dans"))
@@ -96,8 +96,8 @@ pub fn country(text: &str) -> Option<&'static str> {
     })
 }
 
-/// Returns the codes of a list, such as `drug-types`, that a text names in English, Spanish,
-/// Portuguese or French.
+/// Looks up `text` in a code list, such as `drug-types`. Returns the codes that have this label in
+/// English, Spanish, Portuguese or French.
 pub fn codes_named(list: &str, text: &str) -> &'static [&'static str] {
     Labels::named(list).map_or(&[], |it| it.all(text))
 }

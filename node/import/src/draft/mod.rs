@@ -1,9 +1,13 @@
-//! Draft mappings: proposes, in one run, the whole mapping for an unfamiliar file.
+//! Draft mappings: proposes a complete mapping for an unfamiliar file in one run.
 //!
-//! A draft has a proposed column for each field that a heading or a check digit supports, the
-//! required fields that remain, the values of each coded column with the known translations, and
-//! the open decisions. The mapping is marked as a draft, and imports refuse it until the user
-//! removes that mark.
+//! A draft contains:
+//! * a proposed column for each field that can be recognized from headings or check digits;
+//! * the required fields that still have no source;
+//! * the values of each *coded* column (one with values from a fixed list), and their known
+//!   translations;
+//! * the decisions that the user must still make.
+//!
+//! Imports refuse the mapping until the user removes its `draft` flag.
 
 pub(crate) mod columns;
 pub(crate) mod labels;
@@ -28,7 +32,7 @@ use crate::{
 };
 
 /// Number of sample values that a draft shows for each column.
-const SAMPLES: usize = 3;
+const MAX_SAMPLES: usize = 3;
 
 /// Maximum number of values that a draft lists for an unread column. The limit does not apply if
 /// the values are known names of codes.
@@ -70,8 +74,8 @@ pub struct DraftColumn {
     pub samples: Vec<String>,
     /// Whether the column supplies a field, or the user ignores it.
     pub is_read: bool,
-    /// For a column that is not read: the `codes` that it may need if the user assigns it, with the
-    /// known translations.
+    /// For an unread column: its values with their known translations. They can serve as `codes` if
+    /// the user assigns the column to a field.
     pub codes: Vec<(String, Option<String>)>,
 }
 
@@ -106,14 +110,14 @@ impl State {
 pub struct DraftField {
     /// Name of the field.
     pub name: String,
-    /// The key under which the mapping has the field, if it does.
+    /// The field's key in the mapping; `None` if the mapping omits the field.
     pub key: Option<String>,
     /// Whether the field has a source.
     pub state: State,
-    /// The column that supplies the field, if it is a single one.
+    /// The column that supplies the field, if exactly one column does.
     pub column: Option<String>,
-    /// The allowed values, each with its English name, which may be empty. Empty unless the values
-    /// are few.
+    /// The allowed values, each with its English label or an empty string. Filled only for fields
+    /// with a short list of values.
     pub allowed: Vec<(String, String)>,
     /// The different values of a coded column, each with its translation if one is known. Empty if
     /// the import understands all values as they are.
@@ -121,8 +125,8 @@ pub struct DraftField {
     /// The condition under which this field is required: another field, and its values that trigger
     /// the requirement.
     pub condition: Option<(String, Vec<String>)>,
-    /// The [`Rule::when`] to use if the user gives this field a constant. It names a related field
-    /// that some rows leave empty.
+    /// A related field that is empty in some rows. If the user sets this field to a constant, use
+    /// the related field as its [`Rule::when`].
     pub when: Option<String>,
     /// Suggested sources for a field that has none, the most likely first.
     pub offers: Vec<Rule>,
@@ -159,7 +163,8 @@ pub(crate) trait ImportTarget {
         values: &dyn Fn(&str) -> Option<Vec<String>>,
     ) -> Vec<DraftField>;
 
-    /// Returns the allowed values of a field with their English names, if they are few.
+    /// Returns a field's allowed values with their English labels. The result is empty unless the
+    /// field has a short list of values.
     fn allowed(&self, field: &str) -> Vec<(String, String)>;
 
     /// Returns a rule that a field's value must meet.
@@ -187,7 +192,7 @@ pub(crate) struct FieldSource<'a> {
     /// The positions of the field's columns, which may be joined.
     pub positions: Vec<usize>,
     state: State,
-    /// The key under which the mapping has the field; `None` if the field's heading supplies it.
+    /// The field's key in the mapping; `None` if a column matches by its heading alone.
     key: Option<String>,
 }
 
@@ -196,7 +201,8 @@ impl FieldSource<'_> {
         self.state == State::Proposed
     }
 
-    /// Proposes the columns that a digest lacks, because the import refuses such a digest.
+    /// If the field is a digest, adds any of `columns` that it lacks. The import refuses a digest
+    /// that omits an imported column.
     pub(crate) fn extend_digest(&mut self, mut columns: Vec<String>) {
         columns.retain(|it| !self.rule.digest.iter().any(|name| is_same(name, it)));
         if !self.rule.digest.is_empty() && !columns.is_empty() {
@@ -211,7 +217,7 @@ pub(crate) struct Sources<'a> {
     pub head: &'a Head,
     pub columns: &'a [Column],
     pub fields: BTreeMap<String, FieldSource<'a>>,
-    /// The columns with values that supply no field and are not ignored.
+    /// The columns that are still available: non-empty, unassigned and not ignored.
     pub free: Vec<&'a Column>,
 }
 
@@ -231,19 +237,21 @@ impl<'a> Sources<'a> {
         let mut fields = BTreeMap::new();
         for bound in &binding.fields {
             let column = if let [at] = bound.columns() { columns.get(*at) } else { None };
-            let names_it = |heading: &str| target.field(heading).as_ref() == Some(&bound.name);
-            let given = mapping.fields.iter().find(|it| !bound.is_guessed() && names_it(it.0));
-            let has_rival = free.iter().any(|it| names_it(&it.heading));
+            let matches_field = |heading: &str| target.field(heading).as_ref() == Some(&bound.name);
+            let given = mapping.fields.iter().find(|it| !bound.is_guessed() && matches_field(it.0));
+            let has_competing_column = free.iter().any(|it| matches_field(&it.heading));
             let (rule, state, key) = match (given, column) {
                 (Some((key, Source(rule))), _) => (rule.clone(), State::Given, Some(key.clone())),
-                (None, Some(it)) if has_rival || fold(&it.heading) != fold(&bound.name) => {
+                (None, Some(it))
+                    if has_competing_column || fold(&it.heading) != fold(&bound.name) =>
+                {
                     (rule_of(it), State::Proposed, Some(bound.name.clone()))
                 }
                 (None, _) => (column.map(rule_of).unwrap_or_default(), State::Given, None),
             };
-            let sourced =
+            let source =
                 FieldSource { rule, column, positions: bound.columns().to_vec(), state, key };
-            fields.insert(bound.name.clone(), sourced);
+            fields.insert(bound.name.clone(), source);
         }
         Ok(Sources { head, columns, fields, free })
     }
@@ -252,7 +260,8 @@ impl<'a> Sources<'a> {
         self.fields.contains_key(field)
     }
 
-    /// Proposes a column for a field, and returns the rule, unless the field has a source.
+    /// Proposes a column for a field, and returns the new rule. Returns `None` if the field already
+    /// has a source.
     pub(crate) fn assign(&mut self, field: &str, column: &'a Column) -> Option<&mut Rule> {
         if self.has(field) {
             return None;
@@ -295,17 +304,17 @@ pub(crate) fn rule_of(column: &Column) -> Rule {
 fn translate(
     target: &dyn ImportTarget,
     name: &str,
-    sourced: &mut FieldSource<'_>,
+    source: &mut FieldSource<'_>,
 ) -> Vec<(String, Option<String>)> {
-    let Rule { codes, pad, take, prefix, .. } = &mut sourced.rule;
+    let Rule { codes, pad, take, prefix, .. } = &mut source.rule;
     let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
-    let Some(column) = sourced.column.filter(|it| !it.has_more_values && !is_reshaped) else {
+    let Some(column) = source.column.filter(|it| !it.has_more_values && !is_reshaped) else {
         return Vec::new();
     };
     let by_key: BTreeMap<String, &String> =
         codes.iter().map(|(from, to)| (code_key(from), to)).collect();
-    let mut all = Vec::new();
-    let mut new = Vec::new();
+    let mut translations = Vec::new();
+    let mut new_codes = Vec::new();
     let mut is_needed = !codes.is_empty();
     let mut by_spelling = BTreeMap::new();
     for value in column.values.iter().map(|it| it.0.text()) {
@@ -318,36 +327,37 @@ fn translate(
             (None, None | Some(Reading::Unknown)) => None,
         };
         is_needed |= translation.as_deref() != Some(value);
-        // `BELEM` and `Belém` must not become two offices, but `A1-1` and `A-11` are two.
+        // Merge spellings of the same name, such as `BELEM` and `Belém`. Do not merge values with
+        // digits: `A1-1` and `A-11` may be different offices.
         let is_name = value.contains(char::is_alphabetic) && !value.contains(char::is_numeric);
         if given.is_none() && is_name {
             translation =
                 translation.map(|it| by_spelling.entry(fold(value)).or_insert(it).clone());
         }
-        new.extend(
+        new_codes.extend(
             translation.clone().filter(|_| given.is_none()).map(|it| (value.to_owned(), it)),
         );
-        all.push((value.to_owned(), translation));
+        translations.push((value.to_owned(), translation));
     }
     if !is_needed {
         return Vec::new();
     }
-    if !new.is_empty() {
-        sourced.state = State::Proposed;
+    if !new_codes.is_empty() {
+        source.state = State::Proposed;
     }
-    codes.extend(new);
-    sourced.key.get_or_insert(name.into());
-    all
+    codes.extend(new_codes);
+    source.key.get_or_insert(name.into());
+    translations
 }
 
 /// Prepares the `codes` of an unread column, so that the user can assign the column without a
 /// second draft.
 ///
-/// Returns all values if they are few, or if most of them name the codes of an `open` field.
-/// Otherwise returns only translations for the column's placeholders.
+/// Returns all values if they are few, or if most of them are code labels for one of the fields in
+/// `unassigned_fields`. Otherwise returns only translations for the column's placeholders.
 fn suggest_codes(
     target: &dyn ImportTarget,
-    open: &[&str],
+    unassigned_fields: &[&str],
     column: &Column,
 ) -> Vec<(String, Option<String>)> {
     let code = |field: &str, value: &str| match target.read(field, value)? {
@@ -355,18 +365,18 @@ fn suggest_codes(
         Reading::Understood => Some(value.to_owned()),
         Reading::Unknown => None,
     };
-    // A single letter, such as `T`, is a code in too many lists.
+    // Ignore single letters such as `T`, which are codes in too many lists.
     let is_name =
         |field, value: &str| value.len() > 1 && code(field, value).is_some_and(|it| it != value);
-    // As a key of `codes`, an asterisk would match every value.
+    // Leave out `*`: as a key of `codes`, it would match every value.
     let values = column.values.iter().map(|it| it.0.text()).filter(|it| *it != "*");
-    // The first values rule out most fields at a fraction of the cost.
+    // Test a few values first, which rules out most fields cheaply.
     let has_names = |field| {
         values.clone().take(MAX_LISTED).any(|it| is_name(field, it))
             && column.is_mostly(|it| is_name(field, it))
     };
-    // Any text can be turned into the code of an office.
-    let field = open.iter().copied().find(|it| *it != "office" && has_names(it));
+    // Skip `office`: almost any text converts to an office code, so every column would match.
+    let field = unassigned_fields.iter().copied().find(|it| *it != "office" && has_names(it));
     if !column.has_more_values && (field.is_some() || column.values.len() <= MAX_LISTED) {
         return values.map(|it| (it.into(), field.and_then(|field| code(field, it)))).collect();
     }
@@ -400,10 +410,12 @@ impl Draft {
     fn of(
         mut input: &mut dyn Input,
         target: &dyn ImportTarget,
-        given: &Mapping,
+        user_mapping: &Mapping,
     ) -> Result<Draft, Error> {
-        let mut questions =
-            Questions { open: Vec::new(), answers: Mapping { draft: false, ..given.clone() } };
+        let mut questions = Questions {
+            open: Vec::new(),
+            answers: Mapping { draft: false, ..user_mapping.clone() },
+        };
         let (head, columns) = loop {
             match columns::read(&mut input, &questions.answers, &|it| target.field(it)) {
                 Err(error) if Question::of_file(&error).is_some_and(|it| questions.add(it)) => {}
@@ -411,21 +423,19 @@ impl Draft {
             }
         };
         let mut sources = Sources::new(&head, &columns, &questions.answers, target)?;
-        let found = sources.fields.len();
+        let initial_count = sources.fields.len();
         target.propose(&mut sources);
-        let adds_sources = sources.fields.len() > found;
-        let mut mapping = Mapping { draft: true, ..given.clone() };
+        let adds_sources = sources.fields.len() > initial_count;
+        let mut mapping = Mapping { draft: true, ..user_mapping.clone() };
         let mut fields = Vec::new();
-        for (name, sourced) in &mut sources.fields {
-            let codes = translate(target, name, sourced);
-            mapping
-                .fields
-                .extend(sourced.key.clone().map(|key| (key, Source(sourced.rule.clone()))));
-            let state = sourced.state;
-            let column = sourced.column.map(|it| it.name.clone());
+        for (name, source) in &mut sources.fields {
+            let codes = translate(target, name, source);
+            mapping.fields.extend(source.key.clone().map(|key| (key, Source(source.rule.clone()))));
+            let state = source.state;
+            let column = source.column.map(|it| it.name.clone());
             fields.push(DraftField {
                 name: name.clone(),
-                key: sourced.key.clone(),
+                key: source.key.clone(),
                 state,
                 column,
                 codes,
@@ -466,17 +476,22 @@ impl Draft {
                 _ => {}
             }
         }
-        let open = optional.iter().chain(&fields).map(|it| it.name.as_str());
-        let open: Vec<&str> = open.filter(|it| !sources.has(it)).collect();
+        let unassigned_fields = optional.iter().chain(&fields).map(|it| it.name.as_str());
+        let unassigned_fields: Vec<&str> =
+            unassigned_fields.filter(|it| !sources.has(it)).collect();
         let is_read = |it: &Column| sources.free.iter().all(|free| free.at != it.at);
         let column = |it: &Column| DraftColumn {
             name: it.name.clone(),
             is_read: is_read(it),
-            codes: if is_read(it) { Vec::new() } else { suggest_codes(target, &open, it) },
+            codes: if is_read(it) {
+                Vec::new()
+            } else {
+                suggest_codes(target, &unassigned_fields, it)
+            },
             samples: it
                 .values
                 .iter()
-                .take(SAMPLES)
+                .take(MAX_SAMPLES)
                 .map(|it| crate::problem::shortened(it.0.text()))
                 .collect(),
         };
@@ -490,7 +505,7 @@ impl Draft {
         let translates = |it: &DraftField| {
             it.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))
         };
-        let is_open = |it: &DraftField| it.state == State::Required || translates(it);
-        self.adds_sources || self.questions.len() > 1 || self.fields.iter().any(is_open)
+        let needs_mapping = |it: &DraftField| it.state == State::Required || translates(it);
+        self.adds_sources || self.questions.len() > 1 || self.fields.iter().any(needs_mapping)
     }
 }

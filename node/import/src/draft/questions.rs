@@ -20,7 +20,7 @@ const MAX_ENTRIES: usize = 50;
 
 /// Codes of the row errors that always need a decision. For other errors, a missing option is only
 /// one possible cause.
-const UNDECIDED: [&str; 12] = [
+const CODES_NEEDING_DECISION: [&str; 12] = [
     "ambiguous-date",
     "ambiguous-number",
     "equal-row",
@@ -44,12 +44,12 @@ pub struct Question {
     pub detail: String,
     /// Advice for the decision.
     pub hint: String,
-    /// The option of the mapping that takes the answer.
+    /// The mapping option in which the user gives the answer.
     pub remedy: Remedy,
 }
 
 impl Question {
-    /// Returns the question of an error that an option of the mapping settles.
+    /// Converts a file error into a question, if a mapping option can resolve the error.
     pub(super) fn of_file(error: &Error) -> Option<Question> {
         let remedy = error
             .remedy
@@ -67,7 +67,7 @@ impl Question {
     fn of_row(error: RowError) -> Option<Question> {
         let place = error.place();
         let RowError { field, value, reason, hint, code, remedy, .. } = error;
-        let remedy = *remedy.filter(|_| UNDECIDED.contains(&&*code))?;
+        let remedy = *remedy.filter(|_| CODES_NEEDING_DECISION.contains(&&*code))?;
         let cell = if value.is_empty() { field } else { format!("{field} {value:?}") };
         Some(Question {
             code: code.into(),
@@ -110,7 +110,8 @@ impl Questions {
                 known.into_iter().chain(values.into_iter().map(Value::from)).collect()
             }
             (true, _) => values.into(),
-            // Only a zone has no values to choose from.
+            // Answer with the first choice. Only the `zone` option offers no choices, so the
+            // fallback is UTC.
             (false, _) => values.first().map_or("UTC", String::as_str).into(),
         };
         self.answers =
@@ -126,15 +127,16 @@ impl Questions {
         target: &dyn ImportTarget,
         required: impl Iterator<Item = &'a str>,
     ) -> Vec<Notice> {
-        // An error of one field would hide the errors of the row's other fields.
+        // Let untranslated codes pass through. Otherwise their errors would hide the errors in the
+        // row's other fields.
         for Source(rule) in self.answers.fields.values_mut().filter(|it| !it.0.codes.is_empty()) {
             rule.codes.entry("*".into()).or_insert("*".into());
         }
         let empty = Source(Rule { value: Some("".into()), ..Rule::default() });
         for name in required {
             self.answers.fields.insert(name.into(), empty.clone());
-            // The user has not chosen this column yet, so no trial can reveal that it needs a zone.
-            // Ask now.
+            // Ask for the time zone now. The time of the control has no column yet, so no trial
+            // import would raise this question.
             if name == "controlled" && self.answers.zone.is_none() {
                 self.add(Question {
                     code: "no-zone".into(),

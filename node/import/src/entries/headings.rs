@@ -1,10 +1,11 @@
-//! Interprets the heading of a manifest's column: the kind of its values, and the party that they
-//! describe.
+//! Interprets the column headings of a cargo manifest: what a column contains, and which party it
+//! describes.
 
 use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::fold;
 
-/// Folded words of headings in English, Spanish, Portuguese and French.
+/// Heading words for an identifier, in English, Spanish, Portuguese and French. These and the
+/// following lists are in lower case, without accents.
 const IDENTIFIERS: &str = "identifier identifiers identificador identificadores identifiant identifiants identification \
     identificacion identificacao taxid tin eori duns rut ruc cnpj cuit nit rfc nif siren siret cedula";
 const AUTHORIZATIONS: &str = "authorization authorizations authorisation authorisations certificate autorizacion \
@@ -17,7 +18,7 @@ const PROGRAMMES: &str = "aeo oea";
 const FILLERS: &str = "of the s de del la el do da du d l legal social sociale business";
 const COUNTRIES: &str = "country countries pais paises pays";
 
-/// Words for a party that do not say which party of a consignment it is.
+/// Generic words for a company, which imply no role in a consignment.
 const ANY_PARTY: &str =
     "operator company holder trader operador empresa titular operateur entreprise societe";
 
@@ -41,21 +42,21 @@ const PARTIES: [(Option<SupplyChainRole>, &str); 6] = [
     (None, ANY_PARTY),
 ];
 
-/// The content of a column according to its heading, ordered from the best way to identify an
-/// operator to the worst.
+/// The kind of data in a column, judged by its heading. The variants are ordered by how reliably
+/// they identify an operator, best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Content {
     Identifier,
     Number,
     Name,
-    /// A heading such as `ID` or `No.`, which may be that of a consignment or a row.
+    /// A heading such as `ID` or `No.`, which could also mean a consignment number or a row number.
     Vague,
 }
 
 /// Returns the content of a column, if all words of its heading are known.
 pub(crate) fn content(heading: &str) -> Option<Content> {
-    let whole = fold(heading);
-    if is_in(IDENTIFIERS, &whole) {
+    let normalized = fold(heading);
+    if is_in(IDENTIFIERS, &normalized) {
         return Some(Content::Identifier);
     }
     let words = words(heading);
@@ -64,22 +65,25 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     if !words.iter().all(|word| is_party(word) || lists.iter().any(|it| is_in(it, word))) {
         return None;
     }
-    let has = |list: &str| words.iter().any(|word| is_in(list, word));
+    let has_word_from = |list: &str| words.iter().any(|word| is_in(list, word));
     let has_party = words.iter().any(|it| is_party(it));
-    if has(IDENTIFIERS) {
+    if has_word_from(IDENTIFIERS) {
         Some(Content::Identifier)
-    } else if has(AUTHORIZATIONS) || (has(PROGRAMMES) && has(CODES)) || whole == "number" {
+    } else if has_word_from(AUTHORIZATIONS)
+        || (has_word_from(PROGRAMMES) && has_word_from(CODES))
+        || normalized == "number"
+    {
         Some(Content::Number)
-    } else if has(CODES) && (has_party || has(TAXES)) {
+    } else if has_word_from(CODES) && (has_party || has_word_from(TAXES)) {
         Some(Content::Identifier)
-    } else if has(NAMES) || has_party {
+    } else if has_word_from(NAMES) || has_party {
         Some(Content::Name)
     } else {
-        (has(CODES) || has(PROGRAMMES)).then_some(Content::Vague)
+        (has_word_from(CODES) || has_word_from(PROGRAMMES)).then_some(Content::Vague)
     }
 }
 
-/// Whether a heading names the country of a party. Origin and destination do not match, because
+/// Whether a heading refers to the country of a party. Origin and destination do not match, because
 /// they describe the goods.
 pub(super) fn is_country(heading: &str) -> bool {
     let words = words(heading);
@@ -90,7 +94,7 @@ pub(super) fn is_country(heading: &str) -> bool {
     words.iter().all(is_known) && words.iter().any(|it| is_in(COUNTRIES, it))
 }
 
-/// Returns the party of a consignment that a heading names, such as `shipper`.
+/// Returns the party mentioned in a heading, such as `shipper`.
 pub(super) fn party(heading: &str) -> Option<&'static str> {
     words(heading).iter().filter_map(|it| party_of(it)).find(|it| !is_in(ANY_PARTY, it))
 }

@@ -1,5 +1,5 @@
-//! Lists of operators to check: one operator in each row of any table or text, by its identifier,
-//! authorization number, name and country.
+//! Reads a list of operators to check, from a table or plain text. Each row is one *entry*, with up
+//! to four *parts*: identifier, authorization number, name and country.
 //!
 //! Such a file often has no headings, and a name may contain commas. A line of text is therefore
 //! split only at tabs, unless the file is evidently delimited text.
@@ -36,9 +36,9 @@ const MAX_TITLES: usize = 20;
 const MAX_COLUMNS: usize = 512;
 
 /// Maximum number of columns that an error lists.
-const MAX_NAMED: usize = 30;
+const MAX_LISTED_COLUMNS: usize = 30;
 
-/// The parts of an entry, named as in the request of a list check.
+/// The names of an entry's parts, as the API's list check spells them.
 pub const PARTS: [&str; 4] = ["identifier", "number", "name", "country"];
 
 /// Parts of an entry, each with the position of its column.
@@ -68,7 +68,7 @@ pub struct Entries {
     pub column: usize,
     /// The position of each part's column, in the order of [`PARTS`].
     pub columns: Columns,
-    /// The party that these columns describe, if their headings name one.
+    /// The party that these columns describe, such as the shipper, if the headings mention one.
     pub party: Option<Party>,
     /// The role to check: the requested one, or else that of the party.
     pub role: Option<SupplyChainRole>,
@@ -107,8 +107,8 @@ struct Line {
 }
 
 impl Line {
-    fn cell(&self, at: usize) -> &str {
-        self.cells.get(at).map_or("", String::as_str)
+    fn cell(&self, column_index: usize) -> &str {
+        self.cells.get(column_index).map_or("", String::as_str)
     }
 
     fn values(&self) -> impl Iterator<Item = &str> {
@@ -118,8 +118,8 @@ impl Line {
 
 /// The rows of a file, before a column is chosen.
 pub struct Sheet {
-    /// The format, and a heading for every column. A column without one is named by its position,
-    /// such as `#2`. The line is 0 if the file has no headings.
+    /// The file's format and headings. A column without a heading gets its position instead, such
+    /// as `#2`. `head.line` is 0 if the file has no heading row.
     pub head: Head,
     lines: Vec<Line>,
     /// Index of the line with the headings.
@@ -135,9 +135,9 @@ impl Sheet {
     /// If the file is neither text nor a workbook, or is empty; `too-many-entries` beyond
     /// [`MAX_ENTRIES`].
     pub fn read(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
-        let whole = Sheet::load(file, column, options);
+        let first_attempt = Sheet::load(file, column, options);
         let may_be_delimited = options.separator.is_none()
-            && match &whole {
+            && match &first_attempt {
                 Ok(it) => {
                     let with_tabs = it.lines.iter().filter(|it| it.width > 1).count();
                     it.head.format == Format::Delimited(b'\t') && with_tabs * 2 <= it.lines.len()
@@ -150,7 +150,7 @@ impl Sheet {
                 return split.checked();
             }
         }
-        whole?.checked()
+        first_attempt?.checked()
     }
 
     fn load(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
@@ -174,16 +174,16 @@ impl Sheet {
         };
         let mut head = precinto_tabular::read_lines(Cursor::new(file), options, is_known, add)?;
         let heading = heading_row(&lines, column);
-        let row = heading.map(|at| &lines[at]);
+        let row = heading.map(|index| &lines[index]);
         let columns = lines.iter().map(|it| it.cells.len()).max().unwrap_or(0);
         head.headings =
-            (0..columns).map(|at| label(at, row.map_or("", |it| it.cell(at)))).collect();
+            (0..columns).map(|index| label(index, row.map_or("", |it| it.cell(index)))).collect();
         head.line = row.map_or(0, |it| it.number);
         Ok(Sheet { head, lines, heading, named: column.map(str::to_owned) })
     }
 
     fn rows(&self) -> &[Line] {
-        &self.lines[self.heading.map_or(0, |at| at + 1)..]
+        &self.lines[self.heading.map_or(0, |index| index + 1)..]
     }
 
     /// Whether the separator really divides columns, instead of occurring inside names.
@@ -191,29 +191,33 @@ impl Sheet {
         let (rows, Some(first)) = (self.rows(), self.lines.get(self.heading.unwrap_or(0))) else {
             return false;
         };
-        let alike = rows.iter().filter(|it| it.width == first.width).count();
+        let same_width_count = rows.iter().filter(|it| it.width == first.width).count();
         if first.width < 2 {
             return false;
         }
         if self.heading.is_some() {
-            let known = first.values().filter(|it| content(it).is_some()).count();
-            return known > 1 || alike * 2 > rows.len();
+            let known_heading_count = first.values().filter(|it| content(it).is_some()).count();
+            return known_heading_count > 1 || same_width_count * 2 > rows.len();
         }
-        // The first row may hold unknown headings.
+        // Skip the first row, which may hold headings that were not recognized.
         let below = &rows[usize::from(rows.len() > 1)..];
-        let has_codes =
-            |at: usize| below.iter().filter(|it| is_code(it.cell(at))).count() * 2 > below.len();
-        let names_later = self.named.as_deref().and_then(position).is_some_and(|at| at > 0);
-        alike * 2 > rows.len() && (names_later || (0..self.head.headings.len()).any(has_codes))
+        let has_codes = |column_index: usize| {
+            below.iter().filter(|it| is_code(it.cell(column_index))).count() * 2 > below.len()
+        };
+        let requests_later_column =
+            self.named.as_deref().and_then(position).is_some_and(|column_index| column_index > 0);
+        same_width_count * 2 > rows.len()
+            && (requests_later_column || (0..self.head.headings.len()).any(has_codes))
     }
 
     fn checked(self) -> Result<Sheet, Error> {
         let (Some(first), rows) = (self.lines.get(self.heading.unwrap_or(0)), self.rows()) else {
             return Err(no_rows());
         };
-        // An unquoted separator in a name would move another column's value into the chosen one.
-        let shifts = matches!(self.head.format, Format::Delimited(it) if it != b'\t');
-        if let Some(wide) = rows.iter().find(|it| shifts && it.cells.len() > first.width) {
+        // Reject rows with extra cells. An unquoted separator inside a name shifts the later values
+        // into the wrong columns.
+        let cells_may_shift = matches!(self.head.format, Format::Delimited(it) if it != b'\t');
+        if let Some(wide) = rows.iter().find(|it| cells_may_shift && it.cells.len() > first.width) {
             let count = wide.cells.len();
             let expected = first.width;
             let message =
@@ -250,26 +254,29 @@ impl Sheet {
         let named = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
         let named = self.named.as_ref().or(named).map(String::as_str);
         let owners = self.owners();
-        let chosen = if named.is_some() { None } else { self.choose_party(role)? };
-        let column =
-            self.choose(named, |at| chosen.is_none_or(|it| owners[at] == Some(it.word)))?;
+        let chosen_party = if named.is_some() { None } else { self.choose_party(role)? };
+        let column = self
+            .choose(named, |index| chosen_party.is_none_or(|it| owners[index] == Some(it.word)))?;
         let (columns, unclear) = self.assign_parts(column, parts)?;
         let owner = owners[column].or_else(|| columns.iter().find_map(|it| owners[it.1]));
         let party = self.parties().into_iter().find(|it| Some(it.word) == owner);
-        let own_role = owner.and_then(headings::role);
+        let party_role = owner.and_then(headings::role);
         let mut other_role = Examples::default();
-        if let Some(own) = own_role.filter(|own| role.is_some_and(|it| it != *own)) {
-            other_role.add(format_args!("{own}"));
+        if let Some(heading_role) =
+            party_role.filter(|heading_role| role.is_some_and(|it| it != *heading_role))
+        {
+            other_role.add(format_args!("{heading_role}"));
         }
-        let headings = self.heading.map(|at| self.lines[at].cells.clone()).unwrap_or_default();
+        let headings =
+            self.heading.map(|index| self.lines[index].cells.clone()).unwrap_or_default();
         let identifiers = columns.iter().find(|it| it.0 == PARTS[0]).map(|it| it.1);
-        let split = identifiers
-            .filter(|at| self.values(*at).any(is_code))
-            .and_then(|at| Some((at, self.check_digits(at)?)));
+        let check_digit_columns = identifiers
+            .filter(|index| self.values(*index).any(is_code))
+            .and_then(|index| Some((index, self.check_digits(index)?)));
         let entry = |row: &Line| {
-            let value = |at: usize| match split.filter(|it| it.0 == at) {
-                Some((_, digits)) => with_check_digit(row.cell(at), row.cell(digits)),
-                None => row.cell(at).to_owned(),
+            let value = |index: usize| match check_digit_columns.filter(|it| it.0 == index) {
+                Some((_, digits)) => with_check_digit(row.cell(index), row.cell(digits)),
+                None => row.cell(index).to_owned(),
             };
             let parts = columns
                 .iter()
@@ -316,7 +323,7 @@ impl Sheet {
             column,
             columns,
             party,
-            role: role.or(own_role),
+            role: role.or(party_role),
             notices: notices.into_iter().flatten().collect(),
         })
     }
@@ -334,53 +341,61 @@ impl Sheet {
             let message = format!("{:?} is not one of {}", shortened(other), PARTS.join(", "));
             return Err(Error::new("bad-columns", message, "name a part of an entry"));
         }
-        let part_of = |at: usize| self.part_of(at);
+        let part_of = |column_index: usize| self.part_of(column_index);
         let mut columns = BTreeMap::new();
         for (part, name) in named.iter().filter(|it| !it.1.is_empty()) {
             columns.insert(part.as_str(), self.choose(Some(name), |_| true)?);
         }
-        if !columns.values().any(|at| *at == column) {
-            // A row's only cell is matched against every part, so this choice matters only if other
-            // columns are read too.
-            let own = part_of(column).filter(|it| *it != "country");
-            let own = own
+        if !columns.values().any(|column_index| *column_index == column) {
+            // Guess which part `column` holds. The guess matters only if other columns are read
+            // too, because a single value is matched against every part.
+            let guessed_part = part_of(column).filter(|it| *it != "country");
+            let guessed_part = guessed_part
                 .or_else(|| self.values(column).next().filter(|it| !is_code(it)).map(|_| "name"));
-            let mut free = own
+            let mut free = guessed_part
                 .into_iter()
                 .chain(PARTS[..3].iter().copied())
                 .filter(|it| !columns.contains_key(it));
             columns.extend(free.next().map(|it| (it, column)));
         }
-        let known: Vec<usize> = (0..headings.len()).filter(|at| part_of(*at).is_some()).collect();
+        let recognized_columns: Vec<usize> =
+            (0..headings.len()).filter(|column_index| part_of(*column_index).is_some()).collect();
         let owners = self.owners();
-        let parties: BTreeSet<&str> = known.iter().filter_map(|at| owners[*at]).collect();
-        let own = owners[column].or(parties.first().copied().filter(|_| parties.len() == 1));
+        let parties: BTreeSet<&str> =
+            recognized_columns.iter().filter_map(|column_index| owners[*column_index]).collect();
+        let owner = owners[column].or(parties.first().copied().filter(|_| parties.len() == 1));
         for part in PARTS.into_iter().filter(|it| !named.contains_key(*it)) {
-            let is_free =
-                |at: &usize| part_of(*at) == Some(part) && !columns.values().any(|it| it == at);
-            let of = |whose| {
+            let is_free = |column_index: &usize| {
+                part_of(*column_index) == Some(part)
+                    && !columns.values().any(|it| it == column_index)
+            };
+            let columns_of = |party| {
                 Vec::from_iter(
-                    known.iter().copied().filter(is_free).filter(|at| owners[*at] == whose),
+                    recognized_columns
+                        .iter()
+                        .copied()
+                        .filter(is_free)
+                        .filter(|column_index| owners[*column_index] == party),
                 )
             };
-            let mut found = of(own);
-            let is_clear = own.is_some() || parties.is_empty();
-            let is_own = !found.is_empty();
-            if !is_own {
-                found = if is_clear {
-                    of(None)
+            let mut found = columns_of(owner);
+            let is_party_clear = owner.is_some() || parties.is_empty();
+            let party_has_column = !found.is_empty();
+            if !party_has_column {
+                found = if is_party_clear {
+                    columns_of(None)
                 } else {
-                    known.iter().copied().filter(is_free).collect()
+                    recognized_columns.iter().copied().filter(is_free).collect()
                 };
             }
             match found[..] {
                 _ if columns.contains_key(part) => {}
-                [only] if parties.len() <= 1 || (is_own && is_clear) => {
+                [only] if parties.len() <= 1 || (party_has_column && is_party_clear) => {
                     columns.extend([(part, only)]);
                 }
-                _ => found
-                    .iter()
-                    .for_each(|at| unclear.add(format_args!("{:?}", shortened(&headings[*at])))),
+                _ => found.iter().for_each(|column_index| {
+                    unclear.add(format_args!("{:?}", shortened(&headings[*column_index])))
+                }),
             }
         }
         let mut columns: Vec<_> =
@@ -393,24 +408,25 @@ impl Sheet {
         Ok((columns, unclear))
     }
 
-    /// Returns the part of an entry that a column's heading names.
-    fn part_of(&self, at: usize) -> Option<&'static str> {
-        let heading = &self.head.headings[at];
+    /// Returns the part that a column holds, judged by its heading.
+    fn part_of(&self, column_index: usize) -> Option<&'static str> {
+        let heading = &self.head.headings[column_index];
         match content(heading) {
             _ if is_country(heading) => Some("country"),
             Some(Content::Identifier) => Some("identifier"),
-            Some(Content::Number) if !self.counts_rows(at) => Some("number"),
+            Some(Content::Number) if !self.counts_rows(column_index) => Some("number"),
             Some(Content::Name) => Some("name"),
             _ => None,
         }
     }
 
-    /// Whether a column numbers the rows, or is empty.
-    fn counts_rows(&self, at: usize) -> bool {
-        self.values(at).zip(1_u64..).all(|it| it.0 == it.1.to_string())
+    /// Whether a column is a row counter (1, 2, 3 and so on), or is empty.
+    fn counts_rows(&self, column_index: usize) -> bool {
+        self.values(column_index).zip(1_u64..).all(|it| it.0 == it.1.to_string())
     }
 
-    /// Returns the `named` column, or else the best of those that are `eligible`.
+    /// Returns the column that the user specified in `named`. Without one, returns the `eligible`
+    /// column that best identifies an operator.
     fn choose(
         &self,
         named: Option<&str>,
@@ -420,33 +436,42 @@ impl Sheet {
         let used = used_columns(&self.lines[self.heading.unwrap_or(0)..]);
         let (found, cause): (Vec<usize>, String) = match named {
             Some(named) => {
-                let is_match = |at: &usize| match position(named) {
-                    Some(index) => index == *at,
-                    None => is_same(named, &headings[*at]),
+                let is_match = |column_index: &usize| match position(named) {
+                    Some(index) => index == *column_index,
+                    None => is_same(named, &headings[*column_index]),
                 };
                 let cause = format!("{:?} does not name exactly one column", shortened(named));
                 (used.iter().copied().filter(is_match).collect(), cause)
             }
             None if used.len() == 1 => return Ok(used[0]),
             None => {
-                let rank = |at: usize| {
-                    content(&headings[at])
-                        .filter(|it| *it != Content::Vague && eligible(at) && !self.counts_rows(at))
+                let rank = |column_index: usize| {
+                    content(&headings[column_index]).filter(|it| {
+                        *it != Content::Vague
+                            && eligible(column_index)
+                            && !self.counts_rows(column_index)
+                    })
                 };
-                let best = used.iter().filter_map(|at| rank(*at)).min();
-                let found = used.iter().copied().filter(|at| best.is_some() && rank(*at) == best);
+                let best = used.iter().filter_map(|column_index| rank(*column_index)).min();
+                let found = used
+                    .iter()
+                    .copied()
+                    .filter(|column_index| best.is_some() && rank(*column_index) == best);
                 (found.collect(), "several columns could hold the entries".to_owned())
             }
         };
         if let [only] = found[..] {
             return Ok(only);
         }
-        let choice = |&at: &usize| {
-            let text =
-                if self.heading.is_some() { Some(&*headings[at]) } else { self.values(at).next() };
-            format!("{} {:?}", at + 1, shortened(text.unwrap_or_default()))
+        let choice = |&column_index: &usize| {
+            let text = if self.heading.is_some() {
+                Some(&*headings[column_index])
+            } else {
+                self.values(column_index).next()
+            };
+            format!("{} {:?}", column_index + 1, shortened(text.unwrap_or_default()))
         };
-        let choices: Vec<String> = used.iter().take(MAX_NAMED).map(choice).collect();
+        let choices: Vec<String> = used.iter().take(MAX_LISTED_COLUMNS).map(choice).collect();
         let message = format!("{cause}; the columns are {}", choices.join(", "));
         Err(Error::new("bad-columns", message, "choose a column by its heading or its position")
             .with(Remedy::open("column")))
@@ -456,19 +481,23 @@ impl Sheet {
 /// Returns the columns in which any line has a value.
 fn used_columns(lines: &[Line]) -> Vec<usize> {
     let columns = lines.iter().map(|it| it.cells.len()).max().unwrap_or(0);
-    (0..columns).filter(|at| lines.iter().any(|it| !it.cell(*at).is_empty())).collect()
+    (0..columns)
+        .filter(|column_index| lines.iter().any(|it| !it.cell(*column_index).is_empty()))
+        .collect()
 }
 
-/// Returns the index of the line that has a known heading or the `named` one. Only lines with fewer
-/// values may precede it.
+/// Finds the heading row: the line that contains a known heading, or the heading `named`. Any lines
+/// above it must have fewer values, as titles do.
 fn heading_row(lines: &[Line], named: Option<&str>) -> Option<usize> {
     let named = named.filter(|it| position(it).is_none());
     let has_headings = |index: usize| {
         let line = &lines[index];
         let next = lines.get(index + 1);
-        // In a column of roles, the next row has a known word too.
-        let is_known = |at: usize| {
-            content(line.cell(at)).is_some() && next.is_none_or(|it| content(it.cell(at)).is_none())
+        // Count a known word as a heading only if the cell below is not one too. A column of roles
+        // has words such as "importer" in every row.
+        let is_known = |column_index: usize| {
+            content(line.cell(column_index)).is_some()
+                && next.is_none_or(|it| content(it.cell(column_index)).is_none())
         };
         line.values().any(|it| named.is_some_and(|named| is_same(named, it)))
             || (!line.values().any(is_code) && (0..line.cells.len()).any(is_known))

@@ -10,8 +10,8 @@ use super::{
 };
 use crate::{aeo, problem::shortened};
 
-/// The party for columns whose headings name none, when a named party has its own columns of the
-/// same kind.
+/// A stand-in party for columns whose headings mention no party. It is used when a file has, for
+/// example, both `Name` and `Shipper name`.
 const UNNAMED: &str = "operator";
 
 /// A number with up to this many digits can be a valid identifier both with and without its check
@@ -21,9 +21,9 @@ const MAX_UNCLEAR_DIGITS: usize = 10;
 /// A party of the consignments.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Party {
-    /// Position of the party's first column. Naming that column chooses the party.
+    /// Position of the party's first column. A user selects the party by specifying this column.
     pub column: usize,
-    /// The role that the party's headings name.
+    /// The party's role, according to its headings.
     pub role: Option<SupplyChainRole>,
     pub(super) word: &'static str,
 }
@@ -45,28 +45,29 @@ impl Sheet {
     /// Returns the party that each column describes, where the headings show it.
     pub(super) fn owners(&self) -> Vec<Option<&'static str>> {
         let mut owners: Vec<_> = self.head.headings.iter().map(|it| party(it)).collect();
-        let parts: Vec<_> = (0..owners.len()).map(|at| self.part_of(at)).collect();
-        let known = (0..owners.len()).filter(|at| parts[*at].is_some());
+        let parts: Vec<_> = (0..owners.len()).map(|index| self.part_of(index)).collect();
+        let known = (0..owners.len()).filter(|index| parts[*index].is_some());
         let (named, unnamed): (Vec<usize>, Vec<usize>) =
-            known.partition(|at| owners[*at].is_some());
-        let before = |at: usize| named.iter().copied().rfind(|it| *it < at);
-        let is_between = |at: &usize| {
-            let after = named.iter().find(|it| *it > at);
-            before(*at).zip(after).is_some_and(|it| owners[it.0] != owners[*it.1])
+            known.partition(|index| owners[*index].is_some());
+        let previous_named = |index: usize| named.iter().copied().rfind(|it| *it < index);
+        let is_between = |index: &usize| {
+            let after = named.iter().find(|it| *it > index);
+            previous_named(*index).zip(after).is_some_and(|it| owners[it.0] != owners[*it.1])
         };
         if unnamed.iter().any(is_between) {
-            // The columns are in groups, each of which begins with its party.
-            for at in 0..owners.len() {
-                owners[at] = owners[at].or_else(|| owners[before(at)?]);
+            // The columns are grouped by party. Assign each unlabelled column to the nearest party
+            // on its left.
+            for index in 0..owners.len() {
+                owners[index] = owners[index].or_else(|| owners[previous_named(index)?]);
             }
-        } else if let Some(only) = named.first().map(|at| owners[*at])
-            && named.iter().all(|at| owners[*at] == only)
+        } else if let Some(only_party) = named.first().map(|index| owners[*index])
+            && named.iter().all(|index| owners[*index] == only_party)
         {
-            let is_repeated = |at: &usize| {
-                parts[*at] == Some("name") && named.iter().any(|it| parts[*it] == parts[*at])
+            let is_repeated = |index: &usize| {
+                parts[*index] == Some("name") && named.iter().any(|it| parts[*it] == parts[*index])
             };
-            let owner = if unnamed.iter().any(is_repeated) { Some(UNNAMED) } else { only };
-            unnamed.iter().for_each(|at| owners[*at] = owner);
+            let owner = if unnamed.iter().any(is_repeated) { Some(UNNAMED) } else { only_party };
+            unnamed.iter().for_each(|index| owners[*index] = owner);
         }
         owners
     }
@@ -80,8 +81,9 @@ impl Sheet {
         role: Option<SupplyChainRole>,
     ) -> Result<Option<Party>, Error> {
         let parties = self.parties();
-        let having = |role| Vec::from_iter(parties.iter().filter(|it| it.role == Some(role)));
-        match role.map(having).as_deref() {
+        let parties_with_role =
+            |role| Vec::from_iter(parties.iter().filter(|it| it.role == Some(role)));
+        match role.map(parties_with_role).as_deref() {
             _ if parties.len() < 2 => return Ok(None),
             Some([only]) => return Ok(Some(**only)),
             _ => {}
@@ -92,7 +94,8 @@ impl Sheet {
             format!("{:?}{role}", shortened(heading(it)))
         };
         let names = Vec::from_iter(parties.iter().map(describe)).join(", ");
-        let unique_role = |it: &Party| Some(it.role.filter(|it| having(*it).len() == 1)?.name());
+        let unique_role =
+            |it: &Party| Some(it.role.filter(|it| parties_with_role(*it).len() == 1)?.name());
         let remedy = match parties.iter().map(unique_role).collect::<Option<Vec<_>>>() {
             Some(roles) if role.is_none() => Remedy::new("role", &roles),
             _ => Remedy::new("column", &Vec::from_iter(parties.iter().map(heading))),
@@ -101,21 +104,32 @@ impl Sheet {
         Err(Error::new("bad-columns", message, "choose the party to check").with(remedy))
     }
 
-    /// Finds the check digit column for the identifiers in `column`. That column either follows
-    /// `column`, before any other identifier or party, or has a heading that names the same party.
+    /// Finds the check digit column for the identifiers in `column`. Searches to the right first,
+    /// up to the next identifier or party. Otherwise, looks for a check digit heading that mentions
+    /// the same party.
     pub(super) fn check_digits(&self, column: usize) -> Option<usize> {
         let headings = &self.head.headings;
         let owners = self.owners();
-        let is_digit =
-            |at: &usize| aeo::likely_field(&headings[*at]).as_deref() == Some("check_digit");
-        let is_own = |at: &usize| owners[*at].is_none() || owners[*at] == owners[column];
+        let is_check_digit_column =
+            |index: &usize| aeo::likely_field(&headings[*index]).as_deref() == Some("check_digit");
+        let may_be_same_party =
+            |index: &usize| owners[*index].is_none() || owners[*index] == owners[column];
         let is_other_identifier =
-            |at: &usize| *at != column && self.part_of(*at) == Some("identifier");
+            |index: &usize| *index != column && self.part_of(*index) == Some("identifier");
         let following = column + 1..headings.len();
-        let next = following.take_while(|at| is_own(at) && !is_other_identifier(at)).find(is_digit);
-        let own = || (0..headings.len()).filter(|at| owners[*at].is_some() && is_own(at));
-        let named = || own().find(|at| is_digit(at) && party(&headings[*at]).is_some());
-        next.or_else(|| named().filter(|_| !own().any(|at| is_other_identifier(&at))))
+        let next = following
+            .take_while(|index| may_be_same_party(index) && !is_other_identifier(index))
+            .find(is_check_digit_column);
+        let party_columns = || {
+            (0..headings.len()).filter(|index| owners[*index].is_some() && may_be_same_party(index))
+        };
+        let find_by_heading = || {
+            party_columns()
+                .find(|index| is_check_digit_column(index) && party(&headings[*index]).is_some())
+        };
+        next.or_else(|| {
+            find_by_heading().filter(|_| !party_columns().any(|index| is_other_identifier(&index)))
+        })
     }
 }
 

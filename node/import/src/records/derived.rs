@@ -1,4 +1,4 @@
-//! Derives references for a table that has none.
+//! Generates record references for a table without a reference column.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,13 +7,12 @@ use precinto_tabular::{Cell, Row};
 
 use crate::{Binding, Notice, mapping::label, problem::Examples};
 
-/// Hexadecimal digits of a reference: 80 bits, so that two different rows never share one in
-/// practice.
+/// Number of hexadecimal digits in a reference. With 80 bits, collisions do not occur in practice.
 const DIGITS: usize = 20;
 
-/// Derives the reference of each row from its values. The reference therefore survives sorting,
-/// added rows and another file format. Rows with equal values are numbered, so that each is a
-/// record of its own.
+/// Generates each row's reference by hashing its values. The reference stays the same if the table
+/// is sorted, extended or saved in another format. Identical rows get a numeric suffix, so that
+/// each becomes a separate record.
 pub(super) struct ReferenceGenerator {
     columns: Vec<usize>,
     counts: BTreeMap<[u8; DIGITS / 2], u32>,
@@ -29,14 +28,17 @@ pub(super) fn is_private(field: &str) -> bool {
 /// same reference, and the second would replace the first.
 pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     let digested = binding.fields.iter().find_map(|it| it.digested())?;
-    let read = binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
-    let lacking: BTreeSet<String> =
-        read.filter(|at| !digested.contains(at)).map(|at| label(*at, &headings[*at])).collect();
+    let imported_columns =
+        binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
+    let omitted_columns: BTreeSet<String> = imported_columns
+        .filter(|index| !digested.contains(index))
+        .map(|index| label(*index, &headings[*index]))
+        .collect();
     let problem = format!(
         "the `digest` of the reference lacks the imported columns {:?}: add them, which changes every reference",
-        Vec::from_iter(&lacking)
+        Vec::from_iter(&omitted_columns)
     );
-    (!lacking.is_empty()).then_some(problem)
+    (!omitted_columns.is_empty()).then_some(problem)
 }
 
 /// Warns about digest columns that are not imported. This is not an error, because removing them
@@ -44,10 +46,11 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let digested = binding.fields.iter().find_map(|it| it.digested())?;
     let mut unread = Examples::default();
-    for at in
-        digested.iter().filter(|at| binding.fields.iter().all(|it| !it.columns().contains(at)))
+    for index in digested
+        .iter()
+        .filter(|index| binding.fields.iter().all(|it| !it.columns().contains(index)))
     {
-        unread.add(format_args!("{:?}", label(*at, &headings[*at])));
+        unread.add(format_args!("{:?}", label(*index, &headings[*index])));
     }
     let warning = "a change in these columns files a row a second time, because they are in the reference's `digest` but are \
                    not imported; removing them from it changes every reference";
@@ -62,19 +65,19 @@ impl ReferenceGenerator {
     /// Appends the reference to a row, as its last cell.
     pub(super) fn append(&mut self, binding: &Binding, row: &mut Row) {
         let values: Vec<String> =
-            self.columns.iter().map(|at| binding.canonical(row, *at)).collect();
+            self.columns.iter().map(|index| binding.canonical(row, *index)).collect();
         let digest = sha256(&[serde_json::json!(values).to_string().as_bytes()]);
         let count = self
             .counts
             .entry(*digest.as_bytes().first_chunk().expect("a hash has 32 bytes"))
             .or_insert(0);
         *count += 1;
-        let start = &digest.to_hex()[..DIGITS];
-        // The letter keeps a spreadsheet from reading the reference of an export as a number.
+        let hash_prefix = &digest.to_hex()[..DIGITS];
+        // The prefix `d` stops a spreadsheet from treating an exported reference as a number.
         row.cells.push(Cell::Text(if *count == 1 {
-            format!("d{start}")
+            format!("d{hash_prefix}")
         } else {
-            format!("d{start}-{count}")
+            format!("d{hash_prefix}-{count}")
         }));
     }
 }

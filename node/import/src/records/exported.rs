@@ -22,14 +22,15 @@ pub(super) const MARKER: &str = "precinto_export";
 /// Number of significant digits that a spreadsheet preserves.
 const MAX_DIGITS: usize = 15;
 
-/// The cells of a row that have a value, by heading.
+/// The non-empty cells of a row, keyed by heading.
 pub type ExportedRow = BTreeMap<String, String>;
 
 /// Turns documents into rows, and collects their columns.
 pub struct Export {
     record_type: RecordType,
     shape: Shape,
-    /// Each heading, with whether all its values are numbers that a spreadsheet leaves unchanged.
+    /// Maps each heading to `true` if all its values are numbers that a spreadsheet leaves
+    /// unchanged.
     columns: BTreeMap<String, bool>,
 }
 
@@ -53,8 +54,8 @@ impl Export {
         rows
     }
 
-    /// Returns the headings of all rows so far, each with whether a workbook may store the column
-    /// as numbers.
+    /// Returns the headings collected so far. Each is paired with `true` if a workbook can safely
+    /// store the column as numbers.
     pub fn columns(&self) -> Vec<(&str, bool)> {
         let mut columns: Vec<_> =
             self.columns.iter().map(|(name, it)| (name.as_str(), *it)).collect();
@@ -79,7 +80,8 @@ impl Export {
             let is_amount =
                 || matches!(self.shape.find(name), Some((_, Kind::Decimal(_) | Kind::Integer)));
             let is_number = self.columns.entry(name.into()).or_insert_with(is_amount);
-            // A spreadsheet would turn 1250.50 into 1250.5, which changes the document.
+            // Keep the column as text if a spreadsheet would alter a value, for example 1250.50 to
+            // 1250.5.
             *is_number &= text.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS
                 && !(text.contains('.') && text.ends_with('0'));
             row.insert(name.into(), text);
@@ -91,13 +93,16 @@ impl Export {
 
 fn each_value(pointer: &str, value: &Value, visit: &mut impl FnMut(&str, &Value)) {
     match value {
-        Value::Array(all) if !all.is_empty() => {
-            all.iter()
+        Value::Array(children) if !children.is_empty() => {
+            children
+                .iter()
                 .enumerate()
-                .for_each(|(at, it)| each_value(&format!("{pointer}/{at}"), it, visit));
+                .for_each(|(index, it)| each_value(&format!("{pointer}/{index}"), it, visit));
         }
-        Value::Object(all) if !all.is_empty() => {
-            all.iter().for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, visit));
+        Value::Object(children) if !children.is_empty() => {
+            children
+                .iter()
+                .for_each(|(name, it)| each_value(&format!("{pointer}/{name}"), it, visit));
         }
         _ => visit(pointer.trim_start_matches('/'), value),
     }
@@ -107,10 +112,10 @@ fn each_value(pointer: &str, value: &Value, visit: &mut impl FnMut(&str, &Value)
 /// JSON string. That includes `_x`, which begins an escape in XLSX.
 fn cell(text: &str) -> String {
     let is_visible = |it: char| it.is_alphanumeric() || it.is_ascii_graphic();
-    let is_fragile = text.contains(['\t', '\r'])
+    let needs_quoting = text.contains(['\t', '\r'])
         || text.contains("_x")
         || (text.starts_with('"') && text.ends_with('"'));
-    match text.starts_with(is_visible) && text.ends_with(is_visible) && !is_fragile {
+    match text.starts_with(is_visible) && text.ends_with(is_visible) && !needs_quoting {
         true => text.into(),
         false => json!(text).to_string().replace("_x", "\\u005fx"),
     }
@@ -118,7 +123,7 @@ fn cell(text: &str) -> String {
 
 fn path(name: &str) -> Vec<Step> {
     let step = |it: &str| {
-        it.parse::<u16>().map_or_else(|_| Step::Name(it.into()), |at| Step::Entry(at.into()))
+        it.parse::<u16>().map_or_else(|_| Step::Name(it.into()), |index| Step::Entry(index.into()))
     };
     name.split('/').map(step).collect()
 }
@@ -165,7 +170,8 @@ pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Ste
         .collect()
 }
 
-/// Whether a table is the Python package's export for analysis, which lacks fields of the records.
+/// Whether a table is an analysis export from the Python package. Such an export omits some record
+/// fields.
 pub(super) fn is_for_analysis(head: &Head) -> bool {
     ["commitment", "finding", "category_narcotics"]
         .iter()

@@ -1,4 +1,4 @@
-//! The columns of one table of records.
+//! Maps the columns of a table to the fields of a record.
 
 use precinto_records::{RecordType, nearest};
 use precinto_tabular::{Cell, Error, Head, Misread, Remedy, Row};
@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Maximum number of unknown columns that an error lists.
-const MAX_NAMED: usize = 30;
+const MAX_LISTED_COLUMNS: usize = 30;
 
 pub(super) struct Layout {
     pub binding: Binding,
@@ -26,9 +26,10 @@ pub(super) struct Layout {
     fields: Vec<(Vec<Step>, Kind)>,
     /// Index of the field that identifies a record.
     pub key: usize,
-    /// In an export: the index of the column that marks it, and the names of all fields.
+    /// Set only if the table is an export: the index of the `MARKER` column, and the names of all
+    /// fields.
     export: Option<(usize, Vec<String>)>,
-    /// Whether the rows are declarations to score, and not records to file.
+    /// Whether the rows are declarations for scoring, as opposed to records that will be stored.
     pub has_declarations: bool,
 }
 
@@ -38,7 +39,7 @@ impl AsMut<Binding> for Layout {
     }
 }
 
-/// Returns the field that identifies a record of a type.
+/// Returns the name of the identifying field for this record type.
 pub(super) fn key_of(record_type: RecordType) -> &'static str {
     match record_type {
         RecordType::Aeo => "number",
@@ -56,7 +57,8 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     let is_filled = |name: &str| match name {
         "entered" | "author/pseudonym" => true,
         "hs_edition" => !has_hs,
-        // A dismissal has no controls.
+        // Do not demand this column from an actual table: a control result of the kind `dismissal`
+        // has no controls.
         "controls/0" => !present.is_empty(),
         _ => name.starts_with("lines/") && name.ends_with("/line"),
     };
@@ -69,8 +71,8 @@ pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
     shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
 }
 
-/// Returns the field that `name` qualifies, such as the amount for a currency, or the identifier
-/// for a scheme. `name` has no meaning without that field.
+/// Returns the field that `name` depends on: the amount for a currency or a unit, and the
+/// identifier for a scheme or a role. Without that field, `name` has no meaning.
 pub(super) fn qualified(name: &str) -> Option<String> {
     match name.rsplit_once('/')? {
         (parent, "currency" | "unit") => Some(format!("{parent}/amount")),
@@ -85,10 +87,10 @@ fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
 }
 
 impl Layout {
-    /// Returns the layout of a table of declarations, in which a column without a heading is only
-    /// reported.
+    /// Returns the layout for a declaration table. There, a column without a heading is reported as
+    /// unread instead of causing errors.
     pub(super) fn of_declarations(shape: &Shape, mut binding: Binding, key: usize) -> Layout {
-        binding.unread.iter_mut().for_each(|(at, heading)| *heading = label(*at, heading));
+        binding.unread.iter_mut().for_each(|(index, heading)| *heading = label(*index, heading));
         Layout {
             fields: paths(shape, &binding),
             binding,
@@ -110,30 +112,33 @@ impl Layout {
         let mut binding =
             mapping.bind(head, |it| shape.find(it).map(|(path, _)| name(&path)), class)?;
         let marker = head.headings.iter().position(|it| it == MARKER);
-        binding.unread.retain(|(at, _)| Some(*at) != marker);
+        binding.unread.retain(|(index, _)| Some(*index) != marker);
         binding.is_exact = marker.is_some() && exported::is_exact(head, mapping);
         let fields = paths(shape, &binding);
-        // Without a mapping, an unknown column is probably a misspelt field, whose data must not
-        // get lost.
+        // Without a mapping, reject unknown columns. They are probably misspelt fields, whose data
+        // would be lost.
         let unknown =
             binding.unread.iter().filter(|it| mapping.fields.is_empty() && !it.1.is_empty());
         let names = shape.names();
-        let unknown: Vec<_> =
-            unknown.map(|(_, heading)| unknown_column(heading, &names)).take(MAX_NAMED).collect();
+        let unknown: Vec<_> = unknown
+            .map(|(_, heading)| unknown_column(heading, &names))
+            .take(MAX_LISTED_COLUMNS)
+            .collect();
         let mut problems = Vec::from_iter(derived::check(&binding, &head.headings));
         if !unknown.is_empty() {
             problems.push(format!("unknown columns: {}", unknown.join(", ")));
         }
         let present: Vec<_> = fields.iter().map(|(path, _)| path.as_slice()).collect();
         let mut missing = missing(record_type, shape, &present);
-        // An export has no column for a required list that is empty in all its records.
+        // In an export, require only the key column. An export has no column for a required list
+        // that is empty in every record.
         missing.retain(|it| marker.is_none() || it == key);
         if !missing.is_empty() {
             problems.insert(0, format!("no column for the required fields {}", missing.join(", ")));
         }
         match binding.fields.iter().position(|it| it.name == key) {
             Some(key) if problems.is_empty() => {
-                let export = marker.map(|at| (at, names));
+                let export = marker.map(|index| (index, names));
                 Ok(Layout { binding, fields, key, export, has_declarations: false })
             }
             _ if exported::is_for_analysis(head) => {
@@ -167,14 +172,14 @@ impl Layout {
         let mut errors = Vec::new();
         let place = self.binding.place(row);
         let text_of = |name: &str| {
-            let at = self.binding.fields.iter().position(|it| it.name == name)?;
-            Some(cells[at].text().to_owned()).filter(|it| !it.is_empty())
+            let index = self.binding.fields.iter().position(|it| it.name == name)?;
+            Some(cells[index].text().to_owned()).filter(|it| !it.is_empty())
         };
         for (field, cell) in cells.iter().enumerate().filter(|(_, cell)| !cell.is_empty()) {
             let (path, kind) = &self.fields[field];
             let source = match self.binding.fields[field].columns() {
                 [] => Source::Constant,
-                columns if columns.iter().all(|at| row.copies.contains(at)) => Source::Copy,
+                columns if columns.iter().all(|index| row.copies.contains(index)) => Source::Copy,
                 _ => Source::Own,
             };
             let is_amount = matches!(kind, Kind::Decimal(Class::Number));
@@ -184,11 +189,11 @@ impl Layout {
             {
                 continue;
             }
-            let unit = match bound.columns() {
-                [at] if is_amount => units::check(bound, &row.cells[*at], text_of),
+            let unit_check = match bound.columns() {
+                [index] if is_amount => units::check(bound, &row.cells[*index], text_of),
                 _ => Ok(()),
             };
-            match unit.and_then(|()| self.value(kind, cell)) {
+            match unit_check.and_then(|()| self.value(kind, cell)) {
                 Ok(value) => tree.insert(path, value, Origin { place, field, source, is_amount }),
                 Err(misread) => {
                     let column = &self.binding.fields[field].column;
@@ -196,24 +201,26 @@ impl Layout {
                 }
             }
         }
-        if let Some((at, names)) = &self.export {
+        if let Some((index, names)) = &self.export {
             let origin =
                 Origin { place, field: self.key, source: Source::Constant, is_amount: false };
-            match exported::empty_fields(&row.cells[*at], names) {
-                Some(all) => all.into_iter().for_each(|(path, it)| tree.insert(&path, it, origin)),
+            match exported::empty_fields(&row.cells[*index], names) {
+                Some(empty_values) => {
+                    empty_values.into_iter().for_each(|(path, it)| tree.insert(&path, it, origin))
+                }
                 None => {
                     let error =
                         misread("is not what an export writes", "restore or clear the cell");
-                    errors.push(RowError::of_cell(place, MARKER, row.cells[*at].text(), error));
+                    errors.push(RowError::of_cell(place, MARKER, row.cells[*index].text(), error));
                 }
             }
         }
         let nameless = self.binding.unread.iter().filter(|(_, heading)| heading.is_empty());
-        for (at, _) in nameless.filter(|(at, _)| !row.cells[*at].is_empty()) {
-            let reason = format!("column {} has a value but no heading", at + 1);
+        for (index, _) in nameless.filter(|(index, _)| !row.cells[*index].is_empty()) {
+            let reason = format!("column {} has a value but no heading", index + 1);
             let error = RowError::of_row(place, reason, "give the column a heading, or ignore it")
                 .coded("no-heading");
-            errors.push(error.with(Remedy::new("ignore", &[label(*at, "")])));
+            errors.push(error.with(Remedy::new("ignore", &[label(*index, "")])));
         }
         if errors.is_empty() { Ok(tree) } else { Err(errors) }
     }

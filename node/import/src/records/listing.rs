@@ -1,5 +1,5 @@
-//! The JSON Lines of `record find --export`, in which each document comes with its owner and its
-//! state.
+//! Reads the JSON Lines output of `record find --export`. Each line holds a document, its owner and
+//! its state.
 
 use std::{
     collections::BTreeSet,
@@ -33,7 +33,7 @@ impl ExportLine {
         text.contains("\"transaction\"").then(|| serde_json::from_str(text).ok()).flatten()
     }
 
-    /// Returns the document. With a `member`, the record must be that member's.
+    /// Returns the document. If `member` is given, checks that this member owns the record.
     ///
     /// # Errors
     /// If filing the document would take over a partner's record, revive a withdrawn one, or lose
@@ -67,14 +67,16 @@ pub(super) fn check_owner(place: Place, owner: &str, member: &str) -> Result<(),
         .coded("other-member"))
 }
 
-/// Returns the documents of a file, each with its line, if the first one is a line of an export.
+/// Returns the file's JSON documents with their line numbers. Returns `None` unless the first
+/// document parses as an [`ExportLine`].
 pub(super) fn documents(
     input: &mut (impl Read + Seek),
 ) -> Result<Option<Vec<(u64, String)>>, Error> {
     let mut read = |limit: u64| {
         let mut bytes = Vec::new();
-        let done = input.rewind().and_then(|()| input.by_ref().take(limit).read_to_end(&mut bytes));
-        done.and_then(|_| input.rewind()).map(|()| bytes).map_err(|error| {
+        let result =
+            input.rewind().and_then(|()| input.by_ref().take(limit).read_to_end(&mut bytes));
+        result.and_then(|_| input.rewind()).map(|()| bytes).map_err(|error| {
             Error::new(
                 "unreadable",
                 format!("failed to read the file: {error}"),
@@ -82,13 +84,15 @@ pub(super) fn documents(
             )
         })
     };
-    // A byte order mark and UTF-16 put up to three bytes before the brace.
+    // Look for the opening brace in the first four bytes. A byte order mark and UTF-16 can put up
+    // to three bytes before it.
     if !read(4)?.contains(&b'{') {
         return Ok(None);
     }
-    // This prefix may end in the middle of a line, which only makes its last document invalid.
-    let start = json_documents(&read(2 * MAX_ROW_BYTES as u64)?).unwrap_or_default();
-    if start.first().and_then(|it| ExportLine::read(&it.1)).is_none() {
+    // Read only the start of the file. Its last line may be incomplete, but only the first document
+    // matters here.
+    let first_documents = json_documents(&read(2 * MAX_ROW_BYTES as u64)?).unwrap_or_default();
+    if first_documents.first().and_then(|it| ExportLine::read(&it.1)).is_none() {
         return Ok(None);
     }
     json_documents(&read(MAX_FILE_BYTES + 1)?).map(Some)
@@ -100,20 +104,20 @@ pub(super) fn read<E>(
     record_type: RecordType,
     mut visit: impl FnMut(Result<Record, RefusedRecord>) -> Result<(), E>,
 ) -> Result<Summary, E> {
-    let listed: Vec<_> =
+    let parsed_lines: Vec<_> =
         lines.iter().map(|(line, text)| (Place::from(*line), ExportLine::read(text))).collect();
     // Check each owner separately, because two members may use the same reference.
     let owners: BTreeSet<&str> =
-        listed.iter().filter_map(|it| Some(it.1.as_ref()?.member.as_str())).collect();
-    let of_owner = |owner: &str| {
-        let own = listed.iter().filter_map(|(place, it)| {
+        parsed_lines.iter().filter_map(|it| Some(it.1.as_ref()?.member.as_str())).collect();
+    let conflicts_for_owner = |owner: &str| {
+        let owned_documents = parsed_lines.iter().filter_map(|(place, it)| {
             Some((*place, it.as_ref()?.document(*place, Some(owner)).ok()?))
         });
-        rivals(record_type, own)
+        rivals(record_type, owned_documents)
     };
     let rivals: std::collections::BTreeMap<Place, Place> =
-        owners.into_iter().flat_map(of_owner).collect();
-    for (place, line) in &listed {
+        owners.into_iter().flat_map(conflicts_for_owner).collect();
+    for (place, line) in &parsed_lines {
         let record = || {
             let invalid = || {
                 RowError::of_row(

@@ -17,7 +17,7 @@ use crate::{
 /// Maximum number of rows in one record. The longest declaration has 999 lines.
 const MAX_ROWS: usize = 2_000;
 
-/// The rows that repeat values of their record.
+/// The rows that repeat values from an earlier row of the same record, collected for notices.
 #[derive(Default)]
 pub(super) struct Repeats {
     /// Rows whose repeated values count once.
@@ -72,14 +72,14 @@ impl Group {
         let mut tree = rows.next().unwrap_or_else(Tree::new);
         let mut conflicts = Vec::new();
         for row in rows {
-            let own = row.find(&|it| it.source == Source::Own);
+            let row_origin = row.find(&|it| it.source == Source::Own);
             let mut merge =
                 Merge { counts_repeats: equal_rows == Some(Decision::Read), ..Merge::default() };
             tree.merge(row, false, &mut merge);
-            let is_equal = !merge.has_added && merge.conflicts.is_empty();
+            let is_duplicate = !merge.has_added && merge.conflicts.is_empty();
             conflicts.append(&mut merge.conflicts);
-            let Some(Origin { place, .. }) = own else { continue };
-            if is_equal && merge.has_dropped && equal_rows.is_none() {
+            let Some(Origin { place, .. }) = row_origin else { continue };
+            if is_duplicate && merge.has_dropped && equal_rows.is_none() {
                 let reason =
                     format!("the row repeats an amount of the record on line {}", self.place);
                 let hint = "read such rows to count each, or skip them to count only the first";
@@ -88,7 +88,7 @@ impl Group {
                         .coded("equal-row")
                         .with(Decision::remedy("equal_rows")),
                 );
-            } else if is_equal || merge.has_dropped {
+            } else if is_duplicate || merge.has_dropped {
                 repeated.once.add(place);
             }
         }
@@ -113,7 +113,8 @@ impl Group {
         }
         let mut document = tree.value();
         if document["kind"] == "dismissal" && document.get("controls").is_none() {
-            // A cell cannot hold the empty list that a dismissal requires.
+            // Add the empty `controls` list that a dismissal requires, because a cell cannot
+            // express an empty list.
             document["controls"] = Value::Array(Vec::new());
         }
         Ok(Record {
@@ -126,7 +127,8 @@ impl Group {
         })
     }
 
-    /// Makes an amount in a merged cell count once.
+    /// Ensures that an amount in a merged cell is counted once, even though the cell spans several
+    /// rows.
     fn remove_copies(&mut self, columns: &[String]) {
         let mut rows = &mut self.trees[..];
         let mut shared = Vec::new();
@@ -134,7 +136,8 @@ impl Group {
             if let Some(previous) = earlier.last() {
                 row.remove_copies(previous, false, &mut shared);
             } else {
-                // The cell starts in another record.
+                // This is the record's first row, so a merged amount that continues here is shared
+                // with the previous record.
                 shared.extend(row.find(&|it| it.is_amount && it.source == Source::Copy));
             }
             rows = earlier;
@@ -146,17 +149,18 @@ impl Group {
         }
     }
 
-    /// Numbers declaration lines that have no number. In a table with one row for each line, an
-    /// irregularity concerns the line of its row.
-    fn number_lines(&mut self, equal_rows: Option<Decision>, further: &mut Examples) {
+    /// Assigns a line number to each declaration line that lacks one. If the table has one row per
+    /// line, also links each irregularity to the line in the same row.
+    fn number_lines(&mut self, equal_rows: Option<Decision>, additional_lines: &mut Examples) {
         let path = [Step::Name("line".into())];
-        let is_merged = self.trees.len() > 1;
+        let has_several_rows = self.trees.len() > 1;
         let mut seen: BTreeMap<String, (Value, Place)> = BTreeMap::new();
-        // The previous row's lines as they were written, with their numbers.
+        // The declaration lines of the previous row: each line's original value, and its line
+        // number.
         let mut written: Vec<(Value, Value)> = Vec::new();
         // For each distinct line that has no number in the file: its assigned number and its first
         // row.
-        let mut firsts: BTreeMap<String, (Value, Place)> = BTreeMap::new();
+        let mut first_occurrences: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         for tree in &mut self.trees {
             let has_finding = tree.entries("irregularities").next().is_some();
             let mut numbers = Vec::new();
@@ -169,15 +173,16 @@ impl Group {
                     .get(written.len())
                     .filter(|it| it.0 == unnumbered && entry.is_continued());
                 let mut number = continued.map_or((seen.len() + 1).into(), |it| it.1.clone());
-                if is_merged && continued.is_none() && unnumbered.get("line").is_none() {
-                    let (first, place) = firsts
+                if has_several_rows && continued.is_none() && unnumbered.get("line").is_none() {
+                    let (first, place) = first_occurrences
                         .entry(unnumbered.to_string())
                         .or_insert((number.clone(), origin.place));
                     match equal_rows {
                         _ if *place == origin.place => {}
                         Some(Decision::Read) => {}
                         Some(Decision::Skip) => number = first.clone(),
-                        // A database repeats a line for each of its findings.
+                        // Let the user decide: a database export repeats a line once per finding,
+                        // so this may be the same line again.
                         None if has_finding && entry.find(&|it| it.is_amount).is_some() => {
                             let reason = format!(
                                 "the row repeats an amount of the declaration line on line {place}"
@@ -189,7 +194,7 @@ impl Group {
                                     .with(Decision::remedy("equal_rows")),
                             );
                         }
-                        None => further.add(origin.place),
+                        None => additional_lines.add(origin.place),
                     }
                 }
                 entry.insert(&path, number, origin);
@@ -210,7 +215,7 @@ impl Group {
                 written.push((unnumbered, number.clone()));
                 numbers.push((number, origin));
             }
-            if let ([(number, origin)], true) = (&numbers[..], is_merged) {
+            if let ([(number, origin)], true) = (&numbers[..], has_several_rows) {
                 tree.entries("irregularities")
                     .for_each(|it| it.insert(&path, number.clone(), *origin));
             }

@@ -66,7 +66,8 @@ pub struct Record {
 }
 
 impl Record {
-    /// Returns the record, unless an export says that it is not this member's.
+    /// Checks that the record belongs to `member`, and returns it. The owner is known only if the
+    /// file is an export.
     ///
     /// # Errors
     /// If the record belongs to another member.
@@ -85,7 +86,7 @@ impl Record {
         Origins { first: self.place, cells }
     }
 
-    /// Returns the result of [`Origins::locate`].
+    /// Returns the row and the column for a JSON pointer; see [`Origins::locate`].
     pub fn locate(&self, pointer: &str) -> (Place, String) {
         self.origins().locate(pointer)
     }
@@ -100,15 +101,21 @@ pub struct Origins {
 }
 
 impl Origins {
-    /// Returns the row and the column for a JSON pointer into the document. If the field has no
-    /// cell, returns the first row of its nearest neighbours in the document, and the field's name
-    /// as the column.
+    /// Returns the row and the column for a JSON pointer into the document. If no cell supplied
+    /// that field, the row is taken from the value with the most similar path, and the field's path
+    /// stands in for the column.
     pub fn locate(&self, pointer: &str) -> (Place, String) {
-        let shared = |other: &str| {
+        let common_prefix_len = |other: &str| {
             other.split('/').zip(pointer.split('/')).take_while(|(a, b)| a == b).count()
         };
-        match self.cells.iter().min_by_key(|(at, line, _)| (Reverse(shared(at)), *line)) {
-            Some((at, line, column)) if shared(at) == at.split('/').count() => {
+        match self
+            .cells
+            .iter()
+            .min_by_key(|(cell_pointer, line, _)| (Reverse(common_prefix_len(cell_pointer)), *line))
+        {
+            Some((cell_pointer, line, column))
+                if common_prefix_len(cell_pointer) == cell_pointer.split('/').count() =>
+            {
                 (*line, column.clone())
             }
             nearest => {
@@ -160,12 +167,13 @@ pub struct Summary {
     pub incomplete: BTreeSet<Place>,
 }
 
-/// Whether a file holds the JSON Lines of an export, which take no mapping.
+/// Whether the file is a JSON Lines export. Such a file is imported without a mapping.
 pub(crate) fn is_export(input: &mut (impl Read + Seek)) -> Result<bool, Error> {
     Ok(listing::documents(input)?.is_some())
 }
 
-/// Returns the fields of a record type, each with whether a table must supply it.
+/// Returns the fields of a record type. Each name is paired with `true` if a table must supply the
+/// field.
 pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     let shape = Shape::of(record_type);
     let required = layout::missing(record_type, &shape, &[]);
@@ -173,7 +181,7 @@ pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
 }
 
 /// Passes each record of a table to `visit`. Adjacent rows with one reference are one record. The
-/// caller applies [`Record::of_member`] before it files a record.
+/// caller must check each record with [`Record::of_member`] before storing it.
 ///
 /// # Errors
 /// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `visit`.
@@ -209,21 +217,23 @@ fn read_rows<E: From<Error>>(
         );
     };
     visit(assembler.finish(last))?;
-    let repeated = "these lines repeat values of their record, which count once ";
-    let decide = |it: Notice| it.with(Decision::remedy("equal_rows"));
+    let repeated_message = "these lines repeat values of their record, which count once ";
+    let with_remedy = |it: Notice| it.with(Decision::remedy("equal_rows"));
     assembler
         .summary
         .notices
-        .extend(assembler.repeated.once.notice("equal-rows", repeated).map(decide));
-    let further = "these lines repeat a declaration line, and count as a further one ";
-    assembler
-        .summary
-        .notices
-        .extend(assembler.repeated.further.notice("equal-lines", further).map(decide));
-    let formatted = "references are read as shown; a record that an earlier release filed under the stored number \
+        .extend(assembler.repeated.once.notice("equal-rows", repeated_message).map(with_remedy));
+    let extra_line_message = "these lines repeat a declaration line, and count as a further one ";
+    assembler.summary.notices.extend(
+        assembler.repeated.further.notice("equal-lines", extra_line_message).map(with_remedy),
+    );
+    let formatted_message = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
     if !assembler.layout.has_declarations {
-        assembler.summary.notices.extend(assembler.formatted.notice("shown-references", formatted));
+        assembler
+            .summary
+            .notices
+            .extend(assembler.formatted.notice("shown-references", formatted_message));
     }
     Ok(assembler.summary)
 }
@@ -282,21 +292,21 @@ impl RecordAssembler {
         let row = &row;
         self.summary.rows += 1;
         let place = self.layout.binding.place(row);
-        for at in self.layout.binding.fields[self.layout.key].columns() {
-            if let Cell::Shown(it) = &row.cells[*at] {
+        for index in self.layout.binding.fields[self.layout.key].columns() {
+            if let Cell::Shown(it) = &row.cells[*index] {
                 self.formatted.add(format_args!("{:?} (stored as {})", it.text, it.value));
             }
         }
         let reference = self.layout.reference(row);
         let stray_errors =
             self.strays.as_mut().map(|it| it.add(&self.layout, row, reference.as_deref()));
-        let [of_previous, of_this] = stray_errors.unwrap_or_default();
+        let [previous_error, current_error] = stray_errors.unwrap_or_default();
         if let Some(group) = &mut self.group {
-            group.errors.extend(of_previous);
+            group.errors.extend(previous_error);
         }
         let finished = self.group.take_if(|it| reference.is_none() || it.reference != reference);
         let mut group = self.group.take().unwrap_or_else(|| self.begin(reference, place));
-        group.errors.extend(of_this);
+        group.errors.extend(current_error);
         group.add(place, self.layout.tree(row));
         self.group = Some(group);
         finished.map(|it| self.finish(it))

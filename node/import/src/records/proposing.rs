@@ -1,4 +1,4 @@
-//! The proposals of a [draft](crate::draft) mapping for a table of records.
+//! Suggests the columns and values for a [draft mapping](crate::draft) of a record table.
 
 use precinto_records::RecordType;
 use precinto_tabular::{Error, fold};
@@ -25,9 +25,9 @@ const HS: &str = "lines/0/hs";
 const FINDING: &str = "irregularities/0/type";
 const DRUG: &str = "irregularities/0/drug/type";
 
-/// Conditional requirements of a control result, as `(field, values, required fields)`: any of the
-/// values makes the other fields required. A field's entry precedes the entries of the fields that
-/// it requires.
+/// Conditional requirements of a control result, as `(field, values, required fields)`. If `field`
+/// has one of the `values`, the listed fields become required. Order matters: a condition that
+/// requires a field must come before that field's own condition.
 pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     ("kind", &["dismissal"], &["selection/suspicions/0/type", "selection/suspicions/0/verdict"]),
     ("selection/reason", &["risk-rule"], &["selection/rule"]),
@@ -36,7 +36,8 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     (FINDING, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
 ];
 
-/// The rules of a control result that the user's choice of columns and constants can break.
+/// Advice shown for fields of a control result, to help the user choose valid columns and
+/// constants.
 const NOTES: [(&str, &str); 11] = [
     ("controlled", r#"the date or time of the control; columns = ["DATE", "HOUR"] joins two"#),
     ("reference", "a column that identifies a record, or a digest of the imported columns"),
@@ -136,9 +137,9 @@ impl RecordTarget {
         }
     }
 
-    /// Returns the fields that a heading may name: as in a table of declarations, or by the
-    /// explorer's label.
-    fn named(&self, heading: &str, fields: &[String]) -> Vec<String> {
+    /// Returns the candidate fields for a heading. The heading is compared with the headings of
+    /// declaration tables, and with the explorer's labels.
+    fn candidate_fields(&self, heading: &str, fields: &[String]) -> Vec<String> {
         let declared = declarations::field(heading)
             .map(|it| if it == "accepted" { "controlled".into() } else { it });
         let keys = Labels::named("field").map_or(&[][..], |it| it.all(heading));
@@ -154,31 +155,31 @@ impl RecordTarget {
             .collect()
     }
 
-    /// Proposes the columns whose heading names a field, possibly with a unit.
-    fn by_headings(&self, sources: &mut Sources<'_>, fields: &[String]) {
+    /// Proposes each column whose heading matches a field. The heading may end with a unit of mass.
+    fn propose_by_headings(&self, sources: &mut Sources<'_>, fields: &[String]) {
         for column in sources.free.clone() {
-            let mut named = self.named(&column.heading, fields);
+            let mut candidates = self.candidate_fields(&column.heading, fields);
             let mass = units::of_mass(&column.heading);
-            named.extend(
+            candidates.extend(
                 mass.iter()
-                    .flat_map(|it| self.named(it.0, fields))
+                    .flat_map(|it| self.candidate_fields(it.0, fields))
                     .filter(|it| it.ends_with("mass")),
             );
-            // A label such as `Type` or `Unit` has several meanings, so the values must be names of
-            // the field's codes.
-            let is_vague = named.iter().any(|it| it == "kind" || it.ends_with("/unit"));
-            let has_name = |field: &str| {
+            // A heading such as `Type` or `Unit` is ambiguous. Accept it only if most of the
+            // column's values translate to the field's codes.
+            let is_vague = candidates.iter().any(|it| it == "kind" || it.ends_with("/unit"));
+            let has_code_labels = |field: &str| {
                 let is_name = |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
                 column.is_mostly(|it| is_name(it) && self.translation(field, it).is_some())
             };
-            named.retain(|it| {
-                !sources.has(it) && self.fits(it, column) && (!is_vague || has_name(it))
+            candidates.retain(|it| {
+                !sources.has(it) && self.fits(it, column) && (!is_vague || has_code_labels(it))
             });
-            let of_finding = named.iter().find(|it| {
+            let finding_field = candidates.iter().find(|it| {
                 it.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
             });
-            let of_line = named.iter().find(|it| it.starts_with("lines/"));
-            if let Some(field) = of_finding.or(of_line).or(named.first())
+            let line_field = candidates.iter().find(|it| it.starts_with("lines/"));
+            if let Some(field) = finding_field.or(line_field).or(candidates.first())
                 && let Some(rule) = sources.assign(field, column)
             {
                 rule.scale = mass.map(|it| it.1).filter(|it| *it != 0);
@@ -220,8 +221,9 @@ impl RecordTarget {
         };
         let unique = sources.free.iter().filter(is_key).map(|it| rule_of(it));
         let public = sources.fields.iter().filter(|it| !derived::is_private(it.0));
-        let read: Vec<usize> = public.flat_map(|it| it.1.positions.iter().copied()).collect();
-        let imported = sources.columns.iter().filter(|it| read.contains(&it.at));
+        let imported_indexes: Vec<usize> =
+            public.flat_map(|it| it.1.positions.iter().copied()).collect();
+        let imported = sources.columns.iter().filter(|it| imported_indexes.contains(&it.at));
         let digest: Vec<String> = imported.map(|it| it.name.clone()).collect();
         unique.chain((!digest.is_empty()).then(|| Rule { digest, ..Rule::default() })).collect()
     }
@@ -229,15 +231,16 @@ impl RecordTarget {
     fn propose_results(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
             self.shape.names().into_iter().filter(|it| !is_specialized(it)).collect();
-        self.by_headings(sources, &[HS.to_owned()]);
+        self.propose_by_headings(sources, &[HS.to_owned()]);
         if let Some(it) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
             it.rule.take = it.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
         }
-        // A declaration line needs an HS code.
+        // Without an HS code column, propose no `lines/` fields: every declaration line needs that
+        // code.
         fields.retain(|it| sources.has(HS) || !it.starts_with("lines/"));
-        self.by_headings(sources, &[DRUG.to_owned()]);
-        self.by_headings(sources, &fields);
+        self.propose_by_headings(sources, &[DRUG.to_owned()]);
+        self.propose_by_headings(sources, &fields);
         if sources.has(DRUG) {
             sources.set(
                 FINDING,
@@ -255,7 +258,8 @@ impl RecordTarget {
                 .map(|at| format!("operators/{at}"))
                 .find(|it| !sources.has(&format!("{it}/value")))
                 .unwrap_or_default();
-            // A column of names holds no identifiers.
+            // Accept the column only if most values contain digits. Otherwise it holds company
+            // names instead of identifiers.
             if column.is_mostly(|it| it.contains(|it: char| it.is_ascii_digit())) {
                 sources.assign(&format!("{entry}/value"), column);
                 let name = format!("{entry}/role");
@@ -272,27 +276,28 @@ impl RecordTarget {
     }
 }
 
-/// Returns the `when` condition for a constant `field`: the nearest field of the same object or
-/// list entry, if that field's column has empty cells. The constant must be omitted in those rows.
+/// Chooses the `when` condition for a `field` that is set to a constant. Finds a related field in
+/// the same object or list entry, and returns it if its column has empty cells. The constant is
+/// then omitted in the rows where that column is empty.
 fn when_condition(sources: &Sources<'_>, field: &str) -> Option<String> {
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);
-    // An entry of a list ends the search: the other entries describe other things.
+    // Do not search a whole list: its other entries describe other things.
     let parents =
         parents.filter(|it| !field[it.len() + 1..].starts_with(|it: char| it.is_ascii_digit()));
-    let within = |parent: &str| {
-        let mut own: Vec<_> = sources
+    let best_sibling = |parent: &str| {
+        let mut siblings: Vec<_> = sources
             .fields
             .iter()
             .filter(|it| it.0.starts_with(&format!("{parent}/")) && it.1.column.is_some())
             .collect();
-        // The column with the fewest gaps decides whether the entry exists.
-        own.sort_by_key(|it| (it.1.column.is_some_and(|it| it.has_gaps), it.0 != DRUG));
-        own.first().map(|(name, it)| {
+        // Prefer a column without empty cells: it shows that the entry exists in every row.
+        siblings.sort_by_key(|it| (it.1.column.is_some_and(|it| it.has_gaps), it.0 != DRUG));
+        siblings.first().map(|(name, it)| {
             ((*name).clone(), it.column.is_some_and(|it| it.has_gaps) && it.rule.when.is_none())
         })
     };
-    parents.into_iter().find_map(within).and_then(|(name, has_gaps)| has_gaps.then_some(name))
+    parents.into_iter().find_map(best_sibling).and_then(|(name, has_gaps)| has_gaps.then_some(name))
 }
 
 impl ImportTarget for RecordTarget {
@@ -326,7 +331,8 @@ impl ImportTarget for RecordTarget {
             &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(),
         );
         let is_result = self.record_type == RecordType::ControlResult;
-        let is_dismissal = values("kind").is_some_and(|all| all.iter().all(|it| it == "dismissal"));
+        let is_dismissal = values("kind")
+            .is_some_and(|field_values| field_values.iter().all(|it| it == "dismissal"));
         if is_result
             && !is_dismissal
             && !sources.has("controls/0")
@@ -340,28 +346,36 @@ impl ImportTarget for RecordTarget {
             name,
             ..DraftField::default()
         };
-        let mut open: Vec<DraftField> = missing.into_iter().map(field).collect();
-        for (cause, codes, required) in CONDITIONS.into_iter().filter(|_| is_result) {
-            let state = match values(cause) {
-                Some(all) if all.iter().any(|it| codes.contains(&it.as_str())) => State::Required,
-                None if sources.has(cause) || open.iter().any(|it| it.name == cause) => {
+        let mut required_fields: Vec<DraftField> = missing.into_iter().map(field).collect();
+        for (trigger_field, codes, required) in CONDITIONS.into_iter().filter(|_| is_result) {
+            let state = match values(trigger_field) {
+                Some(field_values)
+                    if field_values.iter().any(|it| codes.contains(&it.as_str())) =>
+                {
+                    State::Required
+                }
+                None if sources.has(trigger_field)
+                    || required_fields.iter().any(|it| it.name == trigger_field) =>
+                {
                     State::Conditional
                 }
                 _ => continue,
             };
-            // A constant would apply to the rows with other values too.
-            let is_uniform =
-                values(cause).is_none_or(|all| all.iter().all(|it| codes.contains(&it.as_str())));
+            // The field is unconditionally required only if every row meets the condition.
+            // Otherwise a constant would also apply to rows that do not need it.
+            let is_uniform = values(trigger_field).is_none_or(|field_values| {
+                field_values.iter().all(|it| codes.contains(&it.as_str()))
+            });
             let state = if is_uniform { state } else { State::Conditional };
             for name in required {
-                if !sources.has(name) && open.iter().all(|it| it.name != *name) {
+                if !sources.has(name) && required_fields.iter().all(|it| it.name != *name) {
                     let condition =
-                        Some((cause.into(), codes.iter().map(|it| (*it).into()).collect()));
-                    open.push(DraftField { state, condition, ..field((*name).into()) });
+                        Some((trigger_field.into(), codes.iter().map(|it| (*it).into()).collect()));
+                    required_fields.push(DraftField { state, condition, ..field((*name).into()) });
                 }
             }
         }
-        open
+        required_fields
     }
 
     fn note(&self, field: &str) -> Option<&'static str> {
@@ -387,10 +401,10 @@ impl ImportTarget for RecordTarget {
             (labels.iter().position(|it| it.0 == *code).unwrap_or(usize::MAX), *code)
         });
         codes.dedup();
-        let named = |code: &str| {
+        let label_of = |code: &str| {
             labels.iter().find(|it| it.0 == code && fold(it.1) != fold(code)).map_or("", |it| it.1)
         };
-        codes.into_iter().map(|code| (code.into(), named(code).into())).collect()
+        codes.into_iter().map(|code| (code.into(), label_of(code).into())).collect()
     }
 
     fn read(&self, field: &str, value: &str) -> Option<Reading> {
@@ -402,7 +416,8 @@ impl ImportTarget for RecordTarget {
             (Kind::Choice(codes), _) if codes.contains_key(&code_key(value)) => Reading::Understood,
             (_, Some(code)) if code.eq_ignore_ascii_case(value) => Reading::Understood,
             (_, Some(code)) => Reading::Translated(code),
-            // The members' own tables may have further codes.
+            // Accept any value that looks like a code: the members' reference tables may define
+            // additional codes.
             (Kind::Capitals(list), None) if list == "countries" && is_code(&[2]) => {
                 Reading::Understood
             }

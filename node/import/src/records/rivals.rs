@@ -26,17 +26,19 @@ pub fn rivals<'a, Place: Copy + Ord>(
         let reference = document.pointer(&pointer)?.as_str()?;
         Some((sha256(&[reference.as_bytes()]), sha256(&[document.to_string().as_bytes()]), place))
     };
-    let mut all: Vec<_> = documents.filter_map(digests).collect();
-    all.sort_unstable();
-    let mut found = BTreeMap::new();
-    for same in all.chunk_by(|one, next| one.0 == next.0) {
-        if let [first, .., last] = same
+    let mut hashed_documents: Vec<_> = documents.filter_map(digests).collect();
+    hashed_documents.sort_unstable();
+    let mut conflicts = BTreeMap::new();
+    for same_reference in hashed_documents.chunk_by(|one, next| one.0 == next.0) {
+        if let [first, .., last] = same_reference
             && first.1 != last.1
         {
-            found.extend(
-                same.iter().map(|it| (it.2, if it.1 == first.1 { last.2 } else { first.2 })),
+            conflicts.extend(
+                same_reference
+                    .iter()
+                    .map(|it| (it.2, if it.1 == first.1 { last.2 } else { first.2 })),
             );
         }
     }
-    found
+    conflicts
 }

@@ -1,4 +1,4 @@
-//! The fields of a record type, derived from its schema, and their names as headings.
+//! The fields of a record type, derived from its schema, and the column heading for each field.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -62,7 +62,7 @@ impl Shape {
                     .is_some_and(|it| it.iter().any(|it| it == name)),
                 // A schema with a `$ref` may narrow a property of the referenced definition.
                 shape: Shape::read(root, schema["properties"].get(name).unwrap_or(general))
-                    .named(name),
+                    .with_found_as_figure(name),
             };
             return Shape::Object(properties.iter().map(property).collect());
         }
@@ -88,9 +88,9 @@ impl Shape {
         })
     }
 
-    /// Applies a rule that the schema states only in a description: under a numeric field, the
-    /// value `found` is written like the field itself.
-    fn named(mut self, name: &str) -> Shape {
+    /// Marks the property `found` as a `Kind::Figure` if its parent `name` is a numeric field, such
+    /// as `quantity`. The schema states this rule only in prose.
+    fn with_found_as_figure(mut self, name: &str) -> Shape {
         if let (Shape::Object(properties), "value" | "quantity" | "duty_rate" | "tax_rate") =
             (&mut self, name)
         {
@@ -101,8 +101,8 @@ impl Shape {
         self
     }
 
-    /// Finds the field of a heading. Steps are separated by `/` or `.`, and entry 0 of a list need
-    /// not be written.
+    /// Finds the field for a heading. Path segments are separated by `/` or `.`, and the list index
+    /// 0 may be omitted.
     pub(super) fn find(&self, heading: &str) -> Option<(Vec<Step>, &Kind)> {
         let mut words = heading.trim_start_matches('/').split(['/', '.']).map(str::trim).peekable();
         let mut shape = self;
@@ -133,44 +133,49 @@ impl Shape {
         match self {
             Shape::Value(kind) => Some(kind),
             Shape::List(entry) => entry.kind_mut(name),
-            Shape::Object(all) => {
-                all.iter_mut().find(|it| &*it.name == first)?.shape.kind_mut(rest)
+            Shape::Object(properties) => {
+                properties.iter_mut().find(|it| &*it.name == first)?.shape.kind_mut(rest)
             }
         }
     }
 
-    /// Returns the name of every field, with entry 0 of each list.
+    /// Returns the name of every field, using the index 0 for lists, as in `lines/0/hs`.
     pub(super) fn names(&self) -> Vec<String> {
-        let below = |first: &str, shape: &Shape| -> Vec<String> {
+        let prefixed_names = |first: &str, shape: &Shape| -> Vec<String> {
             let join = |rest: String| format!("{first}/{rest}").trim_end_matches('/').to_owned();
             shape.names().into_iter().map(join).collect()
         };
         match self {
             Shape::Value(_) => vec![String::new()],
-            Shape::List(entry) => below("0", entry),
-            Shape::Object(all) => all.iter().flat_map(|it| below(&it.name, &it.shape)).collect(),
+            Shape::List(entry) => prefixed_names("0", entry),
+            Shape::Object(properties) => {
+                properties.iter().flat_map(|it| prefixed_names(&it.name, &it.shape)).collect()
+            }
         }
     }
 
-    /// Adds the names of the required fields that `present` lacks. `at` is the path to this shape.
-    pub(super) fn missing(&self, at: &[Step], present: &[&[Step]], missing: &mut Vec<String>) {
-        let mut below: BTreeMap<Step, Vec<&[Step]>> = BTreeMap::new();
+    /// Adds the names of the required fields that `present` lacks. `path` is the path to this
+    /// shape.
+    pub(super) fn missing(&self, path: &[Step], present: &[&[Step]], missing: &mut Vec<String>) {
+        let mut paths_by_step: BTreeMap<Step, Vec<&[Step]>> = BTreeMap::new();
         for (first, rest) in present.iter().filter_map(|it| it.split_first()) {
-            below.entry(first.clone()).or_default().push(rest);
+            paths_by_step.entry(first.clone()).or_default().push(rest);
         }
         let mut descend = |step: Step, shape: &Shape| {
-            let present = below.get(&step).map_or(&[][..], Vec::as_slice);
-            shape.missing(&[at, &[step]].concat(), present, missing);
+            let present = paths_by_step.get(&step).map_or(&[][..], Vec::as_slice);
+            shape.missing(&[path, &[step]].concat(), present, missing);
         };
         match self {
-            Shape::Value(_) if present.is_empty() => missing.push(name(at)),
+            Shape::Value(_) if present.is_empty() => missing.push(name(path)),
             Shape::Value(_) => {}
             Shape::List(entry) if present.is_empty() => descend(Step::Entry(0), entry),
-            Shape::List(entry) => below.keys().for_each(|step| descend(step.clone(), entry)),
+            Shape::List(entry) => {
+                paths_by_step.keys().for_each(|step| descend(step.clone(), entry))
+            }
             Shape::Object(properties) => {
                 for property in properties {
                     let step = Step::Name(property.name.clone());
-                    if property.is_required || below.contains_key(&step) {
+                    if property.is_required || paths_by_step.contains_key(&step) {
                         descend(step, &property.shape);
                     }
                 }
@@ -179,8 +184,8 @@ impl Shape {
     }
 }
 
-/// Returns the codes of an enumeration or a built-in code list, by the [`code_key`] of each code
-/// and of its text.
+/// Builds the lookup table for an enumeration or a built-in code list. Each code can be found by
+/// itself or by its label, both normalized with [`code_key`].
 fn choices(schema: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
     if let Some(values) = base["enum"].as_array() {
         let codes = values.iter().map(|it| Some((code_key(it.as_str()?), it.as_str()?.into())));

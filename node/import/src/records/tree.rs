@@ -1,4 +1,4 @@
-//! A document in which each value knows its row and column.
+//! A document tree that records the source row and column of each value.
 
 use std::collections::BTreeMap;
 
@@ -25,12 +25,12 @@ pub(super) enum Source {
     Own,
     /// A merged cell that starts in an earlier row.
     Copy,
-    /// The mapping.
+    /// A constant from the mapping.
     Constant,
 }
 
-/// The only list whose entries are numbered. A repeated entry of this list is therefore never a new
-/// entry.
+/// The name of the list of declaration lines. Only this list has numbered entries, so an identical
+/// entry always means the same line.
 pub(super) const LINES: &str = "lines";
 
 /// The options and the results of merging one row into its record.
@@ -67,14 +67,14 @@ impl Tree {
 
     /// Sets a field, unless it has a value.
     pub(super) fn insert(&mut self, path: &[Step], value: Value, origin: Origin) {
-        let Tree::Branch(below) = self else { return };
+        let Tree::Branch(children) = self else { return };
         match path {
             [] => {}
             [last] => {
-                below.entry(last.clone()).or_insert(Tree::Leaf(value, origin));
+                children.entry(last.clone()).or_insert(Tree::Leaf(value, origin));
             }
             [first, rest @ ..] => {
-                below.entry(first.clone()).or_insert_with(Tree::new).insert(rest, value, origin)
+                children.entry(first.clone()).or_insert_with(Tree::new).insert(rest, value, origin)
             }
         }
     }
@@ -82,7 +82,7 @@ impl Tree {
     /// Returns the entries of a list that is a field of this object.
     pub(super) fn entries(&mut self, name: &str) -> impl Iterator<Item = &mut Tree> {
         let list = match self {
-            Tree::Branch(below) => below.get_mut(&Step::Name(name.into())),
+            Tree::Branch(children) => children.get_mut(&Step::Name(name.into())),
             Tree::Leaf(..) => None,
         };
         let entries = list.and_then(|list| match list {
@@ -97,31 +97,36 @@ impl Tree {
     pub(super) fn merge(&mut self, other: Tree, is_numbered: bool, merge: &mut Merge) {
         match (self, other) {
             // An export's empty list or object is replaced when a later row has values for it.
-            (own @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
-                *own = other;
+            (existing @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
+                *existing = other;
                 merge.has_added = true;
             }
-            (Tree::Leaf(first, at), Tree::Leaf(second, origin)) if *first != second => {
-                merge.conflicts.push([(first.clone(), *at), (second, origin)]);
+            (Tree::Leaf(first, first_origin), Tree::Leaf(second, origin)) if *first != second => {
+                merge.conflicts.push([(first.clone(), *first_origin), (second, origin)]);
             }
-            (Tree::Branch(own), Tree::Branch(others)) => {
-                let earlier = own.len();
+            (Tree::Branch(existing), Tree::Branch(others)) => {
+                let original_len = existing.len();
                 for (step, tree) in others {
-                    if let Some((&Step::Entry(last), _)) = own.last_key_value() {
+                    if let Some((&Step::Entry(last), _)) = existing.last_key_value() {
                         let adds_up = !is_numbered && tree.find(&|it| it.is_amount).is_some();
-                        let is_further = adds_up && merge.counts_repeats;
-                        if is_further || !own.values().take(earlier).any(|it| it.is_like(&tree)) {
-                            own.insert(Step::Entry(last + 1), tree);
+                        let counts_again = adds_up && merge.counts_repeats;
+                        if counts_again
+                            || !existing
+                                .values()
+                                .take(original_len)
+                                .any(|it| it.has_same_values(&tree))
+                        {
+                            existing.insert(Step::Entry(last + 1), tree);
                         } else {
                             merge.has_dropped |= adds_up;
                         }
-                    } else if let Some(known) = own.get_mut(&step) {
+                    } else if let Some(known) = existing.get_mut(&step) {
                         known.merge(tree, is_lines(&step), merge);
                     } else {
-                        own.insert(step, tree);
+                        existing.insert(step, tree);
                     }
                 }
-                merge.has_added |= own.len() > earlier;
+                merge.has_added |= existing.len() > original_len;
             }
             _ => {}
         }
@@ -137,39 +142,40 @@ impl Tree {
         is_numbered: bool,
         shared: &mut Vec<Origin>,
     ) {
-        let (Tree::Branch(own), Tree::Branch(previous)) = (self, previous) else { return };
-        own.retain(|step, tree| {
+        let (Tree::Branch(existing), Tree::Branch(previous)) = (self, previous) else { return };
+        existing.retain(|step, tree| {
             let amount = tree.find(&|it| it.is_amount && it.source == Source::Copy);
             let Some((amount, before)) = amount.zip(previous.get(step)) else { return true };
             match step {
                 Step::Name(_) => tree.remove_copies(before, is_lines(step), shared),
-                Step::Entry(_) if tree.is_like(before) => return is_numbered,
+                Step::Entry(_) if tree.has_same_values(before) => return is_numbered,
                 Step::Entry(_) => shared.push(amount),
             }
             true
         });
     }
 
-    /// Whether merged cells show that this entry continues an equal entry of the previous row.
+    /// Whether this entry is a continuation of the previous row's entry, judged by its merged
+    /// cells.
     pub(super) fn is_continued(&self) -> bool {
-        let is_whole = || self.find(&|it| it.source == Source::Own).is_none();
-        self.find(&|it| it.source == Source::Copy && (it.is_amount || is_whole())).is_some()
+        let has_no_own_cells = || self.find(&|it| it.source == Source::Own).is_none();
+        self.find(&|it| it.source == Source::Copy && (it.is_amount || has_no_own_cells())).is_some()
     }
 
     /// Returns the first origin that meets a condition.
     pub(super) fn find(&self, is_match: &dyn Fn(&Origin) -> bool) -> Option<Origin> {
         match self {
             Tree::Leaf(_, origin) => Some(*origin).filter(is_match),
-            Tree::Branch(below) => below.values().find_map(|it| it.find(is_match)),
+            Tree::Branch(children) => children.values().find_map(|it| it.find(is_match)),
         }
     }
 
-    fn is_like(&self, other: &Tree) -> bool {
+    fn has_same_values(&self, other: &Tree) -> bool {
         match (self, other) {
             (Tree::Leaf(one, _), Tree::Leaf(other, _)) => one == other,
             (Tree::Branch(one), Tree::Branch(other)) => {
                 one.len() == other.len()
-                    && one.iter().zip(other).all(|(a, b)| a.0 == b.0 && a.1.is_like(b.1))
+                    && one.iter().zip(other).all(|(a, b)| a.0 == b.0 && a.1.has_same_values(b.1))
             }
             _ => false,
         }
@@ -178,15 +184,15 @@ impl Tree {
     pub(super) fn value(&self) -> Value {
         match self {
             Tree::Leaf(value, _) => value.clone(),
-            Tree::Branch(below) if matches!(below.keys().next(), Some(Step::Entry(_))) => {
-                below.values().map(Tree::value).collect()
+            Tree::Branch(children) if matches!(children.keys().next(), Some(Step::Entry(_))) => {
+                children.values().map(Tree::value).collect()
             }
-            Tree::Branch(below) => {
+            Tree::Branch(children) => {
                 let field = |(step, tree): (&Step, &Tree)| match step {
                     Step::Name(name) => Some((name.to_string(), tree.value())),
                     Step::Entry(_) => None,
                 };
-                Value::Object(below.iter().filter_map(field).collect())
+                Value::Object(children.iter().filter_map(field).collect())
             }
         }
     }
@@ -195,8 +201,8 @@ impl Tree {
     pub(super) fn origin(&self) -> Option<Origin> {
         match self {
             Tree::Leaf(_, origin) => Some(*origin),
-            Tree::Branch(below) => {
-                below.values().filter_map(Tree::origin).min_by_key(|it| it.place)
+            Tree::Branch(children) => {
+                children.values().filter_map(Tree::origin).min_by_key(|it| it.place)
             }
         }
     }
@@ -205,11 +211,11 @@ impl Tree {
     pub(super) fn each_origin(&self, pointer: String, visit: &mut impl FnMut(String, Origin)) {
         match self {
             Tree::Leaf(_, origin) => visit(pointer, *origin),
-            Tree::Branch(below) => {
-                for (at, (step, tree)) in below.iter().enumerate() {
+            Tree::Branch(children) => {
+                for (index, (step, tree)) in children.iter().enumerate() {
                     let pointer = match step {
                         Step::Name(name) => format!("{pointer}/{name}"),
-                        Step::Entry(_) => format!("{pointer}/{at}"),
+                        Step::Entry(_) => format!("{pointer}/{index}"),
                     };
                     tree.each_origin(pointer, visit);
                 }

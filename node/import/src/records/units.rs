@@ -1,4 +1,4 @@
-//! The unit or currency that a heading or a display format states for an amount.
+//! Detects an amount's unit or currency from its column heading or its cell's display format.
 
 use precinto_tabular::{Cell, Misread};
 
@@ -37,14 +37,15 @@ fn scale(from: &str, to: &str) -> Option<i8> {
     converted.or((from == to).then_some(0))
 }
 
-/// Splits a heading into its name and its last word, or the words in its last brackets.
+/// Splits a heading into a name and the words that may be its unit. These are the words in trailing
+/// brackets, or else the last word.
 fn split(heading: &str) -> (&str, Vec<&str>) {
-    let is_gap = |it: char| it.is_whitespace() || "_/,.".contains(it);
+    let is_separator = |it: char| it.is_whitespace() || "_/,.".contains(it);
     let bracketed = heading.strip_suffix([')', ']']).and_then(|it| it.rsplit_once(['(', '[']));
-    let last = || heading.trim_end_matches('.').rsplit_once(is_gap);
+    let last = || heading.trim_end_matches('.').rsplit_once(is_separator);
     let (name, end) = bracketed.or_else(last).unwrap_or(("", heading));
     let is_word = |it: &&str| !["", "in", "en", "em"].contains(&&*it.to_lowercase());
-    (name, end.split(is_gap).filter(is_word).collect())
+    (name, end.split(is_separator).filter(is_word).collect())
 }
 
 /// If a heading ends with a metric unit of mass, returns the heading without the unit, and the
@@ -56,27 +57,29 @@ pub(super) fn of_mass(heading: &str) -> Option<(&str, i8)> {
 }
 
 /// Checks that the unit in an amount's display format or heading matches the unit that the record
-/// would have. `text` returns the value of another field in the same row.
+/// would have. `field_text` returns the value of another field in the same row.
 pub(super) fn check(
     field: &BoundField,
     cell: &Cell,
-    text: impl Fn(&str) -> Option<String>,
+    field_text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
-    let beside = |name: &str| text(&format!("{}{name}", field.name.strip_suffix("amount")?));
-    let currency = beside("currency");
+    let sibling_value =
+        |name: &str| field_text(&format!("{}{name}", field.name.strip_suffix("amount")?));
+    let currency = sibling_value("currency");
     let is_money = currency.is_some();
-    let filed =
-        currency.or_else(|| beside("unit")).or(field.name.ends_with("mass").then(|| "KGM".into()));
-    let Some(filed) = filed.map(|it| it.to_uppercase()) else { return Ok(()) };
-    let compare = |stated: &str, unit: &str, or: &str| match scale(unit, &filed) {
+    let record_unit = currency
+        .or_else(|| sibling_value("unit"))
+        .or(field.name.ends_with("mass").then(|| "KGM".into()));
+    let Some(record_unit) = record_unit.map(|it| it.to_uppercase()) else { return Ok(()) };
+    let compare = |stated: &str, unit: &str, alternative: &str| match scale(unit, &record_unit) {
         Some(scale) if scale == field.scale().unwrap_or(0) => Ok(()),
         scale => {
             let remedy = scale.map_or("convert the amount".into(), |it| {
                 format!("set `scale = {it}` in the mapping")
             });
             Err(misread(
-                format!("is {stated}, but would be read in {filed}"),
-                format!("{remedy}, or {or}"),
+                format!("is {stated}, but would be read in {record_unit}"),
+                format!("{remedy}, or {alternative}"),
             ))
         }
     };
@@ -84,15 +87,15 @@ pub(super) fn check(
         let symbol = shown.text.trim_matches(|it: char| {
             it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it)
         });
-        // `CFA` stands for two currencies.
+        // Do not treat `CFA` as a currency code: it can mean XAF or XOF.
         let is_code = is_money
             && symbol.len() == 3
             && symbol.bytes().all(|it| it.is_ascii_uppercase())
             && symbol != "CFA";
-        // For money in the right currency, `scale` means thousands and not a unit conversion, so it
-        // is not checked.
+        // Skip the comparison if the displayed currency already matches. Any `scale` is then a
+        // multiplier, such as thousands, and not a unit conversion.
         if let Some(unit) =
-            code(symbol).or(is_code.then_some(symbol)).filter(|it| !is_money || *it != filed)
+            code(symbol).or(is_code.then_some(symbol)).filter(|it| !is_money || *it != record_unit)
         {
             return compare(&format!("shown in {symbol}"), unit, "correct the cell's format");
         }
@@ -102,14 +105,15 @@ pub(super) fn check(
     let Some(unit) = words.iter().find_map(unit_of).filter(|_| field.scale() != Some(0)) else {
         return Ok(());
     };
-    // A further word, as in `(miles USD)`, may be a multiplier. `FOB` and `CIF` are not.
+    // An extra word may be a multiplier, as in the Spanish `(miles USD)`, "thousands of USD". `FOB`
+    // and `CIF` are not multipliers.
     match words.iter().find(|it| unit_of(it).is_none() && declarations::field(it).is_none()) {
         Some(word) if field.scale().is_none() => Err(misread(
             format!("has a heading in which {word:?} may multiply the unit"),
             "set `scale` in the mapping: 3 for thousands, or 0 for the numbers as they are",
         )),
-        Some(_) if scale(unit, &filed).is_some() => Ok(()),
-        _ if is_money && unit == filed => Ok(()),
+        Some(_) if scale(unit, &record_unit).is_some() => Ok(()),
+        _ if is_money && unit == record_unit => Ok(()),
         _ => compare(
             &format!("in {unit} by its heading"),
             unit,

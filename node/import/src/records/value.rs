@@ -35,12 +35,14 @@ pub(super) enum Kind {
     TariffLine,
     /// The year of an edition of the Harmonized System.
     Edition,
-    /// A code of a country, place, currency or unit, with the name of its list.
+    /// An upper-case code for a country, place, currency or unit. The string is the name of the
+    /// code list.
     Capitals(String),
     Hex,
     /// An authorization number.
     Number,
-    /// Codes by the [`code_key`] of their spellings.
+    /// One of a fixed set of codes. The map leads from each accepted spelling, normalized with
+    /// [`code_key`], to its code.
     Choice(BTreeMap<String, String>),
 }
 
@@ -115,8 +117,8 @@ fn figure(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     })
 }
 
-/// Removes the error of binary floating point from a number that has too many decimals:
-/// `3.3000000000000003` is 3.3.
+/// Removes floating-point rounding noise from a number with too many decimals: `3.3000000000000003`
+/// becomes `3.3`.
 fn without_noise(number: String) -> String {
     let fits = |text: &str| text.split_once('.').is_none_or(|it| it.1.len() <= MAX_DECIMALS);
     let digits =
@@ -134,8 +136,8 @@ fn without_noise(number: String) -> String {
 const LOST_ZEROS: &str =
     "format the column as text, or restore leading zeros with `pad` in a mapping";
 
-/// Returns the digits of a commodity code. A spreadsheet turns `0803.90` into `803.9`, so groups
-/// must be whole pairs.
+/// Returns the digits of a commodity code. Rejects a code that seems to have lost zeros, as when a
+/// spreadsheet turns `0803.90` into `803.9`.
 fn commodity_code(cell: &Cell) -> Result<String, Misread> {
     let text = without_fraction(cell.text());
     let groups = text.split(['.', ' ', '\u{a0}', '-']);
@@ -145,8 +147,8 @@ fn commodity_code(cell: &Cell) -> Result<String, Misread> {
             return Err(misread("is not a commodity code", "write digits, such as 0803.90")
                 .coded("wrong-form"));
         }
-        let is_cut = digits.len() < 6 && digits.len() % 2 == 1;
-        if is_cut || (!digits.is_empty() && matches!(cell, Cell::Number(_))) {
+        let has_incomplete_pair = digits.len() < 6 && digits.len() % 2 == 1;
+        if has_incomplete_pair || (!digits.is_empty() && matches!(cell, Cell::Number(_))) {
             return Err(misread("has lost zeros", RESTORE_DECIMALS).coded("changed-by-spreadsheet"));
         }
         digits.push_str(group);

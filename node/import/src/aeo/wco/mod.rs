@@ -1,6 +1,6 @@
 //! XML messages that follow the structure of the WCO Data Model's package *AEO Master Data*.
 //!
-//! No message of another system was available, so this module claims no conformance.
+//! This module is untested against messages from other systems, so it claims no conformance.
 //! docs/using/IMPORT.md describes the elements and the codes, which are those of UN/EDIFACT D.24A.
 //! A party has one role, and one `AdditionalDocument` is one authorization. The message has no
 //! place for consent and publication.
@@ -38,7 +38,7 @@ const ROLES: [(&str, SupplyChainRole); 10] = [
 /// role in the attribute `name`.
 const ANY_ROLE: &str = "DFW";
 
-/// Type of a registered address.
+/// The address type code for a registered address.
 const REGISTERED: &str = "4";
 
 /// Maximum length of a party's name, in characters.
@@ -57,7 +57,7 @@ fn register_of(scheme: Scheme) -> Option<String> {
     Some(country.to_ascii_uppercase())
 }
 
-/// Returns the first characters of a text.
+/// Truncates a text to at most `characters` characters.
 pub(super) fn cut(text: &str, characters: usize) -> &str {
-    text.char_indices().nth(characters).map_or(text, |(at, _)| text[..at].trim_end())
+    text.char_indices().nth(characters).map_or(text, |(offset, _)| text[..offset].trim_end())
 }

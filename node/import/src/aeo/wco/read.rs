@@ -1,4 +1,4 @@
-//! Turns a message into the rows of a list.
+//! Converts a WCO XML message into import rows.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -31,18 +31,20 @@ const HEADINGS: [&str; 11] = [
     "country",
     "status",
 ];
-const ROLES_AT: usize = 3;
-const TYPES_AT: usize = 4;
-const STATUS_AT: usize = 10;
+const ROLES_COLUMN: usize = 3;
+const TYPES_COLUMN: usize = 4;
+const STATUS_COLUMN: usize = 10;
 
-/// The accepted message functions (list 1225): addition, change, replacement and original. Only in
-/// these do the parties describe current authorizations.
+/// The accepted message function codes (list 1225): addition, change, replacement and original. A
+/// message with another function might not describe current authorizations.
 const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
 
-/// The functions of a message that need not have all authorizations.
+/// The function codes for addition and change. Such a message lists only some of the
+/// authorizations.
 const PARTIAL_FUNCTIONS: [&str; 2] = ["2", "4"];
 
-/// The known child elements of the header. The next constants list them for other parents.
+/// The known child elements of the header. The next three constants do the same for a party, an
+/// address and a document.
 const HEADER_ELEMENTS: [&str; 4] =
     ["FunctionalReferenceID", "TypeCode", "PackageTypeCode", "MasterDataRecipient"];
 const PARTY_ELEMENTS: [&str; 6] =
@@ -51,10 +53,11 @@ const ADDRESS_ELEMENTS: [&str; 3] = ["TypeCode", "CityName", "CountryCode"];
 const DOCUMENT_ELEMENTS: [&str; 5] =
     ["EffectiveDateTime", "ExpirationDateTime", "ID", "StatusCode", "TypeCode"];
 
-/// Maximum number of names of ignored elements that are retained.
+/// Maximum number of ignored element names to remember for the notice.
 const MAX_IGNORED: usize = 100;
 
-/// Maximum number of bytes of all rows, which stay in memory until the last party is merged.
+/// Memory limit for all rows together, in bytes. The rows stay in memory until the whole message is
+/// read.
 const MAX_BYTES: usize = 512 << 20;
 
 /// Approximate memory overhead of a row or an error, in bytes, without its text.
@@ -65,7 +68,8 @@ const OVERHEAD_BYTES: usize = 512;
 pub struct Message {
     /// The format and the headings.
     pub head: Head,
-    /// The rows whose codes are known, and whose parties agree.
+    /// The valid rows: all their codes are known, and the `MasterDataParty` elements of each row
+    /// are consistent.
     pub rows: Vec<Row>,
     /// The sender's id in upper case, if the message has one.
     pub sender: Option<String>,
@@ -78,7 +82,8 @@ pub struct Message {
     pub(in crate::aeo) mapping: Mapping,
 }
 
-/// An authorization, with the parties that have been merged so far.
+/// A row under construction. A message repeats an authorization in one `MasterDataParty` element
+/// per role, and the row merges those elements.
 struct PendingRow {
     line: u64,
     cells: Vec<Cell>,
@@ -163,8 +168,8 @@ impl MessageParser<'_> {
         }
     }
 
-    fn ignore_others(&mut self, parent: &Element, read: &[&str]) {
-        for child in parent.children.iter().filter(|it| !read.contains(&it.name.as_str())) {
+    fn ignore_others(&mut self, parent: &Element, known_names: &[&str]) {
+        for child in parent.children.iter().filter(|it| !known_names.contains(&it.name.as_str())) {
             self.ignore(&parent.name, &child.name);
         }
     }
@@ -172,7 +177,7 @@ impl MessageParser<'_> {
     fn add_party(&mut self, party: &Element) -> Result<(), Error> {
         self.ignore_others(party, &PARTY_ELEMENTS);
         let (scheme, identifier) = self.identifier(party)?;
-        let absent = Element { line: party.line, ..Element::default() };
+        let empty_element = Element { line: party.line, ..Element::default() };
         let mut registered = None;
         for address in party.children.iter().filter(|it| it.name == "Address") {
             if registered.is_none() && ["", REGISTERED].contains(&text(address, "TypeCode")?) {
@@ -182,39 +187,54 @@ impl MessageParser<'_> {
                 self.ignore(&party.name, "Address other than the registered one");
             }
         }
-        let address = registered.unwrap_or(&absent);
+        let address = registered.unwrap_or(&empty_element);
         let details =
             [text(party, "Name")?, text(address, "CityName")?, text(address, "CountryCode")?];
-        let role = child(party, "RoleCode")?.unwrap_or(&absent);
-        let named = role.attribute("name").filter(|_| role.text == ANY_ROLE);
-        let named = named.and_then(|it| it.parse::<SupplyChainRole>().ok());
-        let listed = ROLES.iter().find(|it| it.0 == role.text).map(|it| it.1);
+        let role = child(party, "RoleCode")?.unwrap_or(&empty_element);
+        let role_by_name = role.attribute("name").filter(|_| role.text == ANY_ROLE);
+        let role_by_name = role_by_name.and_then(|it| it.parse::<SupplyChainRole>().ok());
+        let role_by_code = ROLES.iter().find(|it| it.0 == role.text).map(|it| it.1);
         let mut documents: Vec<&Element> =
             party.children.iter().filter(|it| it.name == "AdditionalDocument").collect();
         if documents.is_empty() {
-            // The party becomes an invalid row, and is not dropped.
-            documents.push(&absent);
+            // Add an empty document, so that the party is reported as an invalid row instead of
+            // being dropped.
+            documents.push(&empty_element);
         }
         for document in documents {
             self.check_document(document)?;
             let mut errors = Vec::new();
-            let mut translated = |at: usize, code: &str, standard: Option<&str>| {
-                self.translate(HEADINGS[at], code, standard).unwrap_or_else(|misread| {
-                    errors.push(CellError { column: at, value: code.to_owned(), misread });
+            let mut translate_code = |column_index: usize, code: &str, standard: Option<&str>| {
+                self.translate(HEADINGS[column_index], code, standard).unwrap_or_else(|misread| {
+                    errors.push(CellError {
+                        column: column_index,
+                        value: code.to_owned(),
+                        misread,
+                    });
                     Cell::Empty
                 })
             };
-            let roles = match named {
+            let roles = match role_by_name {
                 Some(role) => cell(role.name()),
-                None => translated(ROLES_AT, &role.text, listed.map(SupplyChainRole::name)),
+                None => translate_code(
+                    ROLES_COLUMN,
+                    &role.text,
+                    role_by_code.map(SupplyChainRole::name),
+                ),
             };
             let code = text(document, "TypeCode")?;
-            let types =
-                translated(TYPES_AT, code, TYPES.iter().find(|it| it.0 == code).map(|it| it.1));
+            let types = translate_code(
+                TYPES_COLUMN,
+                code,
+                TYPES.iter().find(|it| it.0 == code).map(|it| it.1),
+            );
             let code = text(document, "StatusCode")?;
             let statuses = [(VALID, "valid"), (SUSPENDED, "suspended"), (REVOKED, "revoked")];
-            let status =
-                translated(STATUS_AT, code, statuses.iter().find(|it| it.0 == code).map(|it| it.1));
+            let status = translate_code(
+                STATUS_COLUMN,
+                code,
+                statuses.iter().find(|it| it.0 == code).map(|it| it.1),
+            );
             let number = text(document, "ID")?;
             let mut cells = vec![
                 cell(scheme.map_or("", Scheme::name)),
@@ -229,9 +249,13 @@ impl MessageParser<'_> {
             ]);
             cells.extend(details.map(cell));
             cells.push(status);
-            let normal = scheme.and_then(|it| it.normalize_lenient(&identifier).ok());
+            let normalized = scheme.and_then(|it| it.normalize_lenient(&identifier).ok());
             let key = normalize_number(number).map(|number| {
-                [cells[0].text().to_owned(), normal.unwrap_or_else(|| identifier.clone()), number]
+                [
+                    cells[0].text().to_owned(),
+                    normalized.unwrap_or_else(|| identifier.clone()),
+                    number,
+                ]
             });
             self.add_pending_row(key, PendingRow { line: document.line, cells, errors })?;
         }
@@ -262,34 +286,35 @@ impl MessageParser<'_> {
         Ok(())
     }
 
-    /// Returns a party's scheme, if the message determines it, and its identifier as that scheme
-    /// writes it.
+    /// Returns a party's identifier scheme, if it can be determined, and the identifier in that
+    /// scheme's format.
     fn identifier(&self, party: &Element) -> Result<(Option<Scheme>, String), Error> {
         let Some(id) = child(party, "ID")?.filter(|it| !it.text.is_empty()) else {
             return Ok((None, String::new()));
         };
         let written = id.text.as_str();
-        let without = |country: &str| {
+        let strip_country = |country: &str| {
             let (prefix, rest) = written.split_at_checked(2)?;
             prefix.eq_ignore_ascii_case(country).then(|| rest.trim_start_matches([' ', '-']))
         };
         let mut country = text(party, "IdentificationIssuingCountryCode")?.to_ascii_uppercase();
-        if country.is_empty() && without(&self.sender).is_some() {
+        if country.is_empty() && strip_country(&self.sender).is_some() {
             country.clone_from(&self.sender);
         }
-        let named =
+        let declared_scheme =
             id.attribute("schemeID").and_then(|it| it.to_ascii_lowercase().parse::<Scheme>().ok());
-        let national =
+        let national_scheme =
             Scheme::ALL.iter().copied().find(|it| register_of(*it).as_ref() == Some(&country));
-        Ok(match named.or(national) {
+        Ok(match declared_scheme.or(national_scheme) {
             Some(scheme) => {
-                // An RFC or a CNPJ can itself begin with the letters of its country.
-                let bare = register_of(scheme).and_then(|it| without(&it));
-                let bare = bare.filter(|_| scheme.normalize_lenient(written).is_err());
-                (Some(scheme), bare.unwrap_or(written).to_owned())
+                // Strip a country prefix only if the identifier is invalid with it. A valid RFC or
+                // CNPJ can begin with the same two letters.
+                let unprefixed = register_of(scheme).and_then(|it| strip_country(&it));
+                let unprefixed = unprefixed.filter(|_| scheme.normalize_lenient(written).is_err());
+                (Some(scheme), unprefixed.unwrap_or(written).to_owned())
             }
             None if country.is_empty() => (None, written.to_owned()),
-            None if without(&country).is_some() => (Some(Scheme::Tin), written.to_owned()),
+            None if strip_country(&country).is_some() => (Some(Scheme::Tin), written.to_owned()),
             None => (Some(Scheme::Tin), format!("{country}{written}")),
         })
     }
@@ -326,27 +351,31 @@ impl MessageParser<'_> {
         match key.as_ref().and_then(|it| self.indexes.get(it)) {
             Some(&index) => {
                 let first = &mut self.pending_rows[index];
-                for (at, new) in cells.into_iter().enumerate().skip(ROLES_AT) {
-                    let own = &mut first.cells[at];
-                    let is_detail = DETAIL_COLUMNS.contains(&HEADINGS[at]);
-                    if *own == new || (new.is_empty() && (is_detail || at == ROLES_AT)) {
+                for (column_index, new) in cells.into_iter().enumerate().skip(ROLES_COLUMN) {
+                    let existing = &mut first.cells[column_index];
+                    let is_detail = DETAIL_COLUMNS.contains(&HEADINGS[column_index]);
+                    if *existing == new
+                        || (new.is_empty() && (is_detail || column_index == ROLES_COLUMN))
+                    {
                         continue;
                     }
-                    if at == ROLES_AT {
-                        if own.text().split('+').all(|it| it != new.text()) {
-                            *own = cell([own.text(), new.text()].join("+").trim_start_matches('+'));
+                    if column_index == ROLES_COLUMN {
+                        if existing.text().split('+').all(|it| it != new.text()) {
+                            *existing = cell(
+                                [existing.text(), new.text()].join("+").trim_start_matches('+'),
+                            );
                         }
-                    } else if is_detail && own.is_empty() {
+                    } else if is_detail && existing.is_empty() {
                         self.bytes += new.text().len();
-                        *own = new;
+                        *existing = new;
                     } else if first.errors.is_empty() && errors.is_empty() {
                         let reason = format!(
                             "differs in the party on line {line}, which has the same authorization"
                         );
                         let hint = "give all parties of an authorization the same values, except for the role";
                         errors.push(CellError {
-                            column: at,
-                            value: own.text().to_owned(),
+                            column: column_index,
+                            value: existing.text().to_owned(),
                             misread: misread(reason, hint).coded("contradiction"),
                         });
                     }
@@ -370,10 +399,10 @@ impl MessageParser<'_> {
     fn finish(self, encoding: &'static str) -> Message {
         let MessageParser { mapping, pending_rows, ignored, sender, function, .. } = self;
         let has_status = pending_rows.iter().any(|it| {
-            !it.cells[STATUS_AT].is_empty()
-                || it.errors.iter().any(|error| error.column == STATUS_AT)
+            !it.cells[STATUS_COLUMN].is_empty()
+                || it.errors.iter().any(|error| error.column == STATUS_COLUMN)
         });
-        let headings = &HEADINGS[..STATUS_AT + usize::from(has_status)];
+        let headings = &HEADINGS[..STATUS_COLUMN + usize::from(has_status)];
         let head = Head {
             format: Format::Xml,
             encoding: Some(encoding),
@@ -384,14 +413,15 @@ impl MessageParser<'_> {
         };
         let mut rows = Vec::new();
         let mut errors = Vec::new();
-        for (position, PendingRow { line, mut cells, errors: found }) in (1_u32..).zip(pending_rows)
+        for (position, PendingRow { line, mut cells, errors: cell_errors }) in
+            (1_u32..).zip(pending_rows)
         {
             let place = Place { line, position: head.shares_lines.then_some(position) };
-            if found.is_empty() {
+            if cell_errors.is_empty() {
                 cells.truncate(headings.len());
                 rows.push(Row { line, position: position.into(), cells, ..Row::default() });
             }
-            for CellError { column, value, misread } in found {
+            for CellError { column, value, misread } in cell_errors {
                 errors.push(RowError::of_cell(place, HEADINGS[column], &value, misread));
             }
         }
@@ -411,10 +441,10 @@ impl MessageParser<'_> {
                 unstated.add(name);
             }
         }
-        let kept = "a new authorization gets \"no\" and a known one keeps its value, unless a mapping sets a constant, for";
+        let notice_text = "a new authorization gets \"no\" and a known one keeps its value, unless a mapping sets a constant, for";
         let notices = [
             elements.notice("ignored-elements", "ignored elements"),
-            unstated.notice("unstated-fields", kept),
+            unstated.notice("unstated-fields", notice_text),
         ];
         let is_partial = function.is_some_and(|it| PARTIAL_FUNCTIONS.contains(&&*it));
         let sender = Some(shortened(&sender)).filter(|it| !it.is_empty());
@@ -465,7 +495,8 @@ fn cell(text: &str) -> Cell {
     if text.is_empty() { Cell::Empty } else { Cell::Text(text.to_owned()) }
 }
 
-/// Returns a date. A value that cannot be read is never empty, which would mean "no end".
+/// Reads a date element. An unreadable value is returned as text, because an empty cell would mean
+/// "no end date".
 fn date(document: &Element, name: &str) -> Result<Cell, Error> {
     let Some(outer) = child(document, name)? else { return Ok(Cell::Empty) };
     let value = match &outer.children[..] {
@@ -477,7 +508,7 @@ fn date(document: &Element, name: &str) -> Result<Cell, Error> {
     let day = || format!("{}-{}-{}", &text[..4], &text[4..6], &text[6..8]);
     Ok(match value.attribute("formatCode") {
         Some("102") if digits == 8 && text.len() == 8 => Cell::Time(day()),
-        // As in a table, the zone does not change the day.
+        // Ignore the time zone and use the day as written, as for other file formats.
         Some("304") if digits >= 14 => {
             Cell::Time(format!("{}T{}:{}:{}", day(), &text[8..10], &text[10..12], &text[12..14]))
         }

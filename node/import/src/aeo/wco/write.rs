@@ -1,4 +1,4 @@
-//! Writes authorizations as a message.
+//! Exports authorizations as a WCO XML message.
 
 use precinto_protocol::aeo::{AeoType, Date, Scheme, Standing};
 
@@ -11,7 +11,7 @@ use crate::{
     problem::Examples,
 };
 
-/// Builds the parts of a message, and collects what the message cannot express.
+/// Builds a message piece by piece, and tracks the values that the format cannot represent.
 #[derive(Default)]
 pub struct Writer {
     roles: Examples,
@@ -43,7 +43,7 @@ impl Writer {
         ))
     }
 
-    /// Returns one party for each role of an authorization.
+    /// Returns one `MasterDataParty` element for each role of an authorization.
     ///
     /// # Errors
     /// `bad-character` if a value has a character that XML cannot hold.
@@ -54,31 +54,32 @@ impl Writer {
         identifier: &(Scheme, String),
         holder: Option<&Holder>,
     ) -> Result<String, Error> {
-        let mut is_cut = false;
-        let mut limited = |name: &str, text: &str, characters: usize| {
-            is_cut |= cut(text, characters) != text;
+        let mut is_truncated = false;
+        let mut truncated_element = |name: &str, text: &str, characters: usize| {
+            is_truncated |= cut(text, characters) != text;
             element(name, cut(text, characters))
         };
-        let name = limited("Name", holder.map_or("", |it| it.name.as_str()), MAX_NAME)?;
+        let name = truncated_element("Name", holder.map_or("", |it| it.name.as_str()), MAX_NAME)?;
         let (id, country) = identification(identifier)?;
-        let mut rest = vec![country];
+        let mut trailing_elements = vec![country];
         if let Some(holder) = holder.filter(|it| !it.city.is_empty()) {
-            rest.push(format!(
+            trailing_elements.push(format!(
                 "<Address><TypeCode>{REGISTERED}</TypeCode>{}{}{}{}</Address>",
-                limited("CityName", &holder.city, 35)?,
+                truncated_element("CityName", &holder.city, 35)?,
                 element("CountryCode", &holder.country)?,
-                limited("Line", &holder.street, 256)?,
-                limited("PostcodeID", &holder.postcode, 17)?,
+                truncated_element("Line", &holder.street, 256)?,
+                truncated_element("PostcodeID", &holder.postcode, 17)?,
             ));
         }
-        let others = holder.iter().flat_map(|it| &it.identifiers).filter(|it| *it != identifier);
-        for (count, other) in (1_u32..).zip(others) {
+        let other_identifiers =
+            holder.iter().flat_map(|it| &it.identifiers).filter(|it| *it != identifier);
+        for (count, other) in (1_u32..).zip(other_identifiers) {
             let (id, country) = identification(other)?;
-            rest.push(format!(
+            trailing_elements.push(format!(
                 "<AdditionalIdentifier><SequenceNumeric>{count}</SequenceNumeric>{id}{country}</AdditionalIdentifier>"
             ));
         }
-        rest.push(document(number, recorded)?);
+        trailing_elements.push(document(number, recorded)?);
         let mut parties = String::new();
         for role in &recorded.terms.roles {
             let role = match ROLES.iter().find(|it| it.1 == *role) {
@@ -89,12 +90,16 @@ impl Writer {
                 }
             };
             parties += "  <MasterDataParty>\n";
-            for line in [&name, &id, &role].into_iter().chain(&rest).filter(|it| !it.is_empty()) {
+            for line in [&name, &id, &role]
+                .into_iter()
+                .chain(&trailing_elements)
+                .filter(|it| !it.is_empty())
+            {
                 parties.extend(["    ", line.as_str(), "\n"]);
             }
             parties += "  </MasterDataParty>\n";
         }
-        if is_cut {
+        if is_truncated {
             self.shortened.add(number);
         }
         if matches!(recorded.standing, Standing::Withdrawn | Standing::Annulled) {
@@ -103,7 +108,7 @@ impl Writer {
         Ok(parties)
     }
 
-    /// Returns warnings about what a receiver cannot learn from the message.
+    /// Returns warnings about the information that the export lost.
     pub fn notices(&self) -> Vec<Notice> {
         let roles =
             "these roles have no code, and are written as DFW with their name in an attribute";
@@ -122,7 +127,7 @@ impl Writer {
     }
 }
 
-/// Returns the elements of an identifier and of the country that issued it.
+/// Returns two XML elements: the identifier, and its issuing country.
 fn identification((scheme, value): &(Scheme, String)) -> Result<(String, String), Error> {
     let prefix = value.get(..2).filter(|_| matches!(scheme, Scheme::Tin | Scheme::Eori));
     let country = register_of(*scheme).unwrap_or_else(|| prefix.unwrap_or_default().to_owned());
@@ -140,7 +145,7 @@ fn document(number: &str, recorded: &RecordedAuthorization) -> Result<String, Er
         )
     };
     let status = match recorded.standing {
-        // The dates say whether the authorization is in force.
+        // These three share one code. The receiver distinguishes them by the validity dates.
         Standing::NotYetValid | Standing::Valid | Standing::Expired => VALID,
         Standing::Suspended => SUSPENDED,
         Standing::Revoked | Standing::Withdrawn | Standing::Annulled => REVOKED,

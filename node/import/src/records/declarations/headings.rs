@@ -1,5 +1,7 @@
-//! The fields of a table of declarations, and the headings and words that name them in English,
-//! Spanish, Portuguese and French. docs/using/IMPORT.md lists the main ones.
+//! Maps the headings of a declaration table to fields, in English, Spanish, Portuguese and French.
+//! docs/using/IMPORT.md lists the main headings.
+//!
+//! The words here are *folded*: in lower case, without accents, spaces or punctuation.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -26,8 +28,8 @@ pub(super) const ROLES: [(&str, &str); 7] = [
     ("courier", "courier"),
 ];
 
-/// Words that a heading combines with a role to name the operator's `value` or `scheme`, as in
-/// `Importer ID`.
+/// Words that appear next to a role in a heading, such as `ID` in `Importer ID`. They select the
+/// operator's `value` or `scheme` field.
 const OPERATOR_WORDS: [(&str, &str); 2] = [
     (
         "value",
@@ -114,8 +116,8 @@ const CODE_WORDS: [(&str, &str, &str); 8] = [
     ("transport_mode", "5", "postal"),
 ];
 
-/// The declaration's schema, with an object for the operator of each role. Unlike the entries of a
-/// list, such an object must agree in all rows of a declaration.
+/// The declaration schema, extended with one object per operator role, such as `importer`. All rows
+/// of a declaration must agree on these objects, whereas a list would collect the differing values.
 pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
     let mut schema: Value = serde_json::from_str(DECLARATION_SCHEMA).expect("schemas are tested");
     let operator = &schema["properties"]["operators"]["items"]["properties"];
@@ -154,12 +156,13 @@ static FIELDS: LazyLock<BTreeMap<String, (String, bool)>> = LazyLock::new(|| {
     fields
 });
 
-/// Returns the field that a heading or a key of a mapping names.
+/// Resolves a heading or a mapping key to a field name.
 pub fn field(heading: &str) -> Option<String> {
     find(heading).map(|(field, _)| field)
 }
 
-/// Returns the field that a heading names, and whether the heading takes precedence over others.
+/// Resolves a heading to a field name. The flag is `true` if the heading takes precedence over
+/// vaguer headings for that field.
 pub(super) fn find(heading: &str) -> Option<(String, bool)> {
     if let Some((path, _)) = SHAPE.find(heading) {
         return Some((name(&path), true));
@@ -181,7 +184,8 @@ pub(super) fn find(heading: &str) -> Option<(String, bool)> {
     FIELDS.get(&words.concat()).filter(|(field, _)| field.ends_with(ending)).cloned()
 }
 
-/// Returns the currency with which a heading ends. The heading `Taxes in all` has none.
+/// Returns the currency code at the end of a heading. The code `ALL` must be written as `(ALL)`, so
+/// that `Taxes in all` does not match.
 pub(crate) fn currency_of(heading: &str) -> Option<&'static str> {
     let code = currency::named(currency::words(heading).last()?)?;
     (code != "ALL" || heading.contains("(ALL)")).then_some(code)

@@ -22,9 +22,9 @@ pub use self::{headings::field, plan::Plan};
 use super::{Record, RefusedRecord, Summary, read_rows, shape::Step, tree::Tree};
 use crate::{Mapping, Place, RowError, survey::Table};
 
-/// The value of each field that is the same in all rows, by the field's name. A default applies
-/// only if neither a column nor the mapping supplies the field. `currency` stands for the currency
-/// of every amount, and `operator_scheme` for the scheme of every operator.
+/// Default values for all rows, keyed by field name. A default applies only if neither a column nor
+/// the mapping supplies the field. `currency` stands for the currency of every amount, and
+/// `operator_scheme` for the scheme of every operator.
 pub type Defaults = BTreeMap<String, String>;
 
 /// A valid declaration.
@@ -39,8 +39,8 @@ pub struct Declaration {
     pub text: String,
 }
 
-/// Returns the fields of a table of declarations, each with whether the table or a default must
-/// supply it.
+/// Returns the fields of a declaration table. Each name is paired with `true` if the field is
+/// required.
 pub fn fields() -> Vec<(String, bool)> {
     let required = plan::missing(&[]);
     let names = SHAPE.names().into_iter().filter(|it| !it.starts_with("operators/"));
@@ -57,18 +57,18 @@ pub fn read(
     mapping: &Mapping,
     defaults: &Defaults,
 ) -> Result<(Vec<Result<Declaration, RefusedRecord>>, Summary), Error> {
-    let mut all = Vec::new();
+    let mut declarations = Vec::new();
     let mut plan = None;
     let mut summary = read_rows::<Error>(
         Table { input, mapping, field: &field, parsed: None },
         |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
         |record| {
-            all.push(record.and_then(checked));
+            declarations.push(record.and_then(validate));
             Ok(())
         },
     )?;
     let plan = plan.expect("a table has headings");
-    for outcome in &mut all {
+    for outcome in &mut declarations {
         match outcome {
             Ok(it) if summary.incomplete.contains(&it.place) => {
                 let reason = "the declaration's reference appears again further down";
@@ -83,18 +83,18 @@ pub fn read(
             Err(refused) => {
                 for error in &mut refused.errors {
                     plan.check_default(error)?;
-                    name_column(error, &summary.columns);
+                    replace_path_with_heading(error, &summary.columns);
                 }
             }
         }
     }
     summary.notices.extend(plan.notices);
-    Ok((all, summary))
+    Ok((declarations, summary))
 }
 
 /// Validates a declaration, and maps each validation error to its row and column.
-fn checked(mut record: Record) -> Result<Declaration, RefusedRecord> {
-    list_operators(&mut record.tree);
+fn validate(mut record: Record) -> Result<Declaration, RefusedRecord> {
+    move_operators_to_list(&mut record.tree);
     let document = record.tree.value();
     let place = record.place;
     let text = document.to_string();
@@ -111,8 +111,8 @@ fn checked(mut record: Record) -> Result<Declaration, RefusedRecord> {
     Err(RefusedRecord { reference, place, lines: record.lines, errors })
 }
 
-/// Moves the operator of each role's columns into the list `operators`.
-fn list_operators(tree: &mut Tree) {
+/// Moves the per-role objects, such as `importer`, into the declaration's `operators` list.
+fn move_operators_to_list(tree: &mut Tree) {
     let Tree::Branch(fields) = tree else { return };
     for (role, _) in ROLES {
         let Some(mut operator) = fields.remove(&Step::Name(role.into())) else { continue };
@@ -131,7 +131,7 @@ fn list_operators(tree: &mut Tree) {
 
 /// Replaces the field path in an error, such as `lines/3/hs`, with the column's heading. The
 /// validation error of an empty cell has only the path.
-fn name_column(error: &mut RowError, columns: &[(String, String)]) {
+fn replace_path_with_heading(error: &mut RowError, columns: &[(String, String)]) {
     if columns.iter().any(|(_, heading)| *heading == error.field) {
         return;
     }

@@ -17,10 +17,10 @@ use crate::{
 
 const KEY: &str = "reference";
 
-/// The field of a table's general column of currencies.
+/// The field that a plain `Currency` column maps to.
 const CURRENCY: &str = "lines/0/value/currency";
 
-/// The defaults that stand for several fields.
+/// The keys of the defaults that apply to every currency field and to every operator scheme.
 const ANY_CURRENCY: &str = "currency";
 const ANY_SCHEME: &str = "operator_scheme";
 
@@ -36,10 +36,10 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Finds the sources of the fields, even if some are missing.
+    /// Finds the source of each field. Required fields without a source are listed in `missing`.
     ///
     /// # Errors
-    /// If an option is invalid, or a default names no field (`bad-option`).
+    /// If an option is invalid, or a default is for an unknown field (`bad-option`).
     pub fn new(head: &Head, mapping: &Mapping, defaults: &Defaults) -> Result<Plan, Error> {
         let mut plan = Plan {
             mapping: mapping.clone(),
@@ -113,17 +113,17 @@ impl Plan {
             bound.fields.iter().partition(|it| it.is_guessed());
         let used: BTreeSet<usize> = mapped.iter().flat_map(|it| it.columns()).copied().collect();
         let mut exact: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-        for (at, heading) in head.headings.iter().enumerate() {
+        for (index, heading) in head.headings.iter().enumerate() {
             if let Some((name, true)) = find(heading)
-                && !used.contains(&at)
-                && !self.mapping.ignores(&head.headings, at)
+                && !used.contains(&index)
+                && !self.mapping.ignores(&head.headings, index)
             {
-                exact.entry(name).or_default().push(at);
+                exact.entry(name).or_default().push(index);
             }
         }
         for name in guessed.into_iter().map(|it| &it.name) {
-            if let Some(&[at]) = exact.get(name).map(Vec::as_slice) {
-                self.set(name, Rule { column: Some(label(at, "")), ..Rule::default() });
+            if let Some(&[index]) = exact.get(name).map(Vec::as_slice) {
+                self.set(name, Rule { column: Some(label(index, "")), ..Rule::default() });
             }
         }
         Ok(())
@@ -133,24 +133,25 @@ impl Plan {
     /// such column, returns the currency fields that still need a source.
     fn share_currency(&mut self, bound: &Binding, names: &mut BTreeSet<String>) -> Vec<String> {
         let amounts = bound.fields.iter().filter_map(|it| Some((currency_field(&it.name)?, it)));
-        let lacking = amounts.filter(|(name, _)| !names.contains(name));
-        let (lacking, columns): (Vec<_>, Vec<_>) =
-            lacking.map(|(name, it)| (name, &it.column)).unzip();
+        let missing_currencies = amounts.filter(|(name, _)| !names.contains(name));
+        let (missing_currencies, columns): (Vec<_>, Vec<_>) =
+            missing_currencies.map(|(name, it)| (name, &it.column)).unzip();
         let Some(shared) = bound.fields.iter().find(|it| it.name == CURRENCY) else {
-            return lacking;
+            return missing_currencies;
         };
-        if !lacking.is_empty() {
+        if !missing_currencies.is_empty() {
             let detail = format!(
                 "the currency of {:?} also applies to {columns:?}; state another in the heading, as in \"Taxes (UYU)\"",
                 shared.column
             );
             self.notices.push(Notice::new("shared-currency", detail));
         }
-        // A column that the mapping names for one field is no longer matched by its heading.
+        // Map the currency column explicitly to its own field too. Once another field uses the
+        // column, it is no longer matched by its heading.
         if shared.is_guessed() {
             self.mapping.fields.entry(CURRENCY.into()).or_insert(Source(shared.rule()));
         }
-        for name in lacking {
+        for name in missing_currencies {
             self.set(&name, shared.rule());
             names.insert(name);
         }
@@ -189,7 +190,7 @@ fn constant(value: &str) -> Rule {
     Rule { value: Some(value.into()), ..Rule::default() }
 }
 
-/// Returns the field of the currency, if a field is an amount of money.
+/// If `name` is a monetary amount, returns the name of its currency field.
 fn currency_field(name: &str) -> Option<String> {
     let currency = format!("{}currency", name.strip_suffix("amount")?);
     SHAPE.find(&currency).is_some().then_some(currency)

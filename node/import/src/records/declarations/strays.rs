@@ -7,7 +7,8 @@ use crate::{RowError, records::layout::Layout};
 
 /// Compares each row with the row above it.
 pub(in crate::records) struct StrayRowDetector {
-    /// Columns of the fields that all rows of a declaration have in common, without the reference.
+    /// The columns whose values are the same in all rows of a declaration, excluding the reference
+    /// column.
     common: Vec<usize>,
     /// Index of the column with the declaration's line numbers.
     number: Option<usize>,
@@ -40,23 +41,30 @@ impl StrayRowDetector {
         reference: Option<&str>,
     ) -> [Option<RowError>; 2] {
         let previous = self.previous.replace((row.clone(), reference.map(str::to_owned)));
-        let Some((above, earlier)) = previous.filter(|it| it.1.as_deref() != reference) else {
+        let Some((above, previous_reference)) = previous.filter(|it| it.1.as_deref() != reference)
+        else {
             return [None, None];
         };
-        let is_first_line = self.number.is_some_and(|at| row.cells[at].text() == "1");
-        let doubt = |stray: &Row, own: Option<&str>, other: &Row, reference: Option<&str>| {
+        let is_first_line = self.number.is_some_and(|index| row.cells[index].text() == "1");
+        let stray_error = |stray: &Row,
+                           stray_reference: Option<&str>,
+                           other: &Row,
+                           reference: Option<&str>| {
             let reference = reference?;
-            let filled = || self.common.iter().copied().filter(|at| !stray.cells[*at].is_empty());
-            let may_belong = match (&stray.problem, own) {
+            let filled_columns =
+                || self.common.iter().copied().filter(|index| !stray.cells[*index].is_empty());
+            let may_belong = match (&stray.problem, stray_reference) {
                 _ if stray.kind == RowKind::Title => false,
-                // The cells may have moved to other columns.
+                // In a malformed row, cells may have shifted, so search every column for the
+                // reference.
                 (Some(_), _) => stray.cells.iter().any(|it| it.text() == reference),
                 (None, Some(_)) => false,
                 // A row that omits all common fields continues the row above.
                 (None, None) => {
                     !is_first_line
-                        && filled().all(|at| stray.cells[at].text() == other.cells[at].text())
-                        && (stray.position > other.position || filled().next().is_some())
+                        && filled_columns()
+                            .all(|index| stray.cells[index].text() == other.cells[index].text())
+                        && (stray.position > other.position || filled_columns().next().is_some())
                 }
             };
             may_belong.then(|| {
@@ -66,7 +74,10 @@ impl StrayRowDetector {
                 RowError::of_row(layout.binding.place(stray), reason, hint)
             })
         };
-        let earlier = earlier.as_deref();
-        [doubt(row, reference, &above, earlier), doubt(&above, earlier, row, reference)]
+        let previous_reference = previous_reference.as_deref();
+        [
+            stray_error(row, reference, &above, previous_reference),
+            stray_error(&above, previous_reference, row, reference),
+        ]
     }
 }
