@@ -1,4 +1,5 @@
-//! Turns the cells of a field into one value, by the steps of its [`Rule`].
+//! Turns the cells of a field into one value by applying the field's [`Rule`]: joining,
+//! translating, padding, scaling and so on.
 
 use std::collections::BTreeMap;
 
@@ -64,8 +65,8 @@ impl Class {
 pub(crate) struct Steps {
     pub rule: Rule,
     pub class: Class,
-    /// Translations by [`code_key`]; `None` if several codes with different translations have that
-    /// key.
+    /// Translations, indexed by the result of [`code_key`]. An entry is `None` if codes with
+    /// different translations share its key.
     by_key: BTreeMap<String, Option<String>>,
     /// The lengths of the column's codes. They are collected only if a step would conceal a lost
     /// leading zero.
@@ -79,11 +80,12 @@ impl Steps {
             let known = by_key.entry(code_key(from)).or_insert_with(|| Some(to.clone()));
             known.take_if(|known| known != to);
         }
-        let hides = rule.take.is_some()
+        let conceals_lost_zero = rule.take.is_some()
             || class == Class::CutCommodity
             || (rule.prefix.is_some() && class == Class::Identifier);
         let is_commodity = matches!(class, Class::Commodity | Class::CutCommodity);
-        let lengths = (hides && rule.pad.is_none()).then(|| Lengths::new(is_commodity));
+        let lengths =
+            (conceals_lost_zero && rule.pad.is_none()).then(|| Lengths::new(is_commodity));
         Steps { rule, class, by_key, lengths }
     }
 
@@ -121,7 +123,7 @@ impl Steps {
             return Ok(cell);
         }
         let Rule { pad, take, scale, round, prefix, .. } = &self.rule;
-        let mut cell = self.plain(cell);
+        let mut cell = self.normalize(cell);
         if pad.is_some() || take.is_some() {
             cell = Cell::Text(reshape(&cell, *pad, *take)?);
         }
@@ -130,8 +132,8 @@ impl Steps {
         }
         if let Some(decimals) = round.map(usize::from) {
             let written = spelling.decimal(&cell)?;
-            let has_more = written.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
-            let number = written.parse::<f64>().ok().filter(|it| has_more && it.abs() < 1e15);
+            let needs_rounding = written.split_once('.').is_some_and(|(_, it)| it.len() > decimals);
+            let number = written.parse::<f64>().ok().filter(|it| needs_rounding && it.abs() < 1e15);
             cell = Cell::Number(number.map_or(written, |it| format!("{it:.decimals$}")));
         }
         Ok(match prefix {
@@ -140,7 +142,7 @@ impl Steps {
         })
     }
 
-    /// Refuses a cell that holds no value although it is not empty.
+    /// Refuses a cell that holds a spreadsheet error or a placeholder instead of a value.
     fn check(&self, cell: &Cell) -> Result<(), Misread> {
         let Rule { pad, take, prefix, .. } = &self.rule;
         let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
@@ -176,21 +178,21 @@ impl Steps {
     }
 
     /// Removes a percent sign and a displayed prefix, and converts digits to ASCII.
-    fn plain(&self, cell: Cell) -> Cell {
+    fn normalize(&self, cell: Cell) -> Cell {
         match (cell, self.class) {
             (Cell::Shown(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),
             (Cell::Shown(it), Class::Share) if it.scale == 2 => Cell::Number(it.value),
-            (Cell::Shown(mut it), _) => {
+            (Cell::Shown(mut shown), _) => {
                 // Avoid a double prefix if the mapping adds the same text as the display format.
                 let prefix = self
                     .rule
                     .prefix
                     .as_ref()
-                    .filter(|it| it.contains(|it: char| !it.is_ascii_digit()));
-                if let Some(rest) = prefix.and_then(|prefix| it.text.strip_prefix(prefix)) {
-                    it.text = rest.to_owned();
+                    .filter(|prefix| prefix.contains(|it: char| !it.is_ascii_digit()));
+                if let Some(rest) = prefix.and_then(|prefix| shown.text.strip_prefix(prefix)) {
+                    shown.text = rest.to_owned();
                 }
-                Cell::Shown(it)
+                Cell::Shown(shown)
             }
             (Cell::Text(text), Class::Percentage) => {
                 let text = ascii(&text);
@@ -224,7 +226,7 @@ impl Steps {
         match listed.unwrap_or(codes.get(ANY)).map(String::as_str) {
             Some(ANY) => Ok(None),
             Some("") => Ok(Some(Cell::Empty)),
-            // A default for all other values must not give a missing value a meaning.
+            // Refuse a marker for a missing value, which the wildcard would turn into a real code.
             Some(_) if listed.is_none() && is_marker(cell.text()) => Err(placeholder(cell)),
             Some(code) => Ok(Some(Cell::Text(code.into()))),
             None => Err(misread("has no translation", "add the value to `codes` in the mapping")

@@ -14,10 +14,10 @@ use crate::{
     sheets,
 };
 
-/// Maximum number of sample values with which the user can check a guessed encoding.
+/// Maximum number of values shown to the user as samples of a guessed encoding.
 const MAX_DECODED: usize = 8;
 
-/// A file and the way to read it. `field` returns the field that a heading names.
+/// A file and its mapping. `field` maps a column heading to a field name.
 pub(crate) struct Table<'a, R> {
     pub input: R,
     pub mapping: &'a Mapping,
@@ -27,7 +27,8 @@ pub(crate) struct Table<'a, R> {
 }
 
 impl<R: Read + Seek> Table<'_, R> {
-    /// Binds the columns with `bind`, and settles the binding's conventions from all rows.
+    /// Runs the first pass: binds columns to fields with `bind`, then reads all rows to detect the
+    /// file's conventions.
     pub(crate) fn survey<C: AsMut<Binding>>(
         &mut self,
         bind: impl FnOnce(&Head) -> Result<C, Error>,
@@ -64,8 +65,8 @@ impl<R: Read + Seek> Table<'_, R> {
         let (spelling, reasons) = evidence.decide();
         binding.spelling = spelling;
         let mut notices = observations.notices(&head, binding);
-        let typed = binding.settle_typed()?;
-        notices.extend(reasons.into_iter().chain(typed).map(Notice::from));
+        let typed_cell_reasons = binding.settle_typed()?;
+        notices.extend(reasons.into_iter().chain(typed_cell_reasons).map(Notice::from));
         Ok((head, columns, notices))
     }
 
@@ -75,7 +76,7 @@ impl<R: Read + Seek> Table<'_, R> {
         head: &Head,
         mut on_row: impl FnMut(Row) -> Result<(), E>,
     ) -> Result<(), E> {
-        let start = |again: Head| match again.headings == head.headings {
+        let start = |reread_head: Head| match reread_head.headings == head.headings {
             true => Ok(()),
             false => {
                 Err(Error::new("unreadable", "the file changed while it was read", "try again")
@@ -126,7 +127,7 @@ impl Observations {
     /// Collects values that contain a non-ASCII letter which no earlier sample has.
     fn sample(&mut self, binding: &Binding, row: &Row) {
         let columns = binding.fields.iter().flat_map(|it| it.columns());
-        for text in columns.map(|at| row.cells[*at].text()).filter(|it| !it.is_ascii()) {
+        for text in columns.map(|column| row.cells[*column].text()).filter(|it| !it.is_ascii()) {
             let is_new = |letter: char| {
                 !letter.is_ascii() && self.decoded.iter().all(|it| !it.contains(letter))
             };
@@ -141,7 +142,7 @@ impl Observations {
         let mut hidden = Examples::default();
         self.decoded.iter().for_each(|it| decoded.add(format_args!("{it:?}")));
         for field in &binding.fields {
-            if field.columns().iter().any(|at| head.hidden_columns.contains(at)) {
+            if field.columns().iter().any(|column| head.hidden_columns.contains(column)) {
                 hidden.add(format_args!("{:?}", field.column));
             }
         }

@@ -1,4 +1,4 @@
-//! Templates of import files: the usual headings, and one synthetic row that imports.
+//! Templates of import files: the usual headings, and one valid sample row.
 
 use precinto_records::RecordType;
 
@@ -89,7 +89,7 @@ impl Template {
         let index = |name: &str| examples.iter().position(|it| it.0 == name);
         fields.retain(|(name, is_required)| *is_required || index(name).is_some());
         fields.sort_by_key(|(name, _)| index(name).unwrap_or(usize::MAX));
-        let value = |name: &str| index(name).map_or("", |at| examples[at].1).to_owned();
+        let value = |name: &str| index(name).map_or("", |position| examples[position].1).to_owned();
         let example = fields.iter().map(|(name, _)| value(name)).collect();
         Template { headings: fields.into_iter().map(|(name, _)| name).collect(), example }
     }

@@ -11,7 +11,7 @@ const MAX_DIGITS: usize = 40;
 pub(crate) struct Lengths {
     /// Whether the codes extend the Harmonized System.
     is_commodity: bool,
-    /// Number of codes of each length. Commodity codes count only if they cannot have lost a zero.
+    /// Number of codes of each length. Commodity codes that may have lost a zero are left out.
     counts: [u32; MAX_DIGITS + 1],
     keeps_zeros: bool,
 }
@@ -20,7 +20,7 @@ fn is_code(text: &str) -> bool {
     (1..MAX_DIGITS).contains(&text.len()) && text.bytes().all(|it| it.is_ascii_digit())
 }
 
-/// Whether a zero before these digits gives a heading of the Harmonized System.
+/// Whether the code would start with an HS heading if a zero were prepended.
 fn fits_after_zero(code: &str) -> bool {
     let [chapter @ b'1'..=b'9', tens, units, ..] = *code.as_bytes() else { return false };
     (1..=LAST_HEADINGS[usize::from(chapter - b'1')])
@@ -44,13 +44,17 @@ impl Lengths {
         if !is_code(code) {
             return false;
         }
-        let alike = self.counts[code.len()];
-        let longer = self.counts[code.len() + 1];
+        let same_length_count = self.counts[code.len()];
+        let longer_count = self.counts[code.len() + 1];
         match self.is_commodity {
-            // Most tariffs have an even number of digits, but Japan's has nine and Argentina's
-            // eleven.
-            true => fits_after_zero(code) && alike == 0 && (longer > 0 || code.len() % 2 == 1),
-            false => !self.keeps_zeros && longer >= alike.max(1),
+            // An odd length is not enough to suspect a code: Japan's codes have nine digits and
+            // Argentina's eleven.
+            true => {
+                fits_after_zero(code)
+                    && same_length_count == 0
+                    && (longer_count > 0 || code.len() % 2 == 1)
+            }
+            false => !self.keeps_zeros && longer_count >= same_length_count.max(1),
         }
     }
 }

@@ -30,9 +30,9 @@ pub struct Decision<'a> {
 /// The content of a decision.
 #[derive(Clone, Copy, Debug)]
 pub enum Ruling<'a> {
-    /// All final shapes of the scan. They replace the adjudicator's own answer.
+    /// All final shapes of the scan. They replace any shapes that the adjudicator drew earlier.
     Shapes(&'a [Drawn]),
-    /// A choice among the annotators' shapes for every object that is not unanimous.
+    /// A choice among the annotators' shapes, for every object on which they disagree.
     Choice {
         /// Ids of the annotations that are correct.
         accept: &'a [String],
@@ -48,14 +48,14 @@ pub enum Ruling<'a> {
 /// contradictory.
 pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
     let mut others = authors(source);
-    let annotators = others.len().max(stated_annotators(source));
-    let count = annotators - usize::from(others.remove(decision.by));
+    let total_count = others.len().max(stated_annotators(source));
+    let other_count = total_count - usize::from(others.remove(decision.by));
     let mut document = match decision.ruling {
-        Ruling::Shapes(_) if count < 2 => return Err(EditError::NoThirdPerson),
-        Ruling::Shapes(shapes) => with_shapes(source, decision, shapes, &others, count)?,
+        Ruling::Shapes(_) if other_count < 2 => return Err(EditError::NoThirdPerson),
+        Ruling::Shapes(shapes) => with_shapes(source, decision, shapes, &others, other_count)?,
         Ruling::Choice { accept, reject } => with_choice(source, decision, accept, reject)?,
     };
-    if count < 2 {
+    if other_count < 2 {
         return Err(EditError::NoThirdPerson);
     }
     if let Some(adjudication) = document.get_mut("adjudication") {
@@ -77,18 +77,18 @@ fn votes(document: &Value) -> impl Iterator<Item = &Value> {
     entries(&document["annotations"]).filter(|it| !is_final(document, it))
 }
 
-/// Makes the adjudicator's shapes the consensus. `count` is the number of other annotators, and
-/// `others` has those whose pseudonyms are known.
+/// Makes the adjudicator's shapes the consensus. `annotator_count` is the number of other
+/// annotators. `others` contains their pseudonyms, where these are known.
 fn with_shapes(
     source: &Value,
     decision: &Decision<'_>,
     shapes: &[Drawn],
     others: &BTreeSet<&str>,
-    count: usize,
+    annotator_count: usize,
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, decision.taxonomy, shapes)?;
     let answers = votes(source).filter(|it| it["author"] != decision.by);
-    set_answers(&mut document, answers.cloned().collect(), others, count)?;
+    set_answers(&mut document, answers.cloned().collect(), others, annotator_count)?;
     let answers = Vec::from_iter(entries(&document["annotations"]));
     let annotations = replace(&answers, decision.by, shapes, FINAL_PREFIX)?;
     if annotations.is_empty() {
@@ -104,7 +104,8 @@ fn with_shapes(
     for object in &matching.objects {
         let members = matching.members(object);
         let accepted = members.iter().copied().find(|it| it.is_final);
-        let is_disputed = !object.unanimous || members.iter().any(|it| !is_right(it, accepted));
+        let is_disputed =
+            !object.unanimous || members.iter().any(|it| !has_accepted_label(it, accepted));
         contested.extend(members.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id));
         set_reviews(&mut document, &object.members, &members, accepted);
     }
@@ -130,13 +131,13 @@ fn with_choice(
     if disputed.is_empty() {
         return Err(EditError::NothingToDecide);
     }
-    if let Some(own) = disputed.iter().find(|it| it.author == Some(decision.by)) {
-        return Err(EditError::OwnAnnotation(own.id.into()));
+    if let Some(own_annotation) = disputed.iter().find(|it| it.author == Some(decision.by)) {
+        return Err(EditError::OwnAnnotation(own_annotation.id.into()));
     }
-    let known: BTreeSet<&str> = disputed.iter().map(|it| it.id).collect();
+    let disputed_ids: BTreeSet<&str> = disputed.iter().map(|it| it.id).collect();
     let accept = BTreeSet::from_iter(accept.iter().map(String::as_str));
     let reject = BTreeSet::from_iter(reject.iter().map(String::as_str));
-    if let Some(id) = accept.union(&reject).find(|it| !known.contains(**it)) {
+    if let Some(id) = accept.union(&reject).find(|it| !disputed_ids.contains(**it)) {
         return Err(EditError::NotDisputed(id.chars().take(64).collect()));
     }
     let mut document = with_taxonomy(source, decision.taxonomy, &[])?;
@@ -145,7 +146,7 @@ fn with_choice(
         let members = matching.members(object);
         let chosen: Vec<_> = members.iter().copied().filter(|it| accept.contains(it.id)).collect();
         let accepted = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
-            _ if object.unanimous => object.majority.map(|at| &matching.annotations[at]),
+            _ if object.unanimous => object.majority.map(|index| &matching.annotations[index]),
             ([one], false) => Some(*one),
             ([], true) => None,
             _ => {
@@ -163,7 +164,7 @@ fn with_choice(
 }
 
 /// Whether an annotation has the same label as the annotation that was accepted for its object.
-fn is_right(annotation: &Annotation<'_>, accepted: Option<&Annotation<'_>>) -> bool {
+fn has_accepted_label(annotation: &Annotation<'_>, accepted: Option<&Annotation<'_>>) -> bool {
     accepted.is_some_and(|it| it.label == annotation.label)
 }
 
@@ -174,8 +175,8 @@ fn set_reviews(
     members: &[&Annotation<'_>],
     accepted: Option<&Annotation<'_>>,
 ) {
-    for (at, annotation) in positions.iter().zip(members) {
-        let review = if is_right(annotation, accepted) { "accepted" } else { "rejected" };
-        document["annotations"][at]["review"] = review.into();
+    for (position, annotation) in positions.iter().zip(members) {
+        let review = if has_accepted_label(annotation, accepted) { "accepted" } else { "rejected" };
+        document["annotations"][position]["review"] = review.into();
     }
 }

@@ -71,7 +71,7 @@ pub struct ScanOutline {
     /// Maker and model of the scanner.
     pub scanner: Option<String>,
     /// Labels of the annotations that were not rejected. If the member's own table lacks a code or
-    /// defines it differently, the label also names its table: `T1 (pe-sunat/cargo-labels 1)`.
+    /// defines it differently, the source table is appended: `T1 (pe-sunat/cargo-labels 1)`.
     pub labels: Vec<String>,
     /// Progress of the annotation.
     pub review: ReviewState,
@@ -84,7 +84,8 @@ pub struct ScanOutline {
 }
 
 impl ScanOutline {
-    /// Returns the names under which the scan is counted and filtered by threat.
+    /// Returns the scan's threat categories for counting and filtering. A scan without any gets
+    /// `none` if it is clean, and `unknown` otherwise.
     pub(crate) fn threat_names(&self) -> Vec<&'static str> {
         match self.threats[..] {
             [] if self.clean => vec![NO_THREAT],
@@ -225,8 +226,8 @@ pub(crate) struct ScanAgreement {
 }
 
 impl Scan {
-    /// Returns the outline with the names of its labels' classes.
-    fn described(&self, tables: &LabelTables) -> ScanOutline {
+    /// Returns the outline, with each label code replaced by its class name.
+    fn outline_with_classes(&self, tables: &LabelTables) -> ScanOutline {
         let labels = self.outline.labels.iter().map(|it| tables.class(&self.labelling, it));
         ScanOutline { labels: labels.collect(), ..self.outline.clone() }
     }
@@ -240,8 +241,8 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// Adds a record whose document was filed at `filed_ms`, and returns its key; `None` if the
-    /// record is not a scan. The document lacks the `withheld` fields.
+    /// Adds a record and returns its key, or `None` if the record is not a scan. `filed_ms` is the
+    /// time of filing. `withheld` lists the fields that the owner omitted from `document`.
     pub fn add(
         &mut self,
         version: &Version<Facts>,
@@ -314,7 +315,7 @@ impl Catalogue {
         self.scans.iter().map(|(key, scan)| (key, &scan.outline))
     }
 
-    /// Returns up to `limit` matching scans that follow `after`.
+    /// Returns up to `limit` matching scans, starting after the cursor `after`.
     pub fn page(
         &self,
         tables: &LabelTables,
@@ -330,7 +331,7 @@ impl Catalogue {
                 continue;
             }
             if page.scans.len() < limit {
-                page.scans.push(scan.described(tables));
+                page.scans.push(scan.outline_with_classes(tables));
                 last = Some(key);
             } else if let Some(last) = last.take() {
                 page.next = Some(last.to_string());
@@ -341,12 +342,12 @@ impl Catalogue {
 }
 
 fn cover(document: &Value) -> Option<ScanCover> {
-    let images = entries(&document["images"]).filter_map(|it| {
+    let images = entries(&document["images"]).filter_map(|image| {
         Some(ScanCover {
-            sha256: it["sha256"].as_str()?.into(),
-            format: it["format"].as_str()?.into(),
-            width: it["width"].as_u64()?,
-            height: it["height"].as_u64()?,
+            sha256: image["sha256"].as_str()?.into(),
+            format: image["format"].as_str()?.into(),
+            width: image["width"].as_u64()?,
+            height: image["height"].as_u64()?,
         })
     });
     images.min_by_key(|it| !it.has_preview())
@@ -356,8 +357,9 @@ fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, Labe
     let mut uses: BTreeMap<&str, LabelUse> = BTreeMap::new();
     let consensus: BTreeSet<&str> = review.consensus.iter().map(String::as_str).collect();
     let accepted_annotations = matching.annotations.iter().filter(|it| consensus.contains(it.id));
-    let shown: BTreeSet<_> = accepted_annotations.filter_map(|it| it.label.zip(it.image)).collect();
-    for (label, _) in shown {
+    let labelled_images: BTreeSet<_> =
+        accepted_annotations.filter_map(|it| it.label.zip(it.image)).collect();
+    for (label, _) in labelled_images {
         uses.entry(label).or_default().images += 1;
     }
     for object in matching.compared() {

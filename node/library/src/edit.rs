@@ -85,26 +85,26 @@ pub fn annotate(
     drawn: &[Drawn],
 ) -> Result<Value, EditError> {
     let mut document = with_taxonomy(source, taxonomy, drawn)?;
-    let before = Vec::from_iter(entries(&source["annotations"]));
-    let mut annotations = replace(&before, author, drawn, "a")?;
+    let old_annotations = Vec::from_iter(entries(&source["annotations"]));
+    let mut annotations = replace(&old_annotations, author, drawn, "a")?;
     let mut annotators = authors(source);
     annotators.extend(drawing_adjudicator(source));
     let is_new = annotators.insert(author);
-    if !is_new && annotations.iter().eq(before.iter().copied()) {
+    if !is_new && annotations.iter().eq(old_annotations.iter().copied()) {
         return Ok(document);
     }
     let mut ids = unused_ids(&Vec::from_iter(&annotations), "a");
     for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
         annotation["id"] = ids.next().into();
     }
-    // A record without an `answers` list counts the annotators who saw nothing, but does not name
-    // them. The new author may be one of them.
+    // Take the larger count instead of adding one. A record without an `answers` list does not
+    // identify the annotators who saw nothing, so the new author may already be counted.
     let count = annotators.len().max(stated_annotators(source));
     set_answers(&mut document, annotations, &annotators, count)?;
     Ok(document)
 }
 
-/// Returns a copy of a scan that names the table of labels, if one is given.
+/// Returns a copy of a scan. If `taxonomy` is specified, it becomes the copy's table of labels.
 pub(crate) fn with_taxonomy(
     source: &Value,
     taxonomy: Option<&LabelTableName>,
@@ -123,34 +123,39 @@ pub(crate) fn with_taxonomy(
 
 /// Returns the adjudicator if the consensus consists of that person's own shapes, or is empty.
 fn drawing_adjudicator(document: &Value) -> Option<&str> {
-    let is_own = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX));
-    document["adjudication"]["by"].as_str().filter(|_| entries(&document["consensus"]).all(is_own))
+    let is_final_id = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL_PREFIX));
+    document["adjudication"]["by"]
+        .as_str()
+        .filter(|_| entries(&document["consensus"]).all(is_final_id))
 }
 
 /// Returns all annotations, with those of `author` replaced by `drawn`. An unchanged annotation
 /// keeps its position, id, method and confidence. The id of a new annotation begins with `prefix`.
 pub(crate) fn replace(
-    before: &[&Value],
+    old_annotations: &[&Value],
     author: &str,
     drawn: &[Drawn],
     prefix: &'static str,
 ) -> Result<Vec<Value>, EditError> {
-    if before.iter().filter(|it| it["author"] != author).count() + drawn.len() > MAX_ANNOTATIONS {
+    if old_annotations.iter().filter(|it| it["author"] != author).count() + drawn.len()
+        > MAX_ANNOTATIONS
+    {
         return Err(EditError::TooMany);
     }
-    let mut new: Vec<&Drawn> = drawn.iter().collect();
+    let mut new_shapes: Vec<&Drawn> = drawn.iter().collect();
     let mut is_kept = |old: &Value| {
         let is_same = |it: &&Drawn| {
             old["image"] == it.image && old["label"] == it.label && old["shape"] == it.shape
         };
-        old["author"] != author || new.iter().position(is_same).map(|at| new.remove(at)).is_some()
+        old["author"] != author
+            || new_shapes.iter().position(is_same).map(|index| new_shapes.remove(index)).is_some()
     };
     let mut annotations: Vec<Value> =
-        before.iter().copied().filter(|it| is_kept(it)).cloned().collect();
-    let ids = unused_ids(before, prefix);
-    annotations.extend(new.into_iter().zip(ids).map(|(it, id)| {
+        old_annotations.iter().copied().filter(|it| is_kept(it)).cloned().collect();
+    let ids = unused_ids(old_annotations, prefix);
+    annotations.extend(new_shapes.into_iter().zip(ids).map(|(drawing, id)| {
         json!({
-            "id": id, "image": it.image, "label": it.label, "shape": it.shape,
+            "id": id, "image": drawing.image, "label": drawing.label, "shape": drawing.shape,
             "author": author, "method": "person", "review": "proposed",
         })
     }));
@@ -167,7 +172,8 @@ fn unused_ids(
     (1..).map(move |it: u32| format!("{prefix}{it}")).filter(move |it| !used.contains(it))
 }
 
-/// Stores the answers of `count` annotators, with their comparison and without an adjudication.
+/// Stores the answers of `count` annotators, recomputes their agreement and consensus, and removes
+/// any adjudication.
 pub(crate) fn set_answers(
     document: &mut Value,
     mut annotations: Vec<Value>,
@@ -178,8 +184,9 @@ pub(crate) fn set_answers(
     for name in ["annotations", "answers", "agreement", "consensus", "adjudication"] {
         fields.remove(name);
     }
-    let drawing = BTreeSet::from_iter(annotations.iter().filter_map(|it| it["author"].as_str()));
-    let mut needs_list = annotators.iter().any(|it| !drawing.contains(it));
+    let authors_with_shapes =
+        BTreeSet::from_iter(annotations.iter().filter_map(|it| it["author"].as_str()));
+    let mut needs_list = annotators.iter().any(|it| !authors_with_shapes.contains(it));
     if count > 1 {
         sort(&mut annotations);
     }
@@ -187,8 +194,8 @@ pub(crate) fn set_answers(
         document["annotations"] = annotations.into();
         needs_list |= count > 1 && compare(document, count)?;
     }
-    // Without the list, the record fits an older schema, and nodes of earlier releases can receive
-    // it.
+    // Add the `answers` list only when it is needed. Without it, the record fits an older schema,
+    // so nodes of earlier releases can receive it.
     if needs_list {
         let answer = |author| json!({ "author": author, "review": "proposed" });
         document["answers"] = annotators.iter().map(answer).collect();
@@ -199,26 +206,29 @@ pub(crate) fn set_answers(
 /// Sorts annotations by their content. The comparison breaks ties by position, which must not
 /// depend on who answered first.
 fn sort(annotations: &mut [Value]) {
-    annotations.sort_by_cached_key(|it| {
-        let left = Shape::read(&it["shape"]).map(|shape| shape.left() as u64);
-        let texts = ["shape", "label", "author"].map(|name| it[name].to_string());
-        (it["image"].as_u64(), left, texts)
+    annotations.sort_by_cached_key(|annotation| {
+        let left = Shape::read(&annotation["shape"]).map(|shape| shape.left() as u64);
+        let texts = ["shape", "label", "author"].map(|name| annotation[name].to_string());
+        (annotation["image"].as_u64(), left, texts)
     });
 }
 
 /// Adds the agreement and the consensus of several annotators, and accepts the unanimous objects.
-/// Returns whether a minority drew an object.
-fn compare(document: &mut Value, annotators: usize) -> Result<bool, EditError> {
-    document["agreement"] = json!({ "measure": "mean-iou", "annotators": annotators });
+/// Returns whether any object was drawn by only a minority of them.
+fn compare(document: &mut Value, annotator_count: usize) -> Result<bool, EditError> {
+    document["agreement"] = json!({ "measure": "mean-iou", "annotators": annotator_count });
     let source = document.clone();
     let matching = matching(&source)?;
     let overlap = format!("{:.4}", matching.overlap().unwrap_or(0.0));
     document["agreement"]["value"] = overlap.trim_end_matches('0').trim_end_matches('.').into();
     let majority = matching.objects.iter().filter_map(|it| it.majority);
-    document["consensus"] = majority.map(|at| matching.annotations[at].id).collect();
+    document["consensus"] = majority.map(|index| matching.annotations[index].id).collect();
     for object in &matching.objects {
         let review = if object.unanimous { "accepted" } else { "proposed" };
-        object.members.iter().for_each(|at| document["annotations"][at]["review"] = review.into());
+        object
+            .members
+            .iter()
+            .for_each(|index| document["annotations"][index]["review"] = review.into());
     }
     Ok(matching.objects.iter().any(|it| matching.is_of_minority(it)))
 }

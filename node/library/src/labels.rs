@@ -21,7 +21,8 @@ const COMMON_NAME: &str = "common";
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LabelTableName {
-    /// Name of the member's own or the common table, or `OWNER/NAME`.
+    /// Name of the table. A bare name refers to the member's own table or to a common one. Use
+    /// `OWNER/NAME` for any other table.
     #[schema(example = "cargo-labels")]
     pub table: String,
     /// Label of the version.
@@ -62,8 +63,8 @@ pub struct ScanTable {
     pub version: String,
     /// SHA-256 of the file.
     pub sha256: String,
-    /// Whether this node has the file. If not, the labels match only the labels of a table with the
-    /// same digest.
+    /// Whether this node has the table's file. If not, a label counts as the same class only in
+    /// tables with the same digest.
     pub held: bool,
 }
 
@@ -142,26 +143,26 @@ pub struct LabelTables {
     /// Positions in `tables`, sorted by [`PublishedLabels::key`].
     by_name: Vec<usize>,
     /// For each table, the meaning of a label without a description.
-    undescribed: Vec<String>,
+    fallback_meaning: Vec<String>,
 }
 
 impl LabelTables {
-    /// Creates the view of `member`. The versions of a table must follow each other, the newest
-    /// first.
+    /// Indexes the tables for the node of `member`. In `tables`, the versions of each table must be
+    /// adjacent, newest first.
     pub fn new(member: &str, mut tables: Vec<PublishedLabels>) -> LabelTables {
         tables.sort_by_key(|it| (it.version.owner != member, it.version.owner != COMMON));
         let mut by_name = Vec::from_iter(0..tables.len());
-        by_name.sort_by_key(|at| tables[*at].key());
-        let undescribed = tables.iter().map(|it| undescribed(&tables, it)).collect();
-        LabelTables { member: member.into(), tables, by_name, undescribed }
+        by_name.sort_by_key(|index| tables[*index].key());
+        let fallback_meaning = tables.iter().map(|it| fallback_meaning(&tables, it)).collect();
+        LabelTables { member: member.into(), tables, by_name, fallback_meaning }
     }
 
-    /// Returns each version that a new record can name, with its names. The first name is the
-    /// shortest.
+    /// Returns each version that a new record can use, together with the names that refer to it,
+    /// shortest first.
     pub fn usable(&self) -> impl Iterator<Item = (Vec<String>, &PublishedLabels)> {
-        let usable = (0..self.tables.len()).filter(|at| self.is_usable(*at));
-        usable.map(|at| {
-            let table = &self.tables[at];
+        let usable = (0..self.tables.len()).filter(|index| self.is_usable(*index));
+        usable.map(|index| {
+            let table = &self.tables[index];
             let mut names = vec![self.name(table), table.path()];
             names.dedup();
             (names, table)
@@ -170,9 +171,9 @@ impl LabelTables {
 
     /// Returns the usable versions whose files the node has.
     pub fn held(&self) -> Vec<LabelTable> {
-        let describe = |at: usize| {
-            let table = &self.tables[at];
-            let labels = table.labels.as_ref().filter(|_| self.is_usable(at))?;
+        let describe = |index: usize| {
+            let table = &self.tables[index];
+            let labels = table.labels.as_ref().filter(|_| self.is_usable(index))?;
             Some(LabelTable {
                 table: self.name(table),
                 version: table.version.edition.label.clone(),
@@ -182,7 +183,7 @@ impl LabelTables {
                 descriptions: table.descriptions.clone(),
                 meanings: labels
                     .iter()
-                    .map(|it| (it.clone(), self.meaning(at, it).into()))
+                    .map(|it| (it.clone(), self.meaning(index, it).into()))
                     .collect(),
             })
         };
@@ -191,27 +192,27 @@ impl LabelTables {
 
     /// Describes the labels of a document's annotations.
     pub fn of_scan(&self, labelling: &Labelling, document: &Value) -> ScanLabels {
-        let found = self.find(labelling);
-        let used = entries(&document["annotations"]).filter_map(|it| it["label"].as_str());
-        let used = BTreeSet::from_iter(used);
+        let table_index = self.find(labelling);
+        let used_labels = entries(&document["annotations"]).filter_map(|it| it["label"].as_str());
+        let used_labels = BTreeSet::from_iter(used_labels);
         let described =
             |label: &&str| Some(((*label).into(), self.description(labelling, label)?.into()));
-        let meaning = |label: &&str| match found {
-            Some(at) => self.meaning(at, label).to_owned(),
-            None => format!("a label of {}", unpublished(labelling)),
+        let meaning = |label: &&str| match table_index {
+            Some(index) => self.meaning(index, label).to_owned(),
+            None => format!("a label of {}", unpublished_table_name(labelling)),
         };
-        let table = found.map(|at| &self.tables[at]).map(|it| ScanTable {
-            owner: it.owner().into(),
-            name: it.version.name.clone(),
-            table: self.name(it),
-            version: it.version.edition.label.clone(),
-            sha256: it.version.edition.digest.to_hex(),
-            held: it.labels.is_some(),
+        let table = table_index.map(|index| &self.tables[index]).map(|published| ScanTable {
+            owner: published.owner().into(),
+            name: published.version.name.clone(),
+            table: self.name(published),
+            version: published.version.edition.label.clone(),
+            sha256: published.version.edition.digest.to_hex(),
+            held: published.labels.is_some(),
         });
         ScanLabels {
             table,
-            descriptions: used.iter().filter_map(described).collect(),
-            meanings: used.iter().map(|it| ((*it).into(), meaning(it))).collect(),
+            descriptions: used_labels.iter().filter_map(described).collect(),
+            meanings: used_labels.iter().map(|it| ((*it).into(), meaning(it))).collect(),
         }
     }
 
@@ -229,15 +230,15 @@ impl LabelTables {
         // Labels without a published table have no meaning that could change.
         let Some(old) = self.find(before) else { return Ok(()) };
         let new = self.find(after);
-        let is_kept = |label: &&str| {
+        let keeps_meaning = |label: &&str| {
             new.is_some_and(|new| self.meaning(new, label) == self.meaning(old, label))
         };
-        let Some(label) = labels.into_iter().find(|it| !is_kept(it)) else { return Ok(()) };
-        let there = match new {
+        let Some(label) = labels.into_iter().find(|it| !keeps_meaning(it)) else { return Ok(()) };
+        let new_explanation = match new {
             Some(new) => self.explain(new, label),
-            None => format!("is in no published table as {}", unpublished(after)),
+            None => format!("is in no published table as {}", unpublished_table_name(after)),
         };
-        Err(format!("the label {label} {}, but {there}", self.explain(old, label)))
+        Err(format!("the label {label} {}, but {new_explanation}", self.explain(old, label)))
     }
 
     /// Returns the description of a scan's label.
@@ -245,23 +246,24 @@ impl LabelTables {
         self.tables[self.find(labelling)?].descriptions.get(label).map(String::as_str)
     }
 
-    /// Returns the name of a label's class. The name is the bare code if the member's own or the
-    /// common table gives that code the same meaning; otherwise it also names a table.
+    /// Returns the name of a label's class. This is the bare code if the member's own table or the
+    /// common table gives that code the same meaning. Otherwise, a table's name is appended.
     pub(crate) fn class(&self, labelling: &Labelling, label: &str) -> String {
-        let own = self.own(label);
-        let Some(found) = self.find(labelling) else {
-            let is_plain = own.is_none() && labelling.owner == self.member;
+        let local_index = self.find_local_table(label);
+        let Some(scan_index) = self.find(labelling) else {
+            let is_plain = local_index.is_none() && labelling.owner == self.member;
             return if is_plain {
                 label.into()
             } else {
-                format!("{label} ({})", unpublished(labelling))
+                format!("{label} ({})", unpublished_table_name(labelling))
             };
         };
-        let is_same = |at: &usize| self.meaning(*at, label) == self.meaning(found, label);
-        if own.as_ref().is_some_and(is_same) {
+        let is_same =
+            |index: &usize| self.meaning(*index, label) == self.meaning(scan_index, label);
+        if local_index.as_ref().is_some_and(is_same) {
             return label.into();
         }
-        let first = (0..found).find(is_same).unwrap_or(found);
+        let first = (0..scan_index).find(is_same).unwrap_or(scan_index);
         format!("{label} ({})", self.title(first))
     }
 
@@ -269,17 +271,20 @@ impl LabelTables {
     /// tables matches that code in any table.
     pub(crate) fn matches(&self, text: &str, labelling: &Labelling, label: &str) -> bool {
         text.starts_with(label)
-            && ((text == label && self.own(label).is_none())
+            && ((text == label && self.find_local_table(label).is_none())
                 || self.class(labelling, label) == text)
     }
 
-    /// Returns the position of the first own or common table that has a label.
-    fn own(&self, label: &str) -> Option<usize> {
+    /// Searches the member's own tables, then the common ones, and returns the position of the
+    /// first that contains `label`.
+    fn find_local_table(&self, label: &str) -> Option<usize> {
         let is_own = |it: &&PublishedLabels| {
             [self.member.as_str(), COMMON].contains(&it.version.owner.as_str())
         };
-        let mut own = self.tables.iter().take_while(is_own).enumerate();
-        own.find(|(at, it)| it.has(label) && self.is_usable(*at)).map(|(at, _)| at)
+        let mut candidates = self.tables.iter().take_while(is_own).enumerate();
+        candidates
+            .find(|(index, it)| it.has(label) && self.is_usable(*index))
+            .map(|(index, _)| index)
     }
 
     /// Returns the position of a scan's table. Among the versions with that name, this is the one
@@ -291,23 +296,29 @@ impl LabelTables {
             None => [labelling.owner.as_str(), COMMON_NAME].map(|it| Some((it, table.as_str()))),
         };
         let named = || keys.into_iter().flatten().flat_map(|it| self.named((it.0, it.1, version)));
-        let version = |at: &usize| &self.tables[*at].version;
-        let counted = named().find(|at| version(at).counted_at(labelling.filed_ms));
-        counted.or_else(|| {
-            named().min_by_key(|at| (version(at).withdrawn.is_some(), version(at).published_ms))
+        let version = |index: &usize| &self.tables[*index].version;
+        let in_force = named().find(|index| version(index).counted_at(labelling.filed_ms));
+        in_force.or_else(|| {
+            named().min_by_key(|index| {
+                (version(index).withdrawn.is_some(), version(index).published_ms)
+            })
         })
     }
 
-    /// Returns the positions of the versions that have one name, the newest first.
+    /// Returns the positions of the versions that match `key`, newest first.
     fn named<'a>(&'a self, key: (&'a str, &'a str, &'a str)) -> impl Iterator<Item = usize> + 'a {
-        let first = self.by_name.partition_point(|at| self.tables[*at].key() < key);
-        self.by_name[first..].iter().copied().take_while(move |at| self.tables[*at].key() == key)
+        let first = self.by_name.partition_point(|index| self.tables[*index].key() < key);
+        self.by_name[first..]
+            .iter()
+            .copied()
+            .take_while(move |index| self.tables[*index].key() == key)
     }
 
-    /// Whether a version is the one that its name denotes in a new record.
-    fn is_usable(&self, at: usize) -> bool {
-        let mut named = self.named(self.tables[at].key());
-        named.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(at)
+    /// Whether new records can use this version. Among versions with the same name, only the newest
+    /// that is not withdrawn is usable.
+    fn is_usable(&self, index: usize) -> bool {
+        let mut named = self.named(self.tables[index].key());
+        named.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(index)
     }
 
     /// Returns the shortest name by which this member's records can refer to a table. The member's
@@ -315,28 +326,28 @@ impl LabelTables {
     fn name(&self, table: &PublishedLabels) -> String {
         let TableVersion { owner, name, .. } = &table.version;
         let mut versions = self.tables.iter().map(|it| &it.version);
-        let has_own = versions
+        let is_shadowed = versions
             .any(|it| it.owner == self.member && it.name == *name && it.withdrawn.is_none());
-        let is_plain = *owner == self.member || (owner == COMMON && !has_own);
+        let is_plain = *owner == self.member || (owner == COMMON && !is_shadowed);
         if is_plain { name.clone() } else { table.path() }
     }
 
-    fn meaning(&self, at: usize, label: &str) -> &str {
-        self.tables[at].descriptions.get(label).unwrap_or(&self.undescribed[at])
+    fn meaning(&self, index: usize, label: &str) -> &str {
+        self.tables[index].descriptions.get(label).unwrap_or(&self.fallback_meaning[index])
     }
 
     /// Returns a human-readable name for a version.
-    fn title(&self, at: usize) -> String {
-        let table = &self.tables[at];
+    fn title(&self, index: usize) -> String {
+        let table = &self.tables[index];
         let TableVersion { edition, number, .. } = &table.version;
         let title = format!("{} {}", table.path(), edition.label);
-        if self.is_usable(at) { title } else { format!("{title}, former publication {number}") }
+        if self.is_usable(index) { title } else { format!("{title}, former publication {number}") }
     }
 
     /// Describes a label's entry in a table, for an error message.
-    fn explain(&self, at: usize, label: &str) -> String {
-        let table = &self.tables[at];
-        let title = self.title(at);
+    fn explain(&self, index: usize, label: &str) -> String {
+        let table = &self.tables[index];
+        let title = self.title(index);
         match table.descriptions.get(label) {
             Some(description) => format!("means {description:?} in {title}"),
             None if table.labels.is_none() => format!("is in {title}, whose file this node lacks"),
@@ -348,10 +359,10 @@ impl LabelTables {
 
 /// Returns the fallback meaning for a table's labels that have no description.
 ///
-/// Tables with the same digest get the same meaning, and so do all versions of one table whose
-/// files the node has. Own and common tables come first in `all`, so a partner's publication cannot
-/// make two of them equivalent.
-fn undescribed(all: &[PublishedLabels], table: &PublishedLabels) -> String {
+/// Tables with the same digest get the same meaning. So do all versions of one table, if the node
+/// has their files. The member's own tables and the common tables come first in `all`, so a
+/// partner's publication cannot make two of them equivalent.
+fn fallback_meaning(all: &[PublishedLabels], table: &PublishedLabels) -> String {
     let digest = table.version.edition.digest;
     let first = all.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);
     let series = all.iter().filter(|it| it.path() == first.path() && it.labels.is_some());
@@ -359,8 +370,8 @@ fn undescribed(all: &[PublishedLabels], table: &PublishedLabels) -> String {
     format!("a label of the table {}", oldest.unwrap_or(first).version.edition.digest)
 }
 
-/// Returns a name for a scan's table that matches no published version.
-fn unpublished(labelling: &Labelling) -> String {
+/// Returns a display name for a scan's table when no published version matches it.
+fn unpublished_table_name(labelling: &Labelling) -> String {
     match &labelling.taxonomy {
         Some(LabelTableName { table, version }) => {
             format!("{}'s {table} {version}", labelling.owner)

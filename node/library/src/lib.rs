@@ -5,15 +5,16 @@
 //! annotate, adjudicate --> document --> ScanReview --> Catalogue --> ScanPage, LibraryReport
 //! image file --> preview
 //! ```
-//! A *scan* is a reference-data record with images. Shapes of different annotators that overlap
-//! form one *object*. A [`ScanReview`] states which annotation holds for each object, so the
+//! A *scan* is a reference-data record with images. Overlapping shapes from different annotators
+//! form one *object*. A [`ScanReview`] states which annotation is accepted for each object, so the
 //! gallery, the report and the training set share one definition of consensus. [`LabelTables`]
 //! decides for all three whether the labels of two tables are the same class.
 //!
 //! # Invariants
-//! * Any JSON value can be reviewed: an agreement may withhold any field of a partner's document.
+//! * Any JSON value can be reviewed: a sharing agreement may withhold any field of a partner's
+//!   document.
 //! * The work for one document and the memory for one image are bounded.
-//! * The order in which annotators answer changes neither the review nor the shapes that hold.
+//! * The order in which annotators answer changes neither the review nor the accepted shapes.
 //! * [`annotate`] and [`adjudicate`] group shapes as the Python package `precinto.annotations`
 //!   does.
 //!

@@ -14,7 +14,8 @@ const MIN_IOU: f64 = 0.5 - 1e-9;
 /// polygons with 100 corners.
 const MAX_STEPS: usize = 100_000_000;
 
-/// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
+/// Steps charged to the budget for each matching pair of shapes. This limits the memory that the
+/// pairs use.
 const STEPS_PER_MATCH: usize = 500;
 
 /// The id prefix of an adjudicator's shapes.
@@ -59,10 +60,11 @@ pub(crate) struct Matching<'a> {
     pub(crate) annotations: Vec<Annotation<'a>>,
     /// Number of annotators, including those who drew nothing.
     pub(crate) annotators: usize,
-    /// Whether the document lists its annotators. Only an adjudicator can then discard an object.
+    /// Whether the document lists its annotators in `answers`. If it does, only an adjudicator can
+    /// discard an object.
     pub(crate) has_answers: bool,
     pub(crate) objects: Vec<Object>,
-    /// Whether the budget ended before all pairs were compared.
+    /// Whether the work budget ran out before all pairs were compared.
     pub(crate) truncated: bool,
 }
 
@@ -72,25 +74,25 @@ type Matches = BTreeMap<(usize, usize), f64>;
 impl<'a> Matching<'a> {
     pub(crate) fn of(document: &'a Value) -> Matching<'a> {
         let annotations: Vec<Annotation<'a>> = entries(&document["annotations"])
-            .map(|it| Annotation {
-                id: it["id"].as_str().unwrap_or_default(),
-                image: it["image"].as_u64(),
-                label: it["label"].as_str(),
-                author: it["author"].as_str(),
-                review: it["review"].as_str(),
-                is_final: is_final(document, it),
-                shape: Shape::read(&it["shape"]),
+            .map(|entry| Annotation {
+                id: entry["id"].as_str().unwrap_or_default(),
+                image: entry["image"].as_u64(),
+                label: entry["label"].as_str(),
+                author: entry["author"].as_str(),
+                review: entry["review"].as_str(),
+                is_final: is_final(document, entry),
+                shape: Shape::read(&entry["shape"]),
             })
             .collect();
         let votes = annotations.iter().filter(|it| !it.is_final);
         let authors: BTreeSet<_> = votes.map(|it| it.author).collect();
-        let answers = entries(&document["answers"]).count();
-        let annotators = authors.len().max(answers).max(stated_annotators(document));
+        let answer_count = entries(&document["answers"]).count();
+        let annotators = authors.len().max(answer_count).max(stated_annotators(document));
         let mut matches = Matches::new();
         let truncated = annotators > 1 && compare(&annotations, &mut matches).is_none();
         let object = |members| object(members, &annotations, annotators, &matches);
         let objects = group(annotations.len(), &matches).map(object).collect();
-        Matching { annotations, annotators, has_answers: answers > 0, objects, truncated }
+        Matching { annotations, annotators, has_answers: answer_count > 0, objects, truncated }
     }
 
     /// Groups the annotations of a partner's copy, which lacks the `withheld` fields. If `answers`
@@ -101,7 +103,7 @@ impl<'a> Matching<'a> {
         matching
     }
 
-    /// Returns the objects that annotators drew, if there is a second annotator.
+    /// Returns the objects that annotators drew. Returns nothing if there is only one annotator.
     pub(crate) fn compared(&self) -> impl Iterator<Item = &Object> {
         self.objects.iter().filter(|it| it.has_votes && self.annotators > 1)
     }
@@ -115,13 +117,13 @@ impl<'a> Matching<'a> {
 
     /// Whether fewer than half of the annotators drew an object.
     pub(crate) fn is_of_minority(&self, object: &Object) -> bool {
-        let votes = object.members.iter().filter(|at| !self.annotations[**at].is_final);
+        let votes = object.members.iter().filter(|index| !self.annotations[**index].is_final);
         2 * votes.count() < self.annotators
     }
 
     /// Returns the annotations of an object.
     pub(crate) fn members(&self, object: &Object) -> Vec<&Annotation<'a>> {
-        object.members.iter().map(|at| &self.annotations[*at]).collect()
+        object.members.iter().map(|index| &self.annotations[*index]).collect()
     }
 }
 
@@ -149,7 +151,7 @@ pub(crate) fn stated_annotators(document: &Value) -> usize {
     document["agreement"]["annotators"].as_u64().map_or(0, |it| it.min(100) as usize)
 }
 
-/// Finds the matching pairs; returns `None` if the budget ends first.
+/// Finds the matching pairs. Returns `None` if the work budget runs out.
 fn compare(annotations: &[Annotation<'_>], matches: &mut Matches) -> Option<()> {
     let mut budget = Budget(MAX_STEPS);
     for (second, b) in annotations.iter().enumerate() {
@@ -177,14 +179,14 @@ fn group(count: usize, matches: &Matches) -> impl Iterator<Item = Vec<usize>> + 
     let mut best_first: Vec<_> = matches.iter().collect();
     best_first.sort_by(|a, b| b.1.total_cmp(a.1));
     for (&(a, b), _) in best_first {
-        let into = group_of[a].min(group_of[b]);
-        let from = group_of[a].max(group_of[b]);
-        let fits = |a: &usize| groups[from].iter().all(|b| overlap(matches, *a, *b).is_some());
-        if into != from && groups[into].iter().all(fits) {
-            let moved = std::mem::take(&mut groups[from]);
-            moved.iter().for_each(|it| group_of[*it] = into);
-            groups[into].extend(moved);
-            groups[into].sort_unstable();
+        let target = group_of[a].min(group_of[b]);
+        let source = group_of[a].max(group_of[b]);
+        let fits = |a: &usize| groups[source].iter().all(|b| overlap(matches, *a, *b).is_some());
+        if target != source && groups[target].iter().all(fits) {
+            let moved = std::mem::take(&mut groups[source]);
+            moved.iter().for_each(|it| group_of[*it] = target);
+            groups[target].extend(moved);
+            groups[target].sort_unstable();
         }
     }
     groups.into_iter().filter(|it| !it.is_empty())
@@ -197,28 +199,29 @@ fn overlap(matches: &Matches, a: usize, b: usize) -> Option<f64> {
 fn object(
     members: Vec<usize>,
     annotations: &[Annotation<'_>],
-    annotators: usize,
+    annotator_count: usize,
     matches: &Matches,
 ) -> Object {
-    let voters = Vec::from_iter(members.iter().copied().filter(|at| !annotations[*at].is_final));
-    // An empty `sum` of floats is -0, which is not a valid overlap in a record.
+    let voters =
+        Vec::from_iter(members.iter().copied().filter(|index| !annotations[*index].is_final));
+    // Use `fold`, because an empty `sum` of floats is -0, which is not a valid overlap in a record.
     let closeness = |a: &usize| {
         voters.iter().filter_map(|b| overlap(matches, *a, *b)).fold(0.0, |sum, it| sum + it)
     };
-    let votes = |a: &usize| {
+    let vote_count = |a: &usize| {
         voters.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
     };
-    let ordered_pairs = annotators * annotators.saturating_sub(1);
-    let of_majority = voters.iter().filter(|it| 2 * votes(it) > annotators);
+    let ordered_pairs = annotator_count * annotator_count.saturating_sub(1);
+    let majority_voters = voters.iter().filter(|it| 2 * vote_count(it) > annotator_count);
     Object {
         overlap: match ordered_pairs {
             0 => 1.0,
             pairs => (voters.iter().map(closeness).sum::<f64>() / pairs as f64).min(1.0),
         },
-        unanimous: voters.first().is_some_and(|it| votes(it) >= annotators),
+        unanimous: voters.first().is_some_and(|it| vote_count(it) >= annotator_count),
         has_votes: !voters.is_empty(),
-        // `min_by` returns the first of equal elements.
-        majority: of_majority.min_by(|a, b| closeness(b).total_cmp(&closeness(a))).copied(),
+        // Use `min_by` in reverse order, so that the first annotation wins a tie.
+        majority: majority_voters.min_by(|a, b| closeness(b).total_cmp(&closeness(a))).copied(),
         members,
     }
 }

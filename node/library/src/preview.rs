@@ -27,16 +27,16 @@ const MAX_HEIGHT_RATIO: u32 = 4;
 /// 32 bits, so a larger factor could overflow.
 const MAX_REDUCTION: u32 = 200;
 
-/// Up to 1/N of the samples may exceed a bit depth, for example because of defective detector
-/// cells. This is N.
+/// A bit depth still fits an image if at most one sample in this many is out of range, for example
+/// because of defective detector cells.
 const OUTLIER_RATIO: usize = 100;
 
-/// The requested form of a preview.
+/// The requested width and bit depth of a preview.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PreviewSize {
     /// Maximum width in pixels.
     pub width: u32,
-    /// Whether a 16-bit grey image keeps its values.
+    /// Whether to keep the 16-bit values of a grey image, instead of reducing them to 8 bits.
     pub deep: bool,
 }
 
@@ -106,7 +106,8 @@ fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
     let mut reader =
         ImageReader::with_format(Cursor::new(file), format.ok_or(PreviewError::Format)?);
     let mut limits = Limits::default();
-    // The TIFF decoder counts the pixels and its intermediate buffer.
+    // Allow twice the size, because the TIFF decoder also counts its intermediate buffer against
+    // this limit.
     limits.max_alloc = Some(2 * MAX_DECODED_BYTES);
     reader.limits(limits);
     let decoder = reader.into_decoder()?;
@@ -119,37 +120,39 @@ fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
     Ok(DynamicImage::from_decoder(decoder)?)
 }
 
-/// Scales the samples of a detector with fewer bits to 16 bits. Values beyond its range are
-/// clipped.
+/// Stretches samples from the detector's range to the full 16-bit range. Values outside the
+/// detector's range are clipped.
 fn fill_range(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
     let (black, white) = range(samples, channels, bit_depth);
-    for it in samples {
-        let value = u32::from((*it).clamp(black, white) - black);
-        *it = (value * u32::from(u16::MAX) / u32::from(white - black)) as u16;
+    for sample in samples {
+        let value = u32::from((*sample).clamp(black, white) - black);
+        *sample = (value * u32::from(u16::MAX) / u32::from(white - black)) as u16;
     }
 }
 
 /// Returns the values of black and white. The recorded depth decides, unless the samples contradict
 /// it.
 fn range(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) {
-    // Saturated samples and those of an alpha channel say nothing about the depth.
-    let colours = if channels < 3 { 1 } else { 3 };
+    // Ignore saturated samples and the alpha channel, which say nothing about the depth.
+    let colour_channels = if channels < 3 { 1 } else { 3 };
     let fits = |&(black, white): &(u16, u16)| {
-        let values = samples.chunks_exact(channels).flat_map(|it| &it[..colours]);
+        let values = samples.chunks_exact(channels).flat_map(|it| &it[..colour_channels]);
         let outside =
             values.filter(|it| !(black..=white).contains(it) && ![0, u16::MAX].contains(it));
-        outside.count() * OUTLIER_RATIO <= samples.len() / channels * colours
+        outside.count() * OUTLIER_RATIO <= samples.len() / channels * colour_channels
     };
-    let low = |bits: u8| (0, u16::MAX >> (16 - bits));
+    let bottom_range = |bits: u8| (0, u16::MAX >> (16 - bits));
     // If zero is white in a TIFF file, the decoder inverts all 16 bits, which moves the samples to
     // the top of the range.
-    let high = |bits: u8| (u16::MAX - low(bits).1, u16::MAX);
+    let top_range = |bits: u8| (u16::MAX - bottom_range(bits).1, u16::MAX);
     let candidates = match bit_depth {
-        Some(bits @ 1..16) => vec![low(bits), high(bits), low(12), low(14)],
+        Some(bits @ 1..16) => {
+            vec![bottom_range(bits), top_range(bits), bottom_range(12), bottom_range(14)]
+        }
         // Many records state the file's 16 bits instead of the detector's depth. Without this
         // check, a 12-bit image would look black.
-        Some(16) => vec![low(12)],
-        _ => vec![low(12), low(14)],
+        Some(16) => vec![bottom_range(12)],
+        _ => vec![bottom_range(12), bottom_range(14)],
     };
     candidates.into_iter().find(fits).unwrap_or((0, u16::MAX))
 }

@@ -23,7 +23,7 @@ pub fn threats(categories: impl IntoIterator<Item = &'static str>) -> Vec<&'stat
     Some(Vec::from_iter(categories)).filter(|it| !it.is_empty()).unwrap_or_else(|| vec![NO_THREAT])
 }
 
-/// The scans and images that have one value of a property.
+/// The counts of scans and images that share a value, such as the same owner or scanner.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct LibraryCount {
     /// The value, such as a member's id. Empty for scanners whose name is withheld.
@@ -32,7 +32,7 @@ pub struct LibraryCount {
     pub scans: u64,
     /// Number of images.
     pub images: u64,
-    /// Number of images of this node's member.
+    /// Number of images that this node's member owns.
     pub own: u64,
     /// Number of real images.
     pub real: u64,
@@ -76,9 +76,9 @@ pub struct LabelCount {
     /// The description in the label's table.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
-    /// Number of images of this node's member.
+    /// Number of images that this node's member owns.
     pub own: u64,
-    /// Number of real images of this node's member.
+    /// Number of real images that this node's member owns.
     pub own_real: u64,
     /// The partners that have such images, sorted by id.
     pub partners: Vec<PartnerImages>,
@@ -102,14 +102,16 @@ pub struct UnsharedImages {
     pub images: u64,
 }
 
-/// The counts of the scans that a member may use. Each list of counts has the most images first.
+/// The counts of the scans that a member may use. Counts by threat, owner, scanner, nature and
+/// review state are sorted by number of images, highest first.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, ToSchema)]
 pub struct LibraryReport {
     /// Whether the node is still building its catalogue. Repeat the request for a complete result.
     pub indexing: bool,
     /// Id of this node's member.
     pub member: String,
-    /// The number of own images below which a label can be a gap.
+    /// The threshold for gaps. A label can be a gap only if this member has fewer images of it than
+    /// this.
     pub few: u64,
     /// Number of scans.
     pub scans: u64,
@@ -193,22 +195,22 @@ impl Catalogue {
     }
 
     fn labels(&self, tables: &LabelTables, member: &str, few: u64) -> Vec<LabelCount> {
-        /// All images and the real images of each owner.
+        /// Maps each owner to its total number of images and its number of real images.
         type ByOwner<'a> = BTreeMap<&'a str, (u64, u64)>;
         let mut labels: BTreeMap<String, (LabelCount, ByOwner<'_>)> = BTreeMap::new();
         for scan in self.scans.values() {
-            for (label, used) in &scan.labels {
+            for (label, usage) in &scan.labels {
                 let (count, owners) =
                     labels.entry(tables.class(&scan.labelling, label)).or_default();
                 if count.description.is_none() {
                     count.description =
                         tables.description(&scan.labelling, label).map(str::to_owned);
                 }
-                count.objects += used.objects;
-                count.unanimous += used.unanimous;
+                count.objects += usage.objects;
+                count.unanimous += usage.unanimous;
                 let (images, real) = owners.entry(&scan.outline.member).or_default();
-                *images += used.images;
-                *real += if scan.outline.nature == Nature::Real.name() { used.images } else { 0 };
+                *images += usage.images;
+                *real += if scan.outline.nature == Nature::Real.name() { usage.images } else { 0 };
             }
         }
         let row = |(label, (count, mut owners)): (String, (LabelCount, ByOwner<'_>))| {

@@ -71,7 +71,7 @@ pub struct ScanReview {
     pub state: ReviewState,
     /// Number of annotators, including those who drew nothing. The adjudicator is not among them.
     pub annotators: usize,
-    /// Pseudonyms of the annotators that the record names.
+    /// Pseudonyms of the annotators, as listed in the record.
     pub authors: Vec<String>,
     /// Whether the scan is known to show no threat. The record must list no irregularity. In
     /// addition, either the review found no object, or the record states that nothing is irregular.
@@ -107,14 +107,15 @@ impl ScanReview {
         matching: &Matching<'_>,
         facts: Option<&ReferenceFacts>,
     ) -> ScanReview {
-        let stated: Option<BTreeSet<&str>> =
+        let stated_consensus: Option<BTreeSet<&str>> =
             document.get("consensus").map(|it| entries(it).filter_map(Value::as_str).collect());
         let mut consensus = Vec::new();
         let mut objects = Vec::new();
         for object in &matching.objects {
             let members = matching.members(object);
-            let accepted_annotations = accepted_annotations(matching, object, stated.as_ref())
-                .filter(|it| it.iter().all(|annotation| annotation.is_complete()));
+            let accepted_annotations =
+                accepted_annotations(matching, object, stated_consensus.as_ref())
+                    .filter(|accepted| accepted.iter().all(|annotation| annotation.is_complete()));
             let ids: Vec<String> =
                 accepted_annotations.iter().flatten().map(|it| it.id.into()).collect();
             objects.push(ScanObject {
@@ -127,10 +128,10 @@ impl ScanReview {
             });
             consensus.extend(ids);
         }
-        let are_withheld = objects.is_empty()
+        let annotations_withheld = objects.is_empty()
             && facts.is_some_and(|it| it.annotation != records::Annotation::None);
         let state = match objects.iter().all(|it| it.settled) {
-            _ if are_withheld => ReviewState::None,
+            _ if annotations_withheld => ReviewState::None,
             _ if objects.is_empty() => state_without_objects(document),
             false if matching.annotators > 1 => ReviewState::Contested,
             false => ReviewState::Proposed,
@@ -138,7 +139,7 @@ impl ScanReview {
             true => ReviewState::Reviewed,
         };
         let may_have_objects =
-            are_withheld || objects.iter().any(|it| it.consensus.is_some() || !it.settled);
+            annotations_withheld || objects.iter().any(|it| it.consensus.is_some() || !it.settled);
         let clean = facts.is_none_or(|it| it.categories.is_empty())
             && is_clean(&document["goods"], state, may_have_objects);
         ScanReview {
@@ -169,7 +170,7 @@ fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
     let is_decided = matches!(state, ReviewState::Reviewed | ReviewState::Adjudicated);
     let is_confirmed = CONFIRMED.iter().any(|it| goods["confirmed"] == *it);
     match goods["irregularities"].as_array() {
-        Some(stated) => stated.is_empty() && (is_confirmed || !may_have_objects),
+        Some(irregularities) => irregularities.is_empty() && (is_confirmed || !may_have_objects),
         None => is_decided && !may_have_objects,
     }
 }
@@ -179,7 +180,7 @@ fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
 fn accepted_annotations<'m, 'a>(
     matching: &'m Matching<'a>,
     object: &Object,
-    stated: Option<&BTreeSet<&str>>,
+    stated_consensus: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
     let mut members = matching.members(object);
     // A record without an `answers` list follows the older rule: an object that only a minority
@@ -189,17 +190,18 @@ fn accepted_annotations<'m, 'a>(
     if members.is_empty() {
         return Some(members);
     }
-    if let Some(stated) = stated {
+    if let Some(stated_consensus) = stated_consensus {
         let mut labels = BTreeSet::new();
-        members.retain(|it| stated.contains(it.id) && labels.insert(it.label));
+        members.retain(|it| stated_consensus.contains(it.id) && labels.insert(it.label));
         return (!members.is_empty() || is_outvoted).then_some(members);
     }
     members.retain(|it| it.review == Some("accepted"));
     if !members.is_empty() {
-        let votes = |it: &Annotation<'_>| members.iter().filter(|o| o.label == it.label).count();
+        let votes =
+            |it: &Annotation<'_>| members.iter().filter(|other| other.label == it.label).count();
         return members.iter().find(|it| 2 * votes(it) > members.len()).map(|it| vec![*it]);
     }
-    let majority = object.majority.map(|at| &matching.annotations[at]);
+    let majority = object.majority.map(|index| &matching.annotations[index]);
     match majority.filter(|it| matching.annotators > 1 && it.review != Some("rejected")) {
         Some(annotation) => Some(vec![annotation]),
         None => is_outvoted.then(Vec::new),

@@ -9,7 +9,7 @@ pub(crate) struct Shape {
     bounds: [f64; 4],
 }
 
-/// The remaining steps for comparing the shapes of one document.
+/// The remaining work budget, in computation steps, for comparing the shapes of one document.
 pub(crate) struct Budget(pub(crate) usize);
 
 impl Budget {
@@ -49,17 +49,17 @@ impl Edge {
 impl Shape {
     /// Reads the `shape` of an annotation; `None` if a coordinate is missing or invalid.
     pub(crate) fn read(shape: &Value) -> Option<Shape> {
-        let number = |of: &Value, name: &str| {
-            of[name].as_str()?.parse::<f64>().ok().filter(|it| it.is_finite())
+        let number = |object: &Value, name: &str| {
+            object[name].as_str()?.parse::<f64>().ok().filter(|it| it.is_finite())
         };
-        let corner = |of: &Value| number(of, "x").zip(number(of, "y"));
+        let corner = |object: &Value| number(object, "x").zip(number(object, "y"));
         let corners: Vec<(f64, f64)> = match shape["polygon"].as_array() {
             Some(points) => points.iter().map(corner).collect::<Option<_>>()?,
             None => {
-                let a_box = &shape["box"];
-                let (x, y) = corner(a_box)?;
-                let right = x + number(a_box, "width")?;
-                let bottom = y + number(a_box, "height")?;
+                let rectangle = &shape["box"];
+                let (x, y) = corner(rectangle)?;
+                let right = x + number(rectangle, "width")?;
+                let bottom = y + number(rectangle, "height")?;
                 vec![(x, y), (right, y), (right, bottom), (x, bottom)]
             }
         };
@@ -80,15 +80,19 @@ impl Shape {
     /// Horizontal cuts at every corner and crossing divide the shapes into trapezoids.
     pub(crate) fn iou(&self, other: &Shape, budget: &mut Budget) -> Option<f64> {
         let [left, top, right, bottom] = self.bounds;
-        let theirs = other.bounds;
-        if left >= theirs[2] || theirs[0] >= right || top >= theirs[3] || theirs[1] >= bottom {
+        let other_bounds = other.bounds;
+        if left >= other_bounds[2]
+            || other_bounds[0] >= right
+            || top >= other_bounds[3]
+            || other_bounds[1] >= bottom
+        {
             return Some(0.0);
         }
         budget.spend((self.corners.len() + other.corners.len()).pow(2))?;
         let edges: Vec<Edge> = self.edges(0).chain(other.edges(1)).collect();
         let mut cuts: Vec<f64> = edges.iter().flat_map(|it| [it.top, it.bottom]).collect();
-        for (at, edge) in edges.iter().enumerate() {
-            cuts.extend(edges[..at].iter().filter_map(|other| edge.crossing(other)));
+        for (index, edge) in edges.iter().enumerate() {
+            cuts.extend(edges[..index].iter().filter_map(|other| edge.crossing(other)));
         }
         budget.spend(cuts.len() * edges.len())?;
         cuts.sort_unstable_by(f64::total_cmp);
@@ -117,8 +121,8 @@ impl Shape {
     fn edges(&self, shape: usize) -> impl Iterator<Item = Edge> {
         let sides = self.corners.iter().zip(self.corners.iter().cycle().skip(1));
         sides.filter(|(a, b)| a.1 != b.1).map(move |(&a, &b)| {
-            let ((x, top), (to, bottom)) = if a.1 < b.1 { (a, b) } else { (b, a) };
-            Edge { x, top, bottom, slope: (to - x) / (bottom - top), shape }
+            let ((x, top), (bottom_x, bottom)) = if a.1 < b.1 { (a, b) } else { (b, a) };
+            Edge { x, top, bottom, slope: (bottom_x - x) / (bottom - top), shape }
         })
     }
 }

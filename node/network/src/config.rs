@@ -68,11 +68,14 @@ pub(crate) struct KnownPeer {
 }
 
 /// Parses the peers' keys, skips this node, and refuses duplicates.
-pub(crate) fn check_peers(ours: NodeId, peers: Vec<Peer>) -> Result<Vec<KnownPeer>, NetworkError> {
+pub(crate) fn check_peers(
+    local_node: NodeId,
+    peers: Vec<Peer>,
+) -> Result<Vec<KnownPeer>, NetworkError> {
     let mut nodes = BTreeSet::new();
     let mut ids = BTreeSet::new();
-    let mut known = Vec::with_capacity(peers.len());
-    for peer in peers.into_iter().filter(|peer| peer.node != ours) {
+    let mut known_peers = Vec::with_capacity(peers.len());
+    for peer in peers.into_iter().filter(|peer| peer.node != local_node) {
         let invalid = NetworkError::InvalidKey(peer.node);
         let key = PublicKey::from_bytes(&peer.network_key)
             .ok()
@@ -82,9 +85,9 @@ pub(crate) fn check_peers(ours: NodeId, peers: Vec<Peer>) -> Result<Vec<KnownPee
         if !nodes.insert(peer.node) || !ids.insert(id) {
             return Err(NetworkError::Duplicate(peer.node));
         }
-        known.push(KnownPeer { id, peer });
+        known_peers.push(KnownPeer { id, peer });
     }
-    Ok(known)
+    Ok(known_peers)
 }
 
 #[cfg(test)]

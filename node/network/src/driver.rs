@@ -160,7 +160,7 @@ impl Driver {
                 command = self.commands.recv() => match command {
                     Some(Command::SetPeers { peers, done }) => {
                         self.set_peers(peers);
-                        // The caller may have stopped waiting.
+                        // Ignore a send error: the caller may have stopped waiting.
                         let _ = done.send(());
                     }
                     Some(Command::SetIntroductions(new)) => self.guests.introductions = new,
@@ -168,7 +168,7 @@ impl Driver {
                         self.flush().await;
                         self.set_peers(Vec::new());
                         drop(self);
-                        // The caller may have stopped waiting.
+                        // Ignore a send error: the caller may have stopped waiting.
                         let _ = done.send(());
                         return;
                     }
@@ -180,27 +180,27 @@ impl Driver {
 
     /// Replaces the allow-list with `peers`: disconnects removed peers and adds new ones.
     pub(crate) fn set_peers(&mut self, peers: Vec<KnownPeer>) {
-        let mut wanted: BTreeMap<_, _> =
+        let mut new_peers: BTreeMap<_, _> =
             peers.into_iter().map(|known| (known.id, known.peer)).collect();
-        let gone: Vec<PeerId> = self
+        let removed_ids: Vec<PeerId> = self
             .links
             .iter()
             .filter(|(id, link)| {
-                !wanted.get(id).is_some_and(|peer| {
+                !new_peers.get(id).is_some_and(|peer| {
                     peer.node == link.peer.node && peer.storage_id == link.peer.storage_id
                 })
             })
             .map(|(id, _)| *id)
             .collect();
-        for id in gone {
+        for id in removed_ids {
             self.remove(id);
         }
         for (id, link) in &mut self.links {
-            if let Some(peer) = wanted.remove(id) {
+            if let Some(peer) = new_peers.remove(id) {
                 link.peer = peer;
             }
         }
-        for (id, peer) in wanted {
+        for (id, peer) in new_peers {
             // A guest's connections have no lanes, so close them before it becomes a peer.
             self.remove_guest(id);
             let state = Arc::new(PeerState::new(peer.node, id, peer.storage_id));
@@ -295,7 +295,7 @@ impl Driver {
             NegotiationResult::Inbound(Purpose::KeepAlive, stream) => {
                 link.receive_keep_alives(connection, stream)
             }
-            // The peer will receive no keep-alive, and will close the connection.
+            // Nothing to do: the peer will receive no keep-alive, and will close the connection.
             NegotiationResult::Failed(Purpose::KeepAlive) => {}
             NegotiationResult::Inbound(Purpose::Lane(lane), stream) => {
                 let reader = LaneReader {
@@ -380,7 +380,7 @@ impl Driver {
     fn dial_due(&mut self) {
         let now = Instant::now();
         for (&peer, link) in &mut self.links {
-            if link.dial_at().is_some_and(|at| at <= now) {
+            if link.dial_at().is_some_and(|dial_time| dial_time <= now) {
                 link.dial_started();
                 let names = link.peer.addresses.clone();
                 let driver = self.signal_sender.clone();

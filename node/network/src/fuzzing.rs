@@ -55,12 +55,12 @@ pub fn deliver(lane: Lane, stream: &[u8]) -> Vec<Bytes> {
     loop {
         let ended = (&mut reading).now_or_never().is_some();
         let signalled = signals.try_recv().is_ok();
-        let before = delivered.len();
+        let previous_count = delivered.len();
         drain(&mut inbox, &mut delivered);
         if ended {
             return delivered;
         }
-        assert!(signalled || delivered.len() > before, "the reader waits for nothing");
+        assert!(signalled || delivered.len() > previous_count, "the reader waits for nothing");
     }
 }
 

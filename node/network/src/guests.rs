@@ -1,9 +1,9 @@
-//! Introductions: the only data that a node accepts from an unknown peer, and only while the caller
-//! asks for them.
+//! Introductions: the only data that a node accepts from an unknown peer, and only if the caller
+//! has enabled them.
 //!
-//! An unknown peer that was refused may connect as a *guest* for a short time. A guest gets no lane
-//! and no hello. It is asked for one frame, which the caller verifies before it changes the
-//! allow-list.
+//! After its first connection is refused, an unknown peer may reconnect as a *guest* for a short
+//! time. A guest gets no lane and no hello. The node requests one frame from it, the
+//! *introduction*, which the caller verifies before changing the allow-list.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -31,7 +31,8 @@ const MAX_BYTES: usize = 1024 * 1024;
 /// A node's settings for sending and receiving introductions.
 #[derive(Default)]
 pub struct Introductions {
-    /// The introduction that this node sends to an allow-listed peer that does not know it.
+    /// This node's introduction. It is sent to peers that are on this node's allow-list but do not
+    /// know this node yet.
     pub own: Bytes,
     /// The channel that receives the unverified introductions of unknown peers. With `None`,
     /// unknown peers get no connection.
@@ -39,7 +40,7 @@ pub struct Introductions {
 }
 
 struct Guest {
-    until: Instant,
+    expires_at: Instant,
     reader: Option<Task>,
     /// The keep-alive stream. Nothing is written to it, but it stays open, because a guest closes a
     /// connection whose keep-alive stream breaks.
@@ -59,7 +60,7 @@ impl Guests {
         let admitted = self.introductions.wanted.is_some() && self.guests.len() < MAX_GUESTS;
         if admitted {
             self.guests.entry(id).or_insert(Guest {
-                until: Instant::now() + SLOT_DURATION,
+                expires_at: Instant::now() + SLOT_DURATION,
                 reader: None,
                 keep_alive: None,
             });
@@ -74,7 +75,7 @@ impl Guests {
 
     /// Reads a guest's introduction, at most once while the guest holds its slot.
     pub(crate) fn read(&mut self, id: PeerId, stream: Stream) {
-        let (Some(guest), Some(wanted)) =
+        let (Some(guest), Some(sender)) =
             (self.guests.get_mut(&id), self.introductions.wanted.clone())
         else {
             return;
@@ -84,8 +85,8 @@ impl Guests {
             if let Ok(length) = frames.length(MAX_BYTES).await
                 && let Ok(body) = frames.body(length).await
             {
-                // The caller may have stopped.
-                let _ = wanted.send(body).await;
+                // Ignore a send error: the caller may have dropped the receiver.
+                let _ = sender.send(body).await;
             }
         };
         guest.reader.get_or_insert_with(|| Task(tokio::spawn(read)));
@@ -102,7 +103,7 @@ impl Guests {
     pub(crate) fn introduce(&self, mut stream: Stream) -> Task {
         let frame = Outgoing { envelope: None, body: self.introductions.own.clone() };
         Task(tokio::spawn(async move {
-            // After a failure, the peer asks again.
+            // Do not retry after a failure, because the peer will repeat its request.
             if wire::write_frame(&mut stream, &frame).await.is_ok() {
                 let _ = stream.close().await;
             }
@@ -111,7 +112,7 @@ impl Guests {
 
     /// Returns the time at which the next slot expires, and that slot's guest.
     pub(crate) fn next_expiry(&self) -> Option<(Instant, PeerId)> {
-        self.guests.iter().map(|(id, guest)| (guest.until, *id)).min()
+        self.guests.iter().map(|(id, guest)| (guest.expires_at, *id)).min()
     }
 
     /// Frees the peer's slot; returns whether it had one.

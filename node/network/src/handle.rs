@@ -62,8 +62,8 @@ impl Network {
     }
 }
 
-/// A handle to a running network. When the last clone is dropped, the network stops immediately,
-/// without flushing as [`NetworkHandle::shutdown`] does.
+/// A handle to a running network. When the last clone is dropped, the network stops immediately.
+/// Call [`NetworkHandle::shutdown`] to flush the send queues first.
 #[derive(Clone)]
 pub struct NetworkHandle {
     shared: Arc<Shared>,
@@ -127,7 +127,8 @@ impl NetworkHandle {
         peers.filter(|peer| peer.meter.received.had_bulk(period)).map(|peer| peer.node).collect()
     }
 
-    /// Returns the peers to whose sockets bulk data was written within the last `period`.
+    /// Returns the peers to which this node sent bulk data within the last `period`. Bytes count
+    /// when they are written to the socket.
     pub fn bulk_sent(&self, period: Duration) -> BTreeSet<NodeId> {
         let peers = self.shared.peers().into_iter();
         peers.filter(|peer| peer.meter.sent.had_bulk(period)).map(|peer| peer.node).collect()
@@ -141,10 +142,10 @@ impl NetworkHandle {
     /// in effect, or [`NetworkError::Stopped`].
     pub async fn set_peers(&self, peers: Vec<Peer>) -> Result<(), NetworkError> {
         let peers: Vec<KnownPeer> = check_peers(self.shared.hello.node, peers)?;
-        let (done, wait) = oneshot::channel();
+        let (done, completion) = oneshot::channel();
         let command = Command::SetPeers { peers, done };
         self.commands.send(command).await.map_err(|_| NetworkError::Stopped)?;
-        wait.await.map_err(|_| NetworkError::Stopped)
+        completion.await.map_err(|_| NetworkError::Stopped)
     }
 
     /// Sets this node's introduction, and whether unknown peers may send theirs.
@@ -177,10 +178,10 @@ impl NetworkHandle {
     /// Stops accepting frames to send, gives peers half a second to read their queued frames, and
     /// stops the network.
     pub async fn shutdown(&self) {
-        let (done, wait) = oneshot::channel();
+        let (done, completion) = oneshot::channel();
         if self.commands.send(Command::Shutdown { done }).await.is_ok() {
             // An error means that the driver has already stopped.
-            let _ = wait.await;
+            let _ = completion.await;
         }
     }
 }

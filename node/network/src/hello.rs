@@ -21,8 +21,8 @@ pub struct Hello {
     /// The protocol version the node executes.
     #[n(1)]
     pub protocol_version: u32,
-    /// Fingerprint of the contract engine. A mismatch only causes a warning, because the roots show
-    /// whether execution diverges.
+    /// Fingerprint of the contract engine. A mismatch only causes a warning, because the ledger's
+    /// root hashes reveal any divergence in execution.
     #[n(2)]
     pub engine_fingerprint: Hash,
     /// The node's id within the channel.
@@ -55,8 +55,8 @@ pub enum Refusal {
 }
 
 impl Hello {
-    /// Checks a peer's hello against our own, the node id that belongs to its key, and the
-    /// storage id known for it.
+    /// Checks a peer's hello. The genesis and protocol version must equal those in `ours`. The node
+    /// id must be `node`, and the storage id must be `storage_id` if that is known.
     pub(crate) fn check(
         &self,
         ours: &Hello,

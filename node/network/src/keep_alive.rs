@@ -22,8 +22,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// of a healthy process. TCP alone needs about 15 minutes to detect the loss.
 pub const SILENCE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Maximum number of [`SILENCE_TIMEOUT`] periods for which bulk data from the peer may delay a
-/// keep-alive. The bound is needed because that data may be arriving on another connection.
+/// While bulk data arrives from the peer, a late keep-alive is tolerated for up to this many
+/// [`SILENCE_TIMEOUT`] periods. The limit is needed because that data may be arriving on another
+/// connection.
 const BUSY_PERIODS: u32 = 6;
 
 /// Sends keep-alives until the stream breaks.
@@ -40,11 +41,11 @@ pub(crate) async fn listen(stream: oneshot::Receiver<Stream>, meter: &Meter) {
         return;
     };
     let mut buffer = [0; 64];
-    let mut missed = 0;
-    while missed < BUSY_PERIODS {
+    let mut missed_periods = 0;
+    while missed_periods < BUSY_PERIODS {
         match timeout(SILENCE_TIMEOUT, stream.read(&mut buffer)).await {
-            Ok(Ok(1..)) => missed = 0,
-            Err(_) if meter.received.had_bulk(SILENCE_TIMEOUT / 2) => missed += 1,
+            Ok(Ok(1..)) => missed_periods = 0,
+            Err(_) if meter.received.had_bulk(SILENCE_TIMEOUT / 2) => missed_periods += 1,
             _ => return,
         }
     }

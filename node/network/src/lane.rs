@@ -62,7 +62,7 @@ pub(crate) struct Limits {
     pub(crate) inbound_bytes: usize,
 }
 
-/// Overhead that each frame adds to a byte budget in addition to its body, so that the number of
+/// Bytes added to each frame's size when it is counted against a byte limit, so that the number of
 /// empty frames is bounded too.
 pub(crate) const FRAME_COST: usize = 256;
 
@@ -70,7 +70,7 @@ const KIB: usize = 1024;
 const MIB: usize = 1024 * KIB;
 
 impl Lane {
-    /// Every lane, in the order of their numbers.
+    /// All lanes, in declaration order.
     pub const ALL: [Lane; 4] = [Lane::Raft, Lane::Gossip, Lane::Request, Lane::Snapshot];
 
     /// The number of lanes.
@@ -112,7 +112,7 @@ impl Lane {
                 queue_bytes: 4 * MIB,
                 inbound_bytes: MIB,
             },
-            // One block (at most 1 MiB) and the message around it.
+            // The body limit fits one block (at most 1 MiB) and the message that wraps it.
             Lane::Request => Limits {
                 body: 2 * MIB,
                 queue_frames: 1024,

@@ -20,8 +20,8 @@ use crate::{
     writer::LaneWriter,
 };
 
-/// Delay before a refused peer is dialed again. After its operator fixes the cause, the peer dials
-/// this node itself.
+/// Delay before a refused peer is dialed again. The delay can be long, because the peer dials this
+/// node as soon as its operator has fixed the cause.
 const REFUSED_PAUSE: Duration = Duration::from_secs(10);
 
 /// A task that is aborted when its owner drops it.
@@ -148,7 +148,7 @@ impl Link {
 
     /// Removes a lost or abandoned connection, and returns whether it was the last one.
     pub(crate) fn lost(&mut self, connection: ConnectionId) -> bool {
-        let known = self.connections.send_if_modified(|live| {
+        let was_live = self.connections.send_if_modified(|live| {
             match live.iter().position(|&id| id == connection) {
                 Some(position) => {
                     live.remove(position);
@@ -161,8 +161,8 @@ impl Link {
         for request in &mut self.stream_requests {
             request.take_if(|request| request.connection == connection);
         }
-        let last = known && self.newest().is_none();
-        if last {
+        let was_last = was_live && self.newest().is_none();
+        if was_last {
             // Reset the backoff only after a connection that lasted. Otherwise, a peer whose
             // connections break immediately would be dialed ten times a second.
             if self.accepted.take().is_some_and(|since| since.elapsed() > backoff::MAX_DELAY) {
@@ -170,17 +170,17 @@ impl Link {
             }
             self.dial_at = Instant::now() + self.backoff.next();
         }
-        last
+        was_last
     }
 
     /// Records that a hello was accepted on `connection`, and returns whether that connection is
     /// still live.
     pub(crate) fn accepted(&mut self, connection: ConnectionId) -> bool {
-        let live = self.connections.borrow().contains(&connection);
-        if live && self.accepted.is_none() {
+        let is_live = self.connections.borrow().contains(&connection);
+        if is_live && self.accepted.is_none() {
             self.accepted = Some(Instant::now());
         }
-        live
+        is_live
     }
 
     /// Postpones dialing after the peer's hello was refused.
@@ -204,7 +204,7 @@ impl Link {
         let request =
             self.stream_requests[lane.index()].take_if(|request| request.connection == connection);
         if let (Some(request), Some(stream)) = (request, stream) {
-            // If the writer no longer waits, its task was aborted.
+            // Ignore a send error, which means that the writer's task was aborted.
             let _ = request.reply.send(OpenedStream { stream, connection });
         }
     }

@@ -22,7 +22,8 @@ use parking_lot::Mutex;
 
 use crate::peer::{PeerState, Shared};
 
-/// Bytes within [`WINDOW`] that count as bulk data: more than heartbeats, keep-alives and gossip.
+/// Traffic counts as bulk data once this many bytes pass within one [`WINDOW`]. Heartbeats,
+/// keep-alives and gossip stay below it.
 const BULK_BYTES: usize = 2_560;
 
 /// Period over which bytes are summed.
@@ -40,21 +41,21 @@ pub(crate) struct Flow(Mutex<FlowState>);
 
 #[derive(Default)]
 struct FlowState {
-    window: Option<Instant>,
+    window_start: Option<Instant>,
     bytes: usize,
-    last: Option<Instant>,
+    last_traffic: Option<Instant>,
     last_bulk: Option<Instant>,
 }
 
 impl Flow {
     fn add(&self, bytes: usize, now: Instant) {
         let mut state = self.0.lock();
-        if state.window.is_none_or(|start| now - start >= WINDOW) {
-            state.window = Some(now);
+        if state.window_start.is_none_or(|start| now - start >= WINDOW) {
+            state.window_start = Some(now);
             state.bytes = 0;
         }
         state.bytes += bytes;
-        state.last = Some(now);
+        state.last_traffic = Some(now);
         if state.bytes >= BULK_BYTES {
             state.last_bulk = Some(now);
         }
@@ -62,11 +63,11 @@ impl Flow {
 
     /// Whether bulk data passed within the last `period`.
     pub(crate) fn had_bulk(&self, period: Duration) -> bool {
-        self.0.lock().last_bulk.is_some_and(|at| at.elapsed() <= period)
+        self.0.lock().last_bulk.is_some_and(|instant| instant.elapsed() <= period)
     }
 
     fn had_bytes(&self, period: Duration) -> bool {
-        self.0.lock().last.is_some_and(|at| at.elapsed() <= period)
+        self.0.lock().last_traffic.is_some_and(|instant| instant.elapsed() <= period)
     }
 }
 
@@ -141,7 +142,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for MeteredSocket<T> {
     }
 }
 
-/// The Noise handshake over a [`MeteredSocket`] socket. On the wire it is plain Noise.
+/// The Noise handshake over a [`MeteredSocket`]. On the wire it is plain Noise.
 #[derive(Clone)]
 pub(crate) struct MeteredNoise {
     pub(crate) noise: noise::Config,

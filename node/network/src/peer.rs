@@ -17,7 +17,7 @@ use crate::{
     stats::{LaneStats, NetworkStats, PeerStatus},
 };
 
-/// Shared by the handle, the driver and every reader and writer.
+/// The state shared by the handle, the driver and every reader and writer.
 pub(crate) struct Shared {
     pub(crate) hello: Hello,
     pub(crate) stats: NetworkStats,
@@ -108,24 +108,28 @@ impl PeerState {
     /// Queues a frame. If the queue is full, counts the refusal.
     pub(crate) fn send(&self, lane: Lane, frame: Outgoing) -> Result<(), SendError> {
         let lane = self.lane(lane);
-        let sent = lane.queue.push(frame);
-        if sent == Err(SendError::QueueFull) {
+        let result = lane.queue.push(frame);
+        if result == Err(SendError::QueueFull) {
             lane.stats.queue_full.add(1);
         }
-        sent
+        result
     }
 
     /// Validates the peer's hello and records the result. Logs a warning only for a new refusal
     /// reason or a new engine difference.
-    pub(crate) fn validate_hello(&self, ours: &Hello, hello: Option<Hello>) -> Result<(), Refusal> {
+    pub(crate) fn validate_hello(
+        &self,
+        local_hello: &Hello,
+        hello: Option<Hello>,
+    ) -> Result<(), Refusal> {
         let mut connection = self.connection.lock();
         let validated = hello.ok_or(Refusal::Malformed).and_then(|hello| {
-            hello.check(ours, self.node, connection.storage_id)?;
+            hello.check(local_hello, self.node, connection.storage_id)?;
             Ok(hello)
         });
         match validated {
             Ok(hello) => {
-                let differs = hello.engine_fingerprint != ours.engine_fingerprint;
+                let differs = hello.engine_fingerprint != local_hello.engine_fingerprint;
                 if differs && !connection.engine_differs {
                     tracing::warn!(node = self.node, "the peer runs a different contract engine");
                 }
@@ -182,8 +186,8 @@ impl PeerState {
             storage_id: connection.storage_id,
             engine_differs: connection.engine_differs,
             lanes: Lane::ALL.map(|lane| {
-                let queues = self.lane(lane);
-                queues.stats.status(lane, queues.queue.len())
+                let lane_state = self.lane(lane);
+                lane_state.stats.status(lane, lane_state.queue.len())
             }),
         }
     }

@@ -113,7 +113,7 @@ impl SendQueue {
         self.state.lock().phase = Phase::Open;
     }
 
-    /// Stops accepting frames, drops the queued ones, and returns their number.
+    /// Stops accepting frames, drops the queued ones, and returns how many were dropped.
     pub(crate) fn close(&self) -> usize {
         let mut state = self.state.lock();
         state.phase = Phase::Closed;
@@ -121,7 +121,7 @@ impl SendQueue {
         std::mem::take(&mut state.frames).len()
     }
 
-    /// Drops the queued frames after their stream broke, and returns their number.
+    /// Drops the queued frames after their stream broke, and returns how many were dropped.
     pub(crate) fn clear(&self) -> usize {
         let mut state = self.state.lock();
         state.bytes = 0;

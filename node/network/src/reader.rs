@@ -182,7 +182,7 @@ mod tests {
         }
     }
 
-    async fn written(bodies: impl IntoIterator<Item = Bytes>) -> Cursor<Vec<u8>> {
+    async fn encode_frames(bodies: impl IntoIterator<Item = Bytes>) -> Cursor<Vec<u8>> {
         let mut bytes = Vec::new();
         for body in bodies {
             let frame = Outgoing { envelope: None, body };
@@ -205,7 +205,8 @@ mod tests {
         };
         let frames = vec![Bytes::from(vec![0; FRAME]); capacity + 2];
         let hello = Bytes::from(cbor::encode(&hello(2)));
-        let mut reading = Box::pin(reader.run(written([hello].into_iter().chain(frames)).await));
+        let mut reading =
+            Box::pin(reader.run(encode_frames([hello].into_iter().chain(frames)).await));
         assert!((&mut reading).now_or_never().is_none(), "it waits");
         assert!(matches!(signals.try_recv(), Ok(Signal::Accepted { .. })));
         assert_eq!(inbox.raft.len(), capacity);

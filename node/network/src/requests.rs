@@ -70,13 +70,13 @@ pub(crate) struct PendingRequests(Mutex<Table>);
 struct Table {
     /// The next correlation id. It starts at a random value, so that a reply to a request from
     /// before a restart does not match a new request.
-    next: u64,
+    next_id: u64,
     waiting: BTreeMap<u64, oneshot::Sender<Reply>>,
 }
 
 impl Default for PendingRequests {
     fn default() -> PendingRequests {
-        PendingRequests(Mutex::new(Table { next: backoff::random(), waiting: BTreeMap::new() }))
+        PendingRequests(Mutex::new(Table { next_id: backoff::random(), waiting: BTreeMap::new() }))
     }
 }
 
@@ -93,8 +93,8 @@ impl PendingRequests {
         if table.waiting.len() >= MAX_PENDING {
             return Err(RequestError::QueueFull);
         }
-        let id = table.next;
-        table.next = id.wrapping_add(1);
+        let id = table.next_id;
+        table.next_id = id.wrapping_add(1);
         let (sender, reply) = oneshot::channel();
         table.waiting.insert(id, sender);
         Ok(Ticket { pending: self, id, reply })
@@ -102,15 +102,15 @@ impl PendingRequests {
 
     /// Delivers a reply, and returns whether the requester was still waiting for it.
     fn complete(&self, id: u64, reply: Reply) -> bool {
-        let waiting = self.0.lock().waiting.remove(&id);
-        waiting.is_some_and(|waiting| waiting.send(reply).is_ok())
+        let requester = self.0.lock().waiting.remove(&id);
+        requester.is_some_and(|requester| requester.send(reply).is_ok())
     }
 
     /// Fails all pending requests, because a request or its reply may have been lost.
     pub(crate) fn connection_lost(&self) {
-        for (_, waiting) in std::mem::take(&mut self.0.lock().waiting) {
-            // The requester may have stopped waiting.
-            let _ = waiting.send(Err(RequestError::ConnectionLost));
+        for (_, requester) in std::mem::take(&mut self.0.lock().waiting) {
+            // Ignore a send error: the requester may have stopped waiting.
+            let _ = requester.send(Err(RequestError::ConnectionLost));
         }
     }
 }
@@ -176,8 +176,9 @@ impl std::fmt::Debug for Responder {
     }
 }
 
-/// Handles a frame that arrived on a request lane, and returns `None` if it is malformed. Never
-/// waits, because a reply must not be delayed by a request for which there is no capacity.
+/// Handles a frame that arrived on a request lane, and returns `None` if it is malformed. If there
+/// is no capacity for a request, it is refused immediately, because waiting would delay the replies
+/// behind it.
 pub(crate) fn receive(
     inbox: &InboxSenders,
     peer: &Arc<PeerState>,
@@ -223,8 +224,8 @@ fn accept_request(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, frame
     }
 }
 
-fn budget_for(state: &LaneState, body: usize) -> Option<OwnedSemaphorePermit> {
-    let cost = u32::try_from(body + FRAME_COST).ok()?;
+fn budget_for(state: &LaneState, body_len: usize) -> Option<OwnedSemaphorePermit> {
+    let cost = u32::try_from(body_len + FRAME_COST).ok()?;
     Arc::clone(&state.budget).try_acquire_many_owned(cost).ok()
 }
 

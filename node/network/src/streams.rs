@@ -30,7 +30,7 @@ use libp2p::{
 
 use crate::lane::Lane;
 
-/// Maximum number of negotiated streams of one connection that wait for the driver: two for each
+/// Maximum number of negotiated streams that one connection queues for the driver: two for each
 /// purpose.
 const MAX_WAITING_STREAMS: usize = 2 * (Lane::COUNT + 2);
 
@@ -41,8 +41,8 @@ pub(crate) enum Purpose {
     Lane(Lane),
     /// Carries keep-alives; see [`crate::keep_alive`].
     KeepAlive,
-    /// Requests the introduction of an unknown peer; see [`crate::guests`]. Unlike on other
-    /// streams, the side that opens it reads.
+    /// Requests the introduction of an unknown peer; see [`crate::guests`]. On this stream alone,
+    /// the opening side reads instead of writing.
     Introduction,
 }
 
@@ -71,7 +71,7 @@ pub(crate) enum NegotiationResult {
     Failed(Purpose),
 }
 
-/// A [`NegotiationResult`] result, with its peer and connection.
+/// A [`NegotiationResult`], with its peer and connection.
 pub(crate) struct StreamEvent {
     pub(crate) peer: PeerId,
     pub(crate) connection: ConnectionId,

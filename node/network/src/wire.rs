@@ -120,7 +120,7 @@ mod tests {
     use super::*;
     use futures::{FutureExt, io::Cursor};
 
-    fn written(frames: &[Outgoing]) -> Vec<u8> {
+    fn encode_frames(frames: &[Outgoing]) -> Vec<u8> {
         let mut bytes = Vec::new();
         for frame in frames {
             let done = write_frame(&mut bytes, frame).now_or_never();
@@ -132,7 +132,7 @@ mod tests {
     #[tokio::test]
     async fn frames_round_trip_and_a_truncated_frame_is_not_delivered() {
         let envelope = Envelope { kind: Kind::Response, id: 0x0102_0304_0506_0708 };
-        let mut bytes = written(&[
+        let mut bytes = encode_frames(&[
             Outgoing { envelope: None, body: Bytes::from_static(b"abc") },
             Outgoing { envelope: None, body: Bytes::new() },
             Outgoing { envelope: Some(envelope), body: Bytes::from_static(b"d") },

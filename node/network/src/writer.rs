@@ -45,12 +45,12 @@ impl LaneWriter {
         let mut backoff = Backoff::default();
         while self.connections.wait_for(|live| !live.is_empty()).await.is_ok() {
             if let Some(opened) = self.open().await {
-                let since = Instant::now();
+                let opened_at = Instant::now();
                 if let StreamEnd::Finished = self.session(opened).await {
                     return;
                 }
                 self.on_broken_stream();
-                if since.elapsed() > backoff::MAX_DELAY {
+                if opened_at.elapsed() > backoff::MAX_DELAY {
                     backoff.reset();
                 }
             }
@@ -99,7 +99,7 @@ impl LaneWriter {
                 wire::write_frame(write_half, &frame).await?;
                 self.count(&frame);
                 match queue.try_pop() {
-                    Some(more) => frame = more,
+                    Some(next_frame) => frame = next_frame,
                     None => break,
                 }
             }
@@ -113,7 +113,8 @@ impl LaneWriter {
         stats.bytes_out.add(frame.body.len());
     }
 
-    /// Returns when the peer closes or resets the stream, which it never writes to.
+    /// Returns when the peer closes or resets the stream. It also returns if the peer writes to the
+    /// stream, which violates the protocol.
     async fn closed_by_peer(&self, read_half: &mut (impl AsyncRead + Unpin)) {
         if let Ok(1) = read_half.read(&mut [0]).await
             && self.peer.lane(self.lane).stats.malformed.increment_and_check_first()

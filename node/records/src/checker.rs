@@ -66,7 +66,8 @@ impl CompiledSchema {
     fn check(&self, value: &Value, tables: &TablesInForce<'_>, problems: &mut Problems) {
         // Most records are valid, and `is_valid` is faster than collecting errors.
         if !self.validator.is_valid(value) {
-            // One value may violate several rules, but only one violation is reported.
+            // Read more errors than are reported, because several errors about one value become a
+            // single problem.
             for error in self.validator.iter_errors(value).take(10 * MAX_PROBLEMS) {
                 violation::explain(&self.schema, &error, problems);
             }
@@ -143,7 +144,7 @@ impl Checker {
         let value = parsing::read(text, &mut problems);
         if let Some(value) = &value {
             let record = JsonNode::root(value);
-            let tables = self.tables.on(day(&record).unwrap_or(Date::of_ms(now_ms)));
+            let tables = self.tables.on(event_date(&record).unwrap_or(Date::of_ms(now_ms)));
             CompiledSchema::of(schema).check(value, &tables, &mut problems);
             rules::check(schema.record_type, record, &tables, now_ms, normalize, &mut problems);
         }
@@ -152,7 +153,7 @@ impl Checker {
 }
 
 /// Returns the local date of the event that a record describes, or `None` if it states no date.
-fn day(record: &JsonNode<'_>) -> Option<Date> {
+fn event_date(record: &JsonNode<'_>) -> Option<Date> {
     EVENT_TIME_FIELDS.into_iter().find_map(|name| Date::parse(record.text(name)?.get(..10)?))
 }
 

@@ -26,8 +26,8 @@ impl CodedFields {
         tables: &TablesInForce<'_>,
         problems: &mut Problems,
     ) {
-        for (names, list) in &self.0 {
-            visit(record, &JsonPath::Root, names, &mut |value, path| {
+        for (segments, list) in &self.0 {
+            visit(record, &JsonPath::Root, segments, &mut |value, path| {
                 let Some(code) = value.as_str() else { return };
                 if let Some(refusal) = tables.refusal(list, code) {
                     let hint = format!("{} {refusal}", quoted(code));
@@ -48,38 +48,38 @@ const ENTRIES: &str = "*";
 fn collect(
     root: &Value,
     node: &Value,
-    names: &mut Vec<String>,
+    segments: &mut Vec<String>,
     found: &mut Vec<(Vec<String>, String)>,
 ) {
     if let Some(list) = node["x-codes"].as_str() {
-        found.push((names.clone(), list.into()));
+        found.push((segments.clone(), list.into()));
     }
     let definition = node["$ref"].as_str().and_then(|it| root.pointer(it.strip_prefix('#')?));
     if let Some(definition) = definition {
-        collect(root, definition, names, found);
+        collect(root, definition, segments, found);
     }
     let fields = node["properties"].as_object().into_iter().flatten();
     let fields = fields.map(|(name, node)| (name.as_str(), node));
-    for (name, below) in fields.chain(node.get("items").map(|items| (ENTRIES, items))) {
-        names.push(name.into());
-        collect(root, below, names, found);
-        names.pop();
+    for (name, child) in fields.chain(node.get("items").map(|items| (ENTRIES, items))) {
+        segments.push(name.into());
+        collect(root, child, segments, found);
+        segments.pop();
     }
 }
 
-/// Calls `call` for every value that matches the path `names`.
+/// Calls `visitor` for every value that matches the path `segments`.
 fn visit(
     value: &Value,
     path: &JsonPath<'_>,
-    names: &[String],
-    call: &mut impl FnMut(&Value, &JsonPath<'_>),
+    segments: &[String],
+    visitor: &mut impl FnMut(&Value, &JsonPath<'_>),
 ) {
-    let Some((name, rest)) = names.split_first() else { return call(value, path) };
+    let Some((name, rest)) = segments.split_first() else { return visitor(value, path) };
     if name == ENTRIES {
         for (index, entry) in value.as_array().into_iter().flatten().enumerate() {
-            visit(entry, &JsonPath::Entry(path, index), rest, call);
+            visit(entry, &JsonPath::Entry(path, index), rest, visitor);
         }
     } else if let Some(field) = value.get(name) {
-        visit(field, &JsonPath::Field(path, name), rest, call);
+        visit(field, &JsonPath::Field(path, name), rest, visitor);
     }
 }

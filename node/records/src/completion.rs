@@ -1,5 +1,5 @@
-//! Changes to a document before validation: omitted fields of a control result, and the spelling of
-//! an authorization number.
+//! Changes a document before validation: fills in the omitted fields of a control result, and
+//! normalizes an authorization number.
 //!
 //! The changes are made in the text, so that validation sees everything else as the author wrote
 //! it.
@@ -12,7 +12,8 @@ use serde_json::{Value, value::RawValue};
 
 use crate::{rules::HS_EDITIONS, time};
 
-/// A control result that omits nothing. Recognizing one takes a single pass over the text.
+/// A control result that has all the fields that [`complete`] would add. Deserializing into this
+/// type detects that case in a single pass.
 #[derive(Deserialize)]
 struct Complete {
     #[serde(rename = "entered")]
@@ -51,8 +52,8 @@ pub fn with_normal_number(document: &str) -> String {
     })
 }
 
-/// Returns the HS edition in force at the time of the control, unless the result has an HS code:
-/// only the author knows the edition of a code.
+/// Returns the HS edition in force at the time of the control. Returns `None` if the result
+/// contains an HS code, because only the author knows which edition that code is from.
 fn default_edition(document: &str) -> Option<&'static str> {
     let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs(it))?;
     match result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
@@ -74,7 +75,7 @@ fn has_hs(value: &Value) -> bool {
 /// Replaces the JSON text of an object's field, if the field exists and `replace` returns a text.
 fn with_replaced(object: &str, name: &str, replace: impl FnOnce(&str) -> Option<String>) -> String {
     let mut replaced = object.to_owned();
-    if let Some(old) = fields(object).and_then(|it| it.get(name).map(|it| it.get()))
+    if let Some(old) = fields(object).and_then(|members| members.get(name).map(|it| it.get()))
         && let Some(new) = replace(old)
     {
         // `old` is a slice of `object`.

@@ -7,11 +7,12 @@ pub(crate) const PLACES: usize = 9;
 /// `None` if the text is not a decimal number, or has more than 18 digits before the point or more
 /// than [`PLACES`] after it.
 pub(crate) fn parse(text: &str) -> Option<u128> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
-    let plain = |digits: &str| digits.bytes().all(|byte| byte.is_ascii_digit());
-    let sized = (1..=18).contains(&whole.len()) && (1..=PLACES).contains(&fraction.len());
-    let digits = format!("{whole}{fraction:0<PLACES$}");
-    digits.parse().ok().filter(|_| sized && plain(whole) && plain(fraction))
+    let (integer, fraction) = text.split_once('.').unwrap_or((text, "0"));
+    let is_digits = |digits: &str| digits.bytes().all(|byte| byte.is_ascii_digit());
+    let has_valid_length =
+        (1..=18).contains(&integer.len()) && (1..=PLACES).contains(&fraction.len());
+    let digits = format!("{integer}{fraction:0<PLACES$}");
+    digits.parse().ok().filter(|_| has_valid_length && is_digits(integer) && is_digits(fraction))
 }
 
 /// Converts an integer to billionths.

@@ -23,7 +23,7 @@ pub(crate) fn finding(result: &str) -> Option<Finding> {
         "A1" => Finding::Conforming,
         "A4" => Finding::Minor,
         "A5" | "B1" | "B3" => Finding::Discrepancy,
-        // B2 is about the office, not the goods.
+        // B2 counts as not verified, because it concerns the customs office and not the goods.
         "A2" | "A3" | "B2" | "C1" => Finding::NotVerified,
         _ => return None,
     })
@@ -96,7 +96,7 @@ impl Record {
         files.filter_map(digest).collect::<BTreeSet<Hash>>().into_iter().collect()
     }
 
-    /// Returns the first normalized identifiers of the operator in an `aeo` record, at most
+    /// Returns the operator's normalized identifiers from an `aeo` record, limited to the first
     /// [`precinto_protocol::records::MAX_TAGS`]. The list is empty for other record types.
     pub fn operator(&self) -> Vec<(Scheme, String)> {
         self.operator_identifiers().into_iter().take(MAX_TAGS).collect()
@@ -137,8 +137,8 @@ pub fn prompted_by(document: &Value) -> Option<(MemberId, RecordId)> {
 fn chapter(record: &JsonNode<'_>) -> u8 {
     let chapters: BTreeSet<&str> =
         record.entries("lines").filter_map(|line| line.text("hs")?.get(..2)).collect();
-    let only = chapters.first().filter(|_| chapters.len() == 1);
-    only.and_then(|chapter| chapter.parse().ok()).unwrap_or(0)
+    let sole_chapter = chapters.first().filter(|_| chapters.len() == 1);
+    sole_chapter.and_then(|chapter| chapter.parse().ok()).unwrap_or(0)
 }
 
 fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {

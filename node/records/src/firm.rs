@@ -1,19 +1,20 @@
-//! Identifiers whose format alone shows that they name the same firm. Declared aliases are on the
-//! ledger, and the register adds them.
+//! Finds identifiers that belong to the same firm, judging by their format alone. The register adds
+//! the aliases that members declare on the ledger.
 
 use precinto_protocol::aeo::{Scheme, establishment::head_office};
 
 use crate::terms::equivalent;
 
-/// Returns all identifiers of the same firm that follow from a normalized `identifier`: itself, the
-/// equivalent TIN or national tax number, and for a branch the identifiers of its head office.
+/// Returns all identifiers of the same firm that can be derived from a normalized `identifier`.
+/// These are the identifier itself, the equivalent TIN or national tax number and, for a branch,
+/// the identifiers of its head office.
 pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
-    let mut all = vec![(scheme, identifier.to_owned())];
-    all.extend(equivalent(scheme, identifier));
-    let heads: Vec<_> =
-        all.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?))).collect();
-    all.extend(heads);
-    all
+    let mut identifiers = vec![(scheme, identifier.to_owned())];
+    identifiers.extend(equivalent(scheme, identifier));
+    let head_offices: Vec<_> =
+        identifiers.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?))).collect();
+    identifiers.extend(head_offices);
+    identifiers
 }
 
 /// Returns the one identifier that represents all [`spellings`]: the national number of the head

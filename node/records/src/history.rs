@@ -12,11 +12,11 @@ use crate::{json_node::child_pointer, time};
 /// minutes, so a negative delay counts as zero.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Delay {
-    /// Time from the event (the control or the capture) to the entry of the record, in
-    /// milliseconds.
+    /// Milliseconds from the event (the control or the capture) until the author entered the
+    /// record.
     pub entry_ms: u64,
-    /// Time from the entry until the ledger recorded the version and other members could see it, in
-    /// milliseconds.
+    /// Milliseconds from when the author entered the record until the ledger recorded the version,
+    /// which made it visible to other members.
     pub recording_ms: u64,
 }
 
@@ -92,16 +92,16 @@ fn compare(
 ) {
     match (before, after) {
         (before, after) if before == after => {}
-        (Some(Value::Object(one)), Some(Value::Object(other))) => {
-            let names: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
+        (Some(Value::Object(old)), Some(Value::Object(new))) => {
+            let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
             for name in names {
-                compare(&child_pointer(pointer, name), one.get(name), other.get(name), changes);
+                compare(&child_pointer(pointer, name), old.get(name), new.get(name), changes);
             }
         }
-        (Some(Value::Array(one)), Some(Value::Array(other))) => {
-            for index in 0..one.len().max(other.len()) {
+        (Some(Value::Array(old)), Some(Value::Array(new))) => {
+            for index in 0..old.len().max(new.len()) {
                 let pointer = format!("{pointer}/{index}");
-                compare(&pointer, one.get(index), other.get(index), changes);
+                compare(&pointer, old.get(index), new.get(index), changes);
             }
         }
         (before, after) => changes.push(Change {

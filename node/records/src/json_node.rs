@@ -30,7 +30,8 @@ impl<'r> JsonNode<'r> {
     /// Returns the entries of this array. Yields nothing if the value is not an array.
     pub(crate) fn all(self) -> impl Iterator<Item = JsonNode<'r>> + use<'r> {
         let JsonNode { value, pointer } = self;
-        let entry = move |(index, value)| JsonNode { value, pointer: nth(&pointer, index) };
+        let entry =
+            move |(index, value)| JsonNode { value, pointer: entry_pointer(&pointer, index) };
         value.as_array().into_iter().flatten().enumerate().map(entry)
     }
 
@@ -68,8 +69,8 @@ impl JsonPath<'_> {
     pub(crate) fn pointer(&self) -> String {
         match self {
             JsonPath::Root => String::new(),
-            JsonPath::Field(to, name) => child_pointer(&to.pointer(), name),
-            JsonPath::Entry(to, index) => nth(&to.pointer(), *index),
+            JsonPath::Field(parent, name) => child_pointer(&parent.pointer(), name),
+            JsonPath::Entry(parent, index) => entry_pointer(&parent.pointer(), *index),
         }
     }
 }
@@ -83,7 +84,7 @@ pub(crate) fn child_pointer(pointer: &str, name: &str) -> String {
 }
 
 /// Returns the pointer to an entry of the list at `pointer`.
-fn nth(pointer: &str, index: usize) -> String {
+fn entry_pointer(pointer: &str, index: usize) -> String {
     let mut entry = String::with_capacity(pointer.len() + 4);
     write!(entry, "{pointer}/{index}").expect("writing to a string does not fail");
     entry

@@ -53,8 +53,8 @@ impl CodeList {
     /// # Panics
     /// If the name is not one of the [`NAMES`](Self::NAMES).
     pub fn named(name: &str) -> CodeList {
-        let at = CodeList::NAMES.iter().position(|known| *known == name);
-        let text = TEXTS[at.expect("callers name a list that there is")];
+        let index = CodeList::NAMES.iter().position(|known| *known == name);
+        let text = TEXTS[index.expect("callers name a list that there is")];
         serde_json::from_str(text).expect("code lists are tested")
     }
 }

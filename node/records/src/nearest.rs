@@ -10,19 +10,20 @@ pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
     let text = text.to_lowercase();
     let has_part =
         |name: &&&str| name.split(['-', '.', '/']).any(|part| part.eq_ignore_ascii_case(&text));
-    let parts: Vec<_> = known.iter().filter(has_part).take(MAX_SUGGESTIONS).copied().collect();
-    if !parts.is_empty() {
-        return parts;
+    let component_matches: Vec<_> =
+        known.iter().filter(has_part).take(MAX_SUGGESTIONS).copied().collect();
+    if !component_matches.is_empty() {
+        return component_matches;
     }
-    let mut close: Vec<_> = known
+    let mut similar_names: Vec<_> = known
         .iter()
         .map(|name| (strsim::levenshtein(&text, &name.to_lowercase()), *name))
         // At most a third of the letters may differ. A higher limit would suggest names only
         // because they are short.
         .filter(|(distance, name)| *distance <= (name.len() / 3).max(1))
         .collect();
-    close.sort_by_key(|(distance, _)| *distance);
-    close.into_iter().take(MAX_SUGGESTIONS).map(|(_, name)| name).collect()
+    similar_names.sort_by_key(|(distance, _)| *distance);
+    similar_names.into_iter().take(MAX_SUGGESTIONS).map(|(_, name)| name).collect()
 }
 
 #[cfg(test)]

@@ -30,7 +30,7 @@ pub enum Facts {
     Model(ModelFacts),
 }
 
-/// Types of records that are filed, and shared under agreements.
+/// The record types that members can file and share under agreements.
 pub const FILED: [RecordType; 5] = [
     RecordType::Aeo,
     RecordType::ControlResult,
@@ -39,8 +39,8 @@ pub const FILED: [RecordType; 5] = [
     RecordType::Document,
 ];
 
-/// All types of notarized records: those that are [`FILED`], and models, which stay with their
-/// member.
+/// All types of notarized records: the types in [`FILED`], plus models, which stay with the member
+/// that owns them.
 pub const NOTARIZED: [RecordType; 6] = [
     RecordType::Aeo,
     RecordType::ControlResult,
@@ -149,8 +149,8 @@ impl Facts {
             Facts::Details(facts) => call(header, facts),
             Facts::Document(facts) => call(header, facts),
             Facts::Table(facts) => call(header, facts),
-            // A model card cannot be corrected; the contract refuses a second card of the same
-            // name.
+            // Ignore `supersedes`, because a model card cannot be corrected. The contract refuses a
+            // second card with the same name.
             Facts::Model(facts) => call(VersionHeader { supersedes: None, ..header }, facts),
         }
     }

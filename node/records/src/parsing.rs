@@ -17,8 +17,8 @@ const MAX_INTEGER: u64 = (1 << 53) - 1;
 /// Maximum length of a field name, in bytes. All names in our schemas are shorter.
 const MAX_NAME_BYTES: usize = 64;
 
-/// Maximum number of JSON values in one record: the largest text at 16 bytes per value. Without
-/// this limit, a text of empty objects would produce a million validation errors.
+/// Maximum number of JSON values in one record. It allows one value for every 16 bytes of the size
+/// limit. Without it, a text of empty objects would produce a million validation errors.
 const MAX_VALUES: usize = MAX_RECORD_BYTES / 16;
 
 /// Parses a text and adds its errors to `problems`. After an error, the returned value is useful
@@ -33,12 +33,12 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     // Some Windows editors start a file with a byte order mark.
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
     let mut source = serde_json::Deserializer::from_slice(text);
-    let mut values = 0;
-    let parser = ValueParser { path: &JsonPath::Root, problems, values: &mut values };
-    let read = parser.deserialize(&mut source).and_then(|value| source.end().map(|()| value));
-    match read {
+    let mut value_count = 0;
+    let parser = ValueParser { path: &JsonPath::Root, problems, value_count: &mut value_count };
+    let parsed = parser.deserialize(&mut source).and_then(|value| source.end().map(|()| value));
+    match parsed {
         Ok(value) => return Some(value),
-        Err(_) if values > MAX_VALUES => {
+        Err(_) if value_count > MAX_VALUES => {
             problems.add(
                 "",
                 Fault::TooLarge,
@@ -55,7 +55,7 @@ struct ValueParser<'p> {
     path: &'p JsonPath<'p>,
     problems: &'p mut Problems,
     /// Number of values started so far in the whole document.
-    values: &'p mut usize,
+    value_count: &'p mut usize,
 }
 
 impl ValueParser<'_> {
@@ -63,12 +63,12 @@ impl ValueParser<'_> {
         self.problems.add(self.path.pointer(), code, hint);
     }
 
-    fn at<'r>(&'r mut self, path: &'r JsonPath<'r>) -> ValueParser<'r> {
-        ValueParser { path, problems: self.problems, values: self.values }
+    fn for_path<'r>(&'r mut self, path: &'r JsonPath<'r>) -> ValueParser<'r> {
+        ValueParser { path, problems: self.problems, value_count: self.value_count }
     }
 
-    fn integer(mut self, size: u64, number: serde_json::Number) -> Value {
-        if size > MAX_INTEGER {
+    fn integer(mut self, magnitude: u64, number: serde_json::Number) -> Value {
+        if magnitude > MAX_INTEGER {
             self.add(
                 Fault::NotInteger,
                 format!("is too large: the maximum integer is {MAX_INTEGER}"),
@@ -82,8 +82,8 @@ impl<'de> DeserializeSeed<'de> for ValueParser<'_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, source: D) -> Result<Value, D::Error> {
-        *self.values += 1;
-        if *self.values > MAX_VALUES {
+        *self.value_count += 1;
+        if *self.value_count > MAX_VALUES {
             return Err(D::Error::custom("too many values"));
         }
         source.deserialize_any(self)
@@ -133,7 +133,7 @@ impl<'de> Visitor<'de> for ValueParser<'_> {
         let mut entries = Vec::new();
         loop {
             let path = JsonPath::Entry(self.path, entries.len());
-            match source.next_element_seed(self.at(&path))? {
+            match source.next_element_seed(self.for_path(&path))? {
                 Some(entry) => entries.push(entry),
                 None => return Ok(Value::Array(entries)),
             }
@@ -143,11 +143,11 @@ impl<'de> Visitor<'de> for ValueParser<'_> {
     fn visit_map<A: MapAccess<'de>>(mut self, mut source: A) -> Result<Value, A::Error> {
         let mut fields = Map::new();
         while let Some(name) = source.next_key::<String>()? {
-            let good = name.len() <= MAX_NAME_BYTES && first_invisible(&name).is_none();
-            if !good {
+            let is_valid_name = name.len() <= MAX_NAME_BYTES && first_invisible(&name).is_none();
+            if !is_valid_name {
                 self.add(Fault::BadName, format!("{} is not a valid field name", quoted(&name)));
             }
-            let path = if good { JsonPath::Field(self.path, &name) } else { *self.path };
+            let path = if is_valid_name { JsonPath::Field(self.path, &name) } else { *self.path };
             if fields.contains_key(&name) {
                 self.problems.add(
                     path.pointer(),
@@ -155,8 +155,8 @@ impl<'de> Visitor<'de> for ValueParser<'_> {
                     "appears twice: remove one occurrence",
                 );
             }
-            let value = source.next_value_seed(self.at(&path))?;
-            if good {
+            let value = source.next_value_seed(self.for_path(&path))?;
+            if is_valid_name {
                 fields.insert(name, value);
             }
         }

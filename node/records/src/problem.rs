@@ -27,8 +27,8 @@ impl fmt::Display for Problem {
 
 macro_rules! faults {
     ($($(#[$doc:meta])* $variant:ident = $code:literal;)+) => {
-        /// Kinds of validation errors. If one location has several errors, only the first in this
-        /// order is reported, because the others follow from it.
+        /// Kinds of validation errors. If one location has several errors, only the kind that is
+        /// declared first is reported, because it causes the others.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Fault {
@@ -103,16 +103,17 @@ pub(crate) struct Problems(BTreeMap<String, Problem>);
 impl Problems {
     pub(crate) fn add(&mut self, pointer: impl Into<String>, code: Fault, hint: impl Into<String>) {
         let problem = Problem { pointer: pointer.into(), code, hint: hint.into() };
-        let known = self.0.get(&problem.pointer);
-        let should_insert = known.map_or(self.0.len() < MAX_PROBLEMS, |known| code < known.code);
+        let existing = self.0.get(&problem.pointer);
+        let should_insert =
+            existing.map_or(self.0.len() < MAX_PROBLEMS, |existing| code < existing.code);
         if should_insert {
             self.0.insert(problem.pointer.clone(), problem);
         }
     }
 
-    /// Returns `good` if there are no errors, and the errors otherwise.
-    pub(crate) fn or<T>(self, good: T) -> Result<T, Vec<Problem>> {
-        if self.0.is_empty() { Ok(good) } else { Err(self.0.into_values().collect()) }
+    /// Returns `value` if there are no errors, and the errors otherwise.
+    pub(crate) fn or<T>(self, value: T) -> Result<T, Vec<Problem>> {
+        if self.0.is_empty() { Ok(value) } else { Err(self.0.into_values().collect()) }
     }
 }
 

@@ -73,8 +73,8 @@ impl Schema {
         newest.expect("callers ask for types that have one")
     }
 
-    /// Returns whether a control result under the schema with this hash can have photos. Only the
-    /// first version has none.
+    /// Returns whether the control result schema with this hash allows photos. Every version but
+    /// the first does.
     pub fn has_photos(hash: Hash) -> bool {
         let first = Schema::ALL.iter().find(|it| it.record_type == RecordType::ControlResult);
         first.is_some_and(|it| it.hash() != hash)
@@ -85,7 +85,7 @@ impl Schema {
         format!("{}/{}", self.record_type, self.version)
     }
 
-    /// Returns the schema with this hash, by which the ledger names it. Returns `None` for an
+    /// Looks up a schema by its hash, which is how the ledger refers to it. Returns `None` for an
     /// unknown schema, such as one from a newer release.
     pub fn with_hash(hash: Hash) -> Option<&'static Schema> {
         Schema::ALL.iter().find(|schema| schema.hash() == hash)
@@ -97,15 +97,15 @@ impl Schema {
         let root: Value = serde_json::from_str(self.text).expect("schemas are tested");
         let mut node = &root;
         for name in pointer.split('/').skip(1) {
-            let below = match name {
+            let child = match name {
                 "*" => node.get("items"),
                 name => node.get("properties").and_then(|it| it.get(name)),
             };
-            let Some(below) = below else { return false };
+            let Some(child) = child else { return false };
             // Every `$ref` points to a definition in the same file.
             let definition =
-                below.get("$ref").and_then(|it| root.pointer(it.as_str()?.strip_prefix('#')?));
-            node = definition.unwrap_or(below);
+                child.get("$ref").and_then(|it| root.pointer(it.as_str()?.strip_prefix('#')?));
+            node = definition.unwrap_or(child);
         }
         !pointer.is_empty()
     }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::decimal;
 
-/// The measures that take goods from their holder.
+/// The customs measures that count as a seizure.
 const SEIZING_MEASURES: [&str; 2] = ["seized", "destroyed"];
 
 /// An exact amount, in billionths of its unit.
@@ -21,7 +21,7 @@ impl fmt::Display for Amount {
     }
 }
 
-/// The quantity of one irregularity.
+/// The quantity of goods seized for one irregularity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Seized<'a> {
     /// The type of the irregularity.
@@ -30,7 +30,8 @@ pub struct Seized<'a> {
     pub drug: Option<&'a str>,
     /// The method of concealment.
     pub concealment: Option<&'a str>,
-    /// The unit. Every metric mass is in kilograms, and millilitres are in litres.
+    /// The unit code. Tonnes, grams and milligrams are converted to kilograms, and millilitres to
+    /// litres.
     pub unit: &'a str,
     /// The amount in that unit.
     pub amount: Amount,
@@ -41,13 +42,13 @@ impl<'a> Seized<'a> {
     /// does not say whether the goods were seized: its measures are absent or withheld.
     pub fn all(document: &'a Value) -> Option<Vec<Seized<'a>>> {
         let irregularities = document["irregularities"].as_array().into_iter().flatten();
-        let found: Vec<_> = irregularities.filter_map(Seized::read).collect();
+        let quantities: Vec<_> = irregularities.filter_map(Seized::read).collect();
         let Some(measures) = document["measures"].as_array() else {
-            return found.is_empty().then_some(found);
+            return quantities.is_empty().then_some(quantities);
         };
         let is_seized =
             measures.iter().any(|it| SEIZING_MEASURES.iter().any(|measure| it == measure));
-        Some(if is_seized { found } else { Vec::new() })
+        Some(if is_seized { quantities } else { Vec::new() })
     }
 
     fn read(irregularity: &'a Value) -> Option<Seized<'a>> {

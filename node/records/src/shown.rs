@@ -42,7 +42,7 @@ fn member<'v>(node: &'v mut Value, name: &str) -> &'v mut Value {
 fn value(value: &commitment::Value) -> Value {
     match value {
         commitment::Value::Text(text) => Value::String(text.to_string()),
-        commitment::Value::Bool(truth) => Value::Bool(*truth),
+        commitment::Value::Bool(flag) => Value::Bool(*flag),
         commitment::Value::Null => Value::Null,
         commitment::Value::Integer(integer) => Value::from(*integer),
         commitment::Value::EmptyList => Value::Array(Vec::new()),
@@ -53,13 +53,13 @@ fn value(value: &commitment::Value) -> Value {
 /// Converts objects whose keys are all numbers into arrays. No schema has numeric field names.
 fn restore_arrays(value: Value) -> Value {
     let Value::Object(members) = value else { return value };
-    let numbers: Option<Vec<u64>> = members.keys().map(|name| name.parse().ok()).collect();
+    let indexes: Option<Vec<u64>> = members.keys().map(|name| name.parse().ok()).collect();
     let members = members.into_iter().map(|(name, value)| (name, restore_arrays(value)));
-    match numbers.filter(|it| !it.is_empty()) {
+    match indexes.filter(|it| !it.is_empty()) {
         None => Value::Object(members.collect()),
-        Some(numbers) => {
-            let mut entries: Vec<_> = numbers.into_iter().zip(members).collect();
-            entries.sort_unstable_by_key(|(number, _)| *number);
+        Some(indexes) => {
+            let mut entries: Vec<_> = indexes.into_iter().zip(members).collect();
+            entries.sort_unstable_by_key(|(index, _)| *index);
             Value::Array(entries.into_iter().map(|(_, (_, value))| value).collect())
         }
     }

@@ -9,13 +9,13 @@ use precinto_protocol::{aeo::Date, records::Category};
 
 use crate::{Code, CodeList};
 
-/// Code lists and taxonomies, by name. Each version of a code list is in force from a given day.
-/// For a taxonomy, the record names the version.
+/// Code lists and taxonomies, by name. Each version of a code list is in force from a given day. A
+/// taxonomy's version is stated in the record instead.
 ///
 /// The small built-in lists are always present. The caller adds the reference tables of
 /// [`Tables::PUBLISHED`]. The table `hs` becomes one list per edition, such as `hs-2022`, which
 /// includes headings and chapters. Codes are not checked if their table was not in force on the
-/// record's day.
+/// date of the recorded event.
 #[derive(Debug, Clone)]
 pub struct Tables {
     /// The versions of each code list, by start date. A version is `None` if its file is missing.
@@ -38,16 +38,16 @@ pub(crate) struct TablesInForce<'t> {
 
 impl Default for Tables {
     fn default() -> Self {
-        let list = |tables: Tables, name: &&str| {
+        let add_list = |tables: Tables, name: &&str| {
             let codes = CodeList::named(name).codes;
             tables.with(name, ALWAYS, codes.into_iter().map(|code| code.code))
         };
-        let none = Tables {
+        let empty = Tables {
             lists: BTreeMap::new(),
             taxonomies: BTreeMap::new(),
             missing_taxonomies: BTreeSet::new(),
         };
-        CodeList::NAMES.iter().fold(none, list)
+        CodeList::NAMES.iter().fold(empty, add_list)
     }
 }
 
@@ -68,15 +68,15 @@ impl Tables {
         self
     }
 
-    /// Adds a version of a table whose file is missing. No code passes while that version is in
-    /// force.
+    /// Adds a version of a table whose file is missing. Every code is refused while that version is
+    /// in force.
     #[must_use]
     pub fn with_missing(mut self, name: &str, from: Date) -> Self {
         self.lists.entry(name.into()).or_default().insert(from, None);
         self
     }
 
-    /// Adds a version of a taxonomy whose file is missing. No label of that version passes.
+    /// Adds a version of a taxonomy whose file is missing. Every label of that version is refused.
     #[must_use]
     pub fn with_missing_taxonomy(mut self, name: &str, version: &str) -> Self {
         self.missing_taxonomies.insert((name.into(), version.into()));
@@ -117,8 +117,8 @@ fn missing_hint(table: &str) -> String {
 impl TablesInForce<'_> {
     fn version(&self, list: &str) -> Option<&Option<Codes>> {
         let versions = self.tables.lists.get(list)?;
-        // A record names its HS edition, so the edition's first version also applies to earlier
-        // days.
+        // Apply an HS edition's first version to earlier days too, because the record chose that
+        // edition explicitly.
         let first = || versions.first_key_value().filter(|_| list.starts_with("hs-"));
         Some(versions.range(..=self.day).next_back().or_else(first)?.1)
     }
@@ -143,15 +143,12 @@ impl TablesInForce<'_> {
         if known.contains(code) {
             return None;
         }
-        let shown = known.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-        let shown = if known.len() <= MAX_SHOWN { format!(": {shown}") } else { String::new() };
-        let is_explained = CodeList::NAMES.contains(&list);
-        let meaning = if is_explained {
-            format!("; see precinto record codes {list}")
-        } else {
-            String::new()
-        };
-        Some(format!("is not in the list {list}{shown}{meaning}"))
+        let listing = known.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+        let listing = if known.len() <= MAX_SHOWN { format!(": {listing}") } else { String::new() };
+        let is_built_in = CodeList::NAMES.contains(&list);
+        let command_hint =
+            if is_built_in { format!("; see precinto record codes {list}") } else { String::new() };
+        Some(format!("is not in the list {list}{listing}{command_hint}"))
     }
 
     /// Returns the versions of a taxonomy, or `None` if no member has published it.
@@ -183,15 +180,16 @@ mod tests {
         let codes = |code: &str| [code.to_owned()];
         let tables = Tables::default().with("countries", day("2011-07-09"), codes("SS"));
         let tables = tables.with("countries", day("2020-01-01"), codes("UY"));
-        let known = |at, code| tables.on(day(at)).refusal("countries", code).is_none();
-        assert!(known("2019-12-31", "SS") && !known("2019-12-31", "UY"));
-        assert!(known("2020-01-01", "UY") && !known("2020-01-01", "SS"));
-        assert!(known("2011-07-08", "XX"), "there was no table yet");
+        let is_known = |date, code| tables.on(day(date)).refusal("countries", code).is_none();
+        assert!(is_known("2019-12-31", "SS") && !is_known("2019-12-31", "UY"));
+        assert!(is_known("2020-01-01", "UY") && !is_known("2020-01-01", "SS"));
+        assert!(is_known("2011-07-08", "XX"), "there was no table yet");
         let tables = tables.with("hs-2022", day("2026-01-01"), codes("080390"));
         let tables = tables.with("hs-2022", day("2030-01-01"), codes("080399"));
-        let known =
-            |at| ["080390", "080399"].map(|it| tables.on(day(at)).refusal("hs-2022", it).is_none());
+        let is_known = |date| {
+            ["080390", "080399"].map(|it| tables.on(day(date)).refusal("hs-2022", it).is_none())
+        };
         let days = ["2025-12-31", "2029-12-31", "2030-01-01"];
-        assert_eq!(days.map(known), [[true, false], [true, false], [false, true]]);
+        assert_eq!(days.map(is_known), [[true, false], [true, false], [false, true]]);
     }
 }

@@ -60,7 +60,7 @@ const WORD_CHARS: std::ops::RangeInclusive<usize> = 3..=40;
 /// are dropped first, then origins, then commodity codes.
 pub const MAX_TERMS: usize = 256;
 
-/// The term of a record that has more words and commodity codes than the index holds.
+/// The term that marks a record whose terms did not all fit in the index.
 const OVERFLOW: &str = "overflow";
 
 /// Maximum number of lookups into which a query's alternatives may expand. Further alternatives are
@@ -70,7 +70,7 @@ const MAX_LOOKUPS: usize = 64;
 /// A field of a control result that a search matches by its code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Coded {
-    /// A country between those of dispatch and destination.
+    /// A country of transit.
     Via,
     /// A declared country of origin.
     Origin,
@@ -87,7 +87,7 @@ pub enum Coded {
 }
 
 impl Coded {
-    /// The kinds of these terms, in the order of the variants.
+    /// The term prefix of each variant, in declaration order.
     const KINDS: [&str; 7] = ["via", "origin", "place", "mode", "drug", "concealment", "prompt"];
 }
 
@@ -118,8 +118,8 @@ impl Terms {
         self.add(scheme.name(), identifier);
     }
 
-    /// Adds a normalized identifier of an operator. All spellings of a firm have one term. A query
-    /// with several operators matches a record that names any of them.
+    /// Adds a normalized identifier of an operator. Equivalent identifiers of a firm map to the
+    /// same term. A query with several operators matches a record that contains any of them.
     pub fn operator(&mut self, scheme: Scheme, identifier: &str) {
         let (scheme, identifier) = crate::firm::canonical(scheme, identifier);
         self.operators.insert([scheme.name(), ":", &identifier].concat());
@@ -169,7 +169,7 @@ impl Terms {
         parts
     }
 
-    /// Limits a query to the records that match any of some other queries.
+    /// Restricts this query to records that also match at least one of `queries`.
     pub fn any_of(&mut self, queries: Vec<Terms>) {
         self.alternatives.push(queries);
     }
@@ -198,10 +198,10 @@ impl Terms {
     /// Returns the terms to index, sorted, at most [`MAX_TERMS`]. If there are too many, the terms
     /// about goods are dropped first, and an `overflow` term is added.
     pub fn into_sorted(self) -> Vec<String> {
-        // Terms about goods grow with the number of goods, and must not displace the few other
-        // terms.
+        // Put the terms about goods last, so that truncation drops them first. Their count grows
+        // with the goods in the record, while the other terms are few.
         let all = self.indexed.into_iter().chain(self.operators);
-        let (goods, mut terms): (Vec<_>, Vec<_>) = all.partition(|it| is_of_goods(it));
+        let (goods, mut terms): (Vec<_>, Vec<_>) = all.partition(|it| is_goods_term(it));
         terms.extend(goods);
         if terms.len() > MAX_TERMS {
             terms.truncate(MAX_TERMS - 1);
@@ -211,22 +211,22 @@ impl Terms {
         terms
     }
 
-    /// Returns the index lookups of a query. A matching record is stored with all terms of at least
-    /// one lookup.
+    /// Returns the index lookups for a query. Each lookup is a list of terms. Every matching record
+    /// is indexed under all the terms of at least one list.
     pub fn lookups(&self) -> Vec<Vec<String>> {
         let mut lookups = vec![Vec::from_iter(self.indexed.iter().cloned())];
-        if self.indexed.iter().any(|it| is_of_goods(it)) {
-            let others = self.indexed.iter().filter(|it| !is_of_goods(it)).cloned();
+        if self.indexed.iter().any(|it| is_goods_term(it)) {
+            let others = self.indexed.iter().filter(|it| !is_goods_term(it)).cloned();
             lookups.push([OVERFLOW.to_owned()].into_iter().chain(others).collect());
         }
         if !self.operators.is_empty() {
             let operators = self.operators.iter().map(|it| vec![it.clone()]);
-            lookups = combined(&Vec::from_iter(operators), &lookups);
+            lookups = cross_product(&Vec::from_iter(operators), &lookups);
         }
         for queries in &self.alternatives {
-            let any: Vec<_> = queries.iter().flat_map(Terms::lookups).collect();
-            if any.len() * lookups.len() <= MAX_LOOKUPS {
-                lookups = combined(&lookups, &any);
+            let alternative_lookups: Vec<_> = queries.iter().flat_map(Terms::lookups).collect();
+            if alternative_lookups.len() * lookups.len() <= MAX_LOOKUPS {
+                lookups = cross_product(&lookups, &alternative_lookups);
             }
         }
         // The vault scans the records of the first term, so the least selective kinds go last.
@@ -238,13 +238,15 @@ impl Terms {
 
     /// Returns the oldest vault format whose index has all the terms that this query needs.
     pub fn index_format(&self) -> u32 {
-        let is_of_route = |it: &String| kind(it) == "route" || Coded::KINDS.contains(&kind(it));
-        // Format 2 indexes a branch only under its own number.
-        if self.indexed.iter().any(is_of_route) || !self.alternatives.is_empty() {
+        let is_route_or_code =
+            |it: &String| kind(it) == "route" || Coded::KINDS.contains(&kind(it));
+        // A CNPJ query needs format 3, because format 2 does not index a branch under its head
+        // office's number.
+        if self.indexed.iter().any(is_route_or_code) || !self.alternatives.is_empty() {
             4
         } else if self.operators.iter().any(|it| it.starts_with(Scheme::BrCnpj.name())) {
             3
-        } else if !self.operators.is_empty() || self.indexed.iter().any(|it| is_of_goods(it)) {
+        } else if !self.operators.is_empty() || self.indexed.iter().any(|it| is_goods_term(it)) {
             2
         } else {
             1
@@ -256,7 +258,7 @@ impl Terms {
         self.indexed.is_subset(&record.indexed)
             && self.unindexed.is_subset(&record.unindexed)
             && (self.operators.is_empty() || !self.operators.is_disjoint(&record.operators))
-            && self.alternatives.iter().all(|any| any.iter().any(|it| it.matches(record)))
+            && self.alternatives.iter().all(|group| group.iter().any(|it| it.matches(record)))
     }
 
     /// Whether a record's stored terms suffice to show that this query matches.
@@ -264,7 +266,10 @@ impl Terms {
         self.indexed.iter().all(|it| stored.contains(it))
             && self.unindexed.is_empty()
             && (self.operators.is_empty() || self.operators.iter().any(|it| stored.contains(it)))
-            && self.alternatives.iter().all(|any| any.iter().any(|it| it.matches_stored(stored)))
+            && self
+                .alternatives
+                .iter()
+                .all(|group| group.iter().any(|it| it.matches_stored(stored)))
     }
 
     fn add(&mut self, kind: &str, value: &str) {
@@ -276,27 +281,31 @@ fn kind(term: &str) -> &str {
     term.split_once(':').map_or(term, |it| it.0)
 }
 
-fn is_of_goods(term: &str) -> bool {
+fn is_goods_term(term: &str) -> bool {
     matches!(kind(term), "hs" | "origin" | "word")
 }
 
-/// Returns each of the `first` lookups joined with each of the `second`.
-fn combined(first: &[Vec<String>], second: &[Vec<String>]) -> Vec<Vec<String>> {
+/// Returns the cross product: each lookup in `first` concatenated with each lookup in `second`.
+fn cross_product(first: &[Vec<String>], second: &[Vec<String>]) -> Vec<Vec<String>> {
     first
         .iter()
         .flat_map(|one| second.iter().map(move |other| [&one[..], other].concat()))
         .collect()
 }
 
-/// Returns the national tax number in a TIN, or the TIN of a national tax number.
+/// Converts a trader identification number (TIN) to the national tax number that it contains, or
+/// the reverse.
 pub fn equivalent(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> {
-    // The name of a national scheme begins with its country. A MID is not a tax number.
-    let country =
-        |it: Scheme| it.name().split_once('-').filter(|_| it != Scheme::UsMid).map(|it| it.0);
+    // The name of a national scheme begins with its country. Exclude the US manufacturer id (MID),
+    // which is not a tax number.
+    let country = |candidate: Scheme| {
+        candidate.name().split_once('-').filter(|_| candidate != Scheme::UsMid).map(|it| it.0)
+    };
     let (other, text) = if scheme == Scheme::Tin {
         let (prefix, number) = identifier.split_at_checked(2)?;
-        let is_national =
-            |it: &Scheme| country(*it).is_some_and(|it| it.eq_ignore_ascii_case(prefix));
+        let is_national = |candidate: &Scheme| {
+            country(*candidate).is_some_and(|it| it.eq_ignore_ascii_case(prefix))
+        };
         (Scheme::ALL.iter().copied().find(is_national)?, number.to_owned())
     } else {
         (Scheme::Tin, format!("{}{identifier}", country(scheme)?))
@@ -326,7 +335,7 @@ impl Record {
         let record = self.root();
         match self.schema().record_type {
             RecordType::Aeo => record.text("number"),
-            // Different issuers may use the same document number.
+            // Use the file's digest, because different issuers may use the same document number.
             RecordType::Document | RecordType::ReferenceTable => {
                 record.field("file")?.text("sha256")
             }
@@ -423,7 +432,7 @@ fn walk(node: JsonNode<'_>, terms: &mut Terms) {
 mod tests {
     use super::*;
 
-    fn of(scheme: Scheme, identifier: &str) -> Terms {
+    fn operator_terms(scheme: Scheme, identifier: &str) -> Terms {
         let mut terms = Terms::default();
         terms.operator(scheme, identifier);
         terms
@@ -464,13 +473,13 @@ mod tests {
 
     #[test]
     fn the_establishments_of_a_company_have_one_term_from_format_3_on() {
-        let head = of(Scheme::BrCnpj, "47318265000104");
-        assert_eq!(of(Scheme::BrCnpj, "47318265000287"), head);
-        assert_eq!(of(Scheme::Tin, "BR47318265000368"), head);
-        assert!(!of(Scheme::BrCnpj, "12ABC34501DE35").matches(&head));
+        let head = operator_terms(Scheme::BrCnpj, "47318265000104");
+        assert_eq!(operator_terms(Scheme::BrCnpj, "47318265000287"), head);
+        assert_eq!(operator_terms(Scheme::Tin, "BR47318265000368"), head);
+        assert!(!operator_terms(Scheme::BrCnpj, "12ABC34501DE35").matches(&head));
         assert_eq!(head.index_format(), 3);
         // Any other operator keeps the term that vaults of format 2 have.
-        let other = of(Scheme::Tin, "UY214033020011");
+        let other = operator_terms(Scheme::Tin, "UY214033020011");
         assert_eq!((other.index_format(), Terms::default().index_format()), (2, 1));
         assert_eq!(other.into_sorted(), ["uy-rut:214033020011"]);
     }

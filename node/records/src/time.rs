@@ -26,10 +26,10 @@ fn clock_seconds(text: &str) -> Option<i64> {
     Some(digits(hours, 23)? * 3600 + digits(minutes, 59)? * 60)
 }
 
-/// Parses exactly two digits whose value is at most `last`.
-fn digits(text: &str, last: i64) -> Option<i64> {
-    let two = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
-    text.parse().ok().filter(|number| two && *number <= last)
+/// Parses exactly two digits whose value is at most `max`.
+fn digits(text: &str, max: i64) -> Option<i64> {
+    let is_two_digits = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
+    text.parse().ok().filter(|number| is_two_digits && *number <= max)
 }
 
 #[cfg(test)]

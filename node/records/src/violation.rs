@@ -45,9 +45,11 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::Enum { options } => {
             let options: Vec<&str> =
                 options.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-            let why =
-                node["description"].as_str().map(|why| format!("; {why}")).unwrap_or_default();
-            let hint = format!("{} is not one of {}{why}", shown(value), options.join(", "));
+            let reason = node["description"]
+                .as_str()
+                .map(|reason| format!("; {reason}"))
+                .unwrap_or_default();
+            let hint = format!("{} is not one of {}{reason}", shown(value), options.join(", "));
             (Fault::UnknownValue, hint)
         }
         Kind::MaxLength { limit } | Kind::MaxItems { limit } | Kind::MaxProperties { limit } => (
@@ -67,7 +69,7 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::UniqueItems => {
             (Fault::EntryTwice, "contains a duplicate entry: remove the duplicate".into())
         }
-        // The `not` keyword, which our schemas use only to forbid one field together with another.
+        // Only the `not` keyword remains. Our schemas use it to forbid combinations of fields.
         _ => (Fault::Contradiction, expected()),
     };
     problems.add(pointer, code, hint);

@@ -7,7 +7,7 @@ use precinto_protocol::aeo::AsOf;
 
 use crate::{Benefits, Cause, Change, View, register::Entry};
 
-/// A past period for which a check now grants less than it once did.
+/// A past period in which an authorization retroactively lost its validity or some benefits.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PastLoss {
     /// The period, in effective time.
@@ -29,8 +29,8 @@ fn backdating_times(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
 }
 
 impl<'a> View<'a> {
-    /// Returns the past losses caused by the changes recorded at `changed_ms`, except those that a
-    /// later change reversed.
+    /// Returns the past losses caused by the changes recorded at `changed_ms`. Losses that a later
+    /// change reversed are left out.
     fn losses_caused_at(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
         let operator = entry.present.authorization.operator;
         let withholdings = self.removals.withholdings();
@@ -41,12 +41,12 @@ impl<'a> View<'a> {
         points.extend(logs.flatten().map(|it| it.decision.effective_ms));
         let points = Vec::from_iter(points.range(..=changed_ms).copied());
         let loss = |pair: &[u64]| {
-            let known =
+            let benefits_known_at =
                 |recorded_ms| self.benefits(entry, AsOf { effective_ms: pair[0], recorded_ms });
-            let before = known(changed_ms - 1);
-            let present = known(self.now.recorded_ms);
+            let before = benefits_known_at(changed_ms - 1);
+            let present = benefits_known_at(self.now.recorded_ms);
             let is_lost = has_lost(present.as_ref(), before.as_ref())
-                && has_lost(known(changed_ms).as_ref(), before.as_ref());
+                && has_lost(benefits_known_at(changed_ms).as_ref(), before.as_ref());
             is_lost
                 .then(|| PastLoss { period_ms: pair[0]..pair[1], stays_valid: present.is_some() })
         };
@@ -67,34 +67,34 @@ impl<'a> View<'a> {
     }
 
     /// Returns the past losses that were recorded between `after_ms` and `change`, oldest first.
-    /// Only status changes and backdated changes have any.
+    /// The list is empty unless `change` is a status change or a backdated change.
     ///
-    /// The period from [`crate::Register::backdated_ms`] on is omitted, because the change itself
-    /// reports it.
+    /// Losses that start at or after [`crate::Register::backdated_ms`] are omitted, because the
+    /// change itself reports that period.
     pub fn past_losses(&self, change: &Change<'_>, after_ms: u64) -> Vec<PastLoss> {
         let authorization = &change.authorization.authorization;
         let position = self.register.position(&authorization.member, &authorization.number);
-        let lists_them = matches!(change.cause, Cause::Status | Cause::Backdated);
-        let Some(position) = position.filter(|_| lists_them) else { return Vec::new() };
+        let can_have_losses = matches!(change.cause, Cause::Status | Cause::Backdated);
+        let Some(position) = position.filter(|_| can_have_losses) else { return Vec::new() };
         let entry = &self.register.entries[position];
         let times =
             backdating_times(entry, after_ms).into_iter().filter(|it| *it <= change.changed_ms);
-        let mut found = Vec::from_iter(times.flat_map(|it| self.losses_caused_at(entry, it)));
+        let mut losses = Vec::from_iter(times.flat_map(|it| self.losses_caused_at(entry, it)));
         let stated_ms = self.register.backdated_ms(change).unwrap_or(u64::MAX);
-        found.retain(|it| it.period_ms.start < stated_ms);
-        found.sort_by_key(|it| it.period_ms.start);
-        let mut joined: Vec<PastLoss> = Vec::new();
-        for loss in found {
-            match joined.last_mut() {
+        losses.retain(|it| it.period_ms.start < stated_ms);
+        losses.sort_by_key(|it| it.period_ms.start);
+        let mut merged: Vec<PastLoss> = Vec::new();
+        for loss in losses {
+            match merged.last_mut() {
                 Some(last)
                     if last.stays_valid == loss.stays_valid
                         && last.period_ms.end >= loss.period_ms.start =>
                 {
                     last.period_ms.end = loss.period_ms.end;
                 }
-                _ => joined.push(loss),
+                _ => merged.push(loss),
             }
         }
-        joined
+        merged
     }
 }

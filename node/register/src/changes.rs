@@ -60,9 +60,9 @@ impl Entry {
         Some(self.at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
     }
 
-    /// Returns the start of the uninterrupted period out of force that includes `time_ms`, as known
-    /// at that time. Returns `None` if the authorization was valid then, or not yet valid. `points`
-    /// comes from [`Entry::change_points`].
+    /// If the authorization had lost its validity at `time_ms`, returns when that uninterrupted
+    /// loss began, as known at `time_ms`. Returns `None` if it was valid then, or not yet valid.
+    /// `points` comes from [`Entry::change_points`].
     fn lost_since_ms(&self, points: &[u64], time_ms: u64) -> Option<u64> {
         let is_lost = |effective_ms: &u64| {
             let found = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
@@ -150,14 +150,16 @@ impl Register {
     ) -> impl Iterator<Item = Change<'a>> {
         self.entries.iter().filter_map(move |entry| {
             let status = |effective_ms| Some(entry.at(AsOf { effective_ms, ..now })?.standing);
-            let coming = entry.moments.iter().filter(|it| it.effective_ms > now.effective_ms);
-            let losses = coming.filter(|it| status(it.effective_ms - 1) == Some(Standing::Valid));
+            let future_moments =
+                entry.moments.iter().filter(|it| it.effective_ms > now.effective_ms);
+            let losses =
+                future_moments.filter(|it| status(it.effective_ms - 1) == Some(Standing::Valid));
             let (next, standing) = losses
                 .filter_map(|it| Some((it, status(it.effective_ms)?)))
                 .filter(|it| !matches!(it.1, Standing::Valid | Standing::Expired))
                 .min_by_key(|it| (it.0.effective_ms, std::cmp::Reverse(it.0.recorded_ms)))?;
-            let has_left = removals.removed_ms(entry.key().0, now.recorded_ms).is_some();
-            (next.recorded_ms > after_ms && !has_left).then_some(Change {
+            let issuer_has_left = removals.removed_ms(entry.key().0, now.recorded_ms).is_some();
+            (next.recorded_ms > after_ms && !issuer_has_left).then_some(Change {
                 authorization: &entry.present,
                 lost: true,
                 changed_ms: next.recorded_ms,

@@ -1,8 +1,9 @@
-//! The check of one entry of a list: which operator it names, and whether that operator is
+//! Checks one entry of a list: finds the operator that it refers to, and whether that operator is
 //! eligible.
 //!
-//! The operator is looked up by the entry's most reliable part: an identifier, then a number, then
-//! the legal name. Every other part must fit that operator, and may narrow down several candidates.
+//! The operator is looked up by the entry's most reliable part: an identifier, then an
+//! authorization number, then the legal name. Every other part must match that operator, and can
+//! select among several candidates.
 
 use std::collections::BTreeSet;
 
@@ -51,12 +52,12 @@ impl Hit {
     }
 
     fn is_among(&self, hits: &[Hit]) -> bool {
-        // A firm may still use its old number after that authorization was annulled for a mistyped
-        // identifier.
-        let is_succeeded = |old| is_succeeded(old, &self.authorizations);
-        hits.iter().any(|it| {
-            !it.operators().is_disjoint(&self.operators())
-                || it.authorizations.iter().any(is_succeeded)
+        // Also match a successor: a firm may still use the number of an authorization that was
+        // annulled because of a mistyped identifier.
+        let has_successor = |old| has_successor(old, &self.authorizations);
+        hits.iter().any(|hit| {
+            !hit.operators().is_disjoint(&self.operators())
+                || hit.authorizations.iter().any(has_successor)
         })
     }
 }
@@ -64,18 +65,18 @@ impl Hit {
 /// The parts of an entry, each looked up separately.
 #[derive(Default)]
 struct Parts<'a> {
-    /// The hits of each identifier and number that has any.
+    /// One list of hits for each identifier or authorization number that matched.
     codes: Vec<Vec<Hit>>,
     /// The first cell that matches no known identifier or number.
     unknown: Option<(&'a str, Readings)>,
     /// The part that `unknown` belongs to; `None` if that cell may be a name.
     unknown_part: Option<Part>,
     name: Option<NameQuery>,
-    /// The operators that have the name as their legal name.
-    named: Vec<Hit>,
-    /// Whether the name is only the text that remained after codes were removed from a line, and so
-    /// may be anything.
-    is_rest: bool,
+    /// The operators whose legal name matches `name`.
+    name_hits: Vec<Hit>,
+    /// Whether `name` is just the text left over after the codes were removed from a line. Such
+    /// text may not be a name at all.
+    name_is_leftover: bool,
     country: Country,
 }
 
@@ -127,8 +128,8 @@ impl Checker<'_> {
             && parts.unknown.as_ref().is_none_or(|it| it.1.root.is_none());
         let mut checked = self.resolve(parts, scheme, inquiry);
         checked.unreadable_country = country == Country::Unrecognized;
-        let is_open = matches!(checked.matched, Match::Similar | Match::Ambiguous);
-        if is_only_name && is_open && checked.differs.is_none() {
+        let is_unresolved = matches!(checked.matched, Match::Similar | Match::Ambiguous);
+        if is_only_name && is_unresolved && checked.differs.is_none() {
             checked.open_name = self.open_name(entry.text(), country);
         }
         checked
@@ -161,24 +162,26 @@ impl Checker<'_> {
         inquiry: &Inquiry,
     ) -> CheckedEntry {
         let by_name = parts.codes.is_empty();
-        let mut hits = if by_name { parts.named.clone() } else { parts.codes.remove(0) };
+        let mut hits = if by_name { parts.name_hits.clone() } else { parts.codes.remove(0) };
         if hits.is_empty() {
             return self.without_hit(parts, scheme, inquiry);
         }
-        let has_more = !parts.codes.is_empty()
+        let needs_narrowing = !parts.codes.is_empty()
             || parts.name.is_some()
             || parts.country != Country::Absent
             || parts.unknown_part.is_some()
             || hits.iter().any(|it| it.is_completed);
-        let found = if has_more { hits.clone() } else { Vec::new() };
+        let original_hits = if needs_narrowing { hits.clone() } else { Vec::new() };
         match self.narrow(&mut hits, &parts, by_name) {
             Ok(evidence) => {
                 self.decide(hits, evidence, parts.name.as_ref().filter(|_| by_name), inquiry)
             }
             Err(differs) => {
-                let all =
-                    found.into_iter().chain(parts.codes.into_iter().flatten()).chain(parts.named);
-                let candidates = all.flat_map(|it| it.authorizations).collect();
+                let all_hits = original_hits
+                    .into_iter()
+                    .chain(parts.codes.into_iter().flatten())
+                    .chain(parts.name_hits);
+                let candidates = all_hits.flat_map(|it| it.authorizations).collect();
                 CheckedEntry {
                     differs,
                     ..CheckedEntry::without_verdict(Match::Similar, candidates)
@@ -215,7 +218,8 @@ impl Checker<'_> {
                     if scheme.is_none() && text.contains(char::is_alphabetic) { text } else { "" };
                 parts.unknown = Some((text, readings));
             } else if has_digit(text) && parts.unknown.is_none() {
-                // Beside other cells, a text without a digit is a placeholder such as `N/A`.
+                // Require a digit: when other cells are filled, a text without one is a placeholder
+                // such as `N/A`.
                 parts.unknown = Some((text, readings));
                 parts.unknown_part = Some(part);
             }
@@ -223,9 +227,9 @@ impl Checker<'_> {
         if !is_filled(name) || self.read_name(name, &mut parts, inquiry) {
             return parts;
         }
-        let is_whole = |it: &str| it == name.trim();
+        let is_entire_name = |it: &str| it == name.trim();
         let find = |text: &str| {
-            let hits = if is_whole(text) {
+            let hits = if is_entire_name(text) {
                 Vec::new()
             } else {
                 self.lookup_completed(&Readings::of(text, &[]), inquiry)
@@ -234,7 +238,7 @@ impl Checker<'_> {
         };
         let (codes, rest) = take_codes(name, find);
         if !codes.is_empty() {
-            parts.is_rest = parts.codes.is_empty();
+            parts.name_is_leftover = parts.codes.is_empty();
             parts.codes.extend(codes);
             parts.codes.sort_by_key(|it| it[0].matched == Match::Number);
             if self.read_name(&rest, &mut parts, inquiry) {
@@ -251,7 +255,8 @@ impl Checker<'_> {
         parts
     }
 
-    /// Sets the name of an entry, and returns whether it is a legal name.
+    /// Stores `text` as the name in `parts`, and returns whether it is the legal name of a known
+    /// operator.
     fn read_name(&self, text: &str, parts: &mut Parts<'_>, inquiry: &Inquiry) -> bool {
         parts.name = is_filled(text).then(|| NameQuery::new(text));
         let records = self
@@ -260,15 +265,15 @@ impl Checker<'_> {
             .into_iter()
             .flat_map(|(names, it)| names.with_core(it));
         let same = records.filter(|it| it.1 == Grade::Same).map(|it| it.0);
-        parts.named = self.of_records((Match::Name, Part::Name), same, inquiry);
-        !parts.named.is_empty()
+        parts.name_hits = self.of_records((Match::Name, Part::Name), same, inquiry);
+        !parts.name_hits.is_empty()
     }
 
     /// Retains the hits that fit the entry's other parts, and returns the parts that were compared.
     ///
     /// # Errors
-    /// The part that contradicts all hits, or `None` if the hits need a confirmation that no part
-    /// can give.
+    /// The part that contradicts all hits, or `None` if the hits are uncertain and no other part
+    /// confirms them.
     fn narrow(
         &self,
         hits: &mut Vec<Hit>,
@@ -289,13 +294,13 @@ impl Checker<'_> {
         }
         if let Some(query) = parts.name.as_ref().filter(|_| !by_name) {
             let has_name = |hit: &Hit| self.details(hit).next().is_some();
-            if !parts.named.is_empty() {
-                keep(hits, Part::Name, &|it| it.is_among(&parts.named))?;
+            if !parts.name_hits.is_empty() {
+                keep(hits, Part::Name, &|it| it.is_among(&parts.name_hits))?;
             } else if let Some(names) = self.names.filter(|_| hits.iter().all(has_name)) {
                 keep(hits, Part::Name, &|hit| {
                     self.details(hit).any(|it| names.confirms(query, it))
                 })?;
-            } else if parts.is_rest {
+            } else if parts.name_is_leftover {
                 return Err(None);
             }
         }
@@ -315,15 +320,16 @@ impl Checker<'_> {
         all.filter_map(|it| self.names?.details(&it.member, &it.number))
     }
 
-    /// Whether the operator is in `country`, by its registered address, or by its issuer if no
-    /// address is known.
+    /// Whether the operator's registered address is in `country`. If no address is known, the
+    /// issuer's country is used.
     pub(crate) fn is_in(&self, hit: &Hit, country: &str) -> bool {
-        hit.authorizations.iter().map(|it| &it.authorization).any(|it| {
-            let registered = self
-                .names
-                .and_then(|names| names.details(&it.member, &it.number)?.country.as_ref());
-            let issuer =
-                || self.countries.get(self.members.iter().position(|id| *id == it.member)?);
+        hit.authorizations.iter().map(|it| &it.authorization).any(|authorization| {
+            let registered = self.names.and_then(|names| {
+                names.details(&authorization.member, &authorization.number)?.country.as_ref()
+            });
+            let issuer = || {
+                self.countries.get(self.members.iter().position(|id| *id == authorization.member)?)
+            };
             registered.or_else(issuer).is_none_or(|it| it == country)
         })
     }
@@ -340,7 +346,7 @@ impl Checker<'_> {
         let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
         let mut candidates: Vec<_> =
             root.flat_map(|it| self.register.reach(it, &inquiry.party, inquiry.as_of)).collect();
-        // A single word with a digit is a number, and a scan of all names for it would be wasted.
+        // Skip the name search for a single word that contains a digit, because it is a code.
         let is_code = has_digit(text) && !text.trim().contains(char::is_whitespace);
         // Skip initials such as `N/A`, which are prefixes of words in too many names.
         let is_initials = text.split(|it: char| !it.is_alphanumeric()).all(|it| it.len() < 2)
@@ -352,10 +358,10 @@ impl Checker<'_> {
                 .zip(parts.name.as_ref())
                 .into_iter()
                 .flat_map(|(names, it)| names.find(it));
-            let granted = |(it, _): (&OperatorDetails, _)| {
+            let authorization_for = |(it, _): (&OperatorDetails, _)| {
                 self.register.authorization(&it.member, &it.number, inquiry.as_of)
             };
-            candidates.extend(similar.take(MAX_OTHERS).filter_map(granted));
+            candidates.extend(similar.take(MAX_OTHERS).filter_map(authorization_for));
         }
         if !candidates.is_empty() {
             return CheckedEntry::without_verdict(Match::Similar, candidates);
@@ -389,24 +395,25 @@ impl Checker<'_> {
         hits
     }
 
-    /// Looks up the identifiers and the number on the ledger, or else the identifiers in the
-    /// private records.
+    /// Looks up the identifiers and the authorization number on the ledger. If nothing matches,
+    /// looks up the identifiers in the private records.
     pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
         for group in &readings.identifiers {
-            let (own, mut revealing) =
-                self.of_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
-            let heads = group.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
-            if revealing.len() == 1 && heads.clone().next().is_none() {
+            let (direct_hit, mut revealing) =
+                self.lookup_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
+            let head_offices =
+                group.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
+            if revealing.len() == 1 && head_offices.clone().next().is_none() {
                 revealing.clear();
             }
-            let is_alone = own.as_ref().is_some_and(|it| {
+            let skips_head_office = direct_hit.as_ref().is_some_and(|it| {
                 decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
             });
-            let hit = if is_alone {
-                own
+            let hit = if skips_head_office {
+                direct_hit
             } else {
-                self.of_identifiers(Part::Branch, heads, inquiry).0.or(own)
+                self.lookup_identifiers(Part::Branch, head_offices, inquiry).0.or(direct_hit)
             };
             hits.extend(hit.map(|it| Hit { revealing, ..it }));
         }
@@ -423,12 +430,12 @@ impl Checker<'_> {
         if !hits.is_empty() {
             return hits;
         }
-        let all = || readings.identifiers.iter().flatten();
-        let records = all().flat_map(|it| self.listing(it.0, &it.1));
+        let identifiers = || readings.identifiers.iter().flatten();
+        let records = identifiers().flat_map(|it| self.listing(it.0, &it.1));
         hits = self.of_records((Match::OtherIdentifier, Part::Identifier), records, inquiry);
         if hits.is_empty() {
             let records =
-                all().filter_map(|it| Some(self.listing(it.0, &head_office(it.0, &it.1)?)));
+                identifiers().filter_map(|it| Some(self.listing(it.0, &head_office(it.0, &it.1)?)));
             hits =
                 self.of_records((Match::OtherIdentifier, Part::Branch), records.flatten(), inquiry);
         }
@@ -447,7 +454,7 @@ impl Checker<'_> {
 
     /// Looks up the identifiers of one company. Returns their combined hit, if any has an
     /// authorization, and the identifiers that the ledger knows.
-    fn of_identifiers(
+    fn lookup_identifiers(
         &self,
         part: Part,
         identifiers: impl Iterator<Item = (Scheme, String)>,
@@ -484,12 +491,12 @@ impl Checker<'_> {
         records: impl Iterator<Item = &'r OperatorDetails>,
         Inquiry { party, as_of, .. }: &Inquiry,
     ) -> Vec<Hit> {
-        let granted =
+        let authorization_for =
             |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
-        let found: Vec<_> = records.filter_map(granted).collect();
-        // After a mistyped identifier, the successor's record has the same name as the annulled
-        // one.
-        let current = found.iter().filter(|it| !is_succeeded(it, &found));
+        let found: Vec<_> = records.filter_map(authorization_for).collect();
+        // Drop annulled authorizations that have a successor. After a mistyped identifier is
+        // corrected, both records have the same name.
+        let current = found.iter().filter(|it| !has_successor(it, &found));
         let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {
             matched,
@@ -499,8 +506,8 @@ impl Checker<'_> {
             is_completed: false,
             revealing: Vec::new(),
         };
-        // Do not truncate: another part of the entry may select any of these operators with the
-        // same name.
+        // Return all operators without a limit, because another part of the entry may select any of
+        // them.
         operators.into_iter().map(hit).collect()
     }
 
@@ -515,10 +522,10 @@ impl Checker<'_> {
     ) -> CheckedEntry {
         // The same number from two issuers is ambiguous, even if one operator holds both
         // authorizations.
-        let is_other = |it: &Hit| {
+        let conflicts_with_first = |it: &Hit| {
             hits[0].matched == Match::Number || !it.operators().is_subset(&hits[0].operators())
         };
-        if hits[1..].iter().any(is_other) {
+        if hits[1..].iter().any(conflicts_with_first) {
             let candidates = hits.into_iter().flat_map(|it| it.authorizations).collect();
             return CheckedEntry::without_verdict(Match::Ambiguous, candidates);
         }
@@ -531,8 +538,8 @@ impl Checker<'_> {
             _ => authorizations,
         };
         others.retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
-        // The name may be that of an ended authorization, whose holder has a new one under another
-        // name.
+        // Give no verdict if the deciding authorization has a different name. The entry may have
+        // matched an ended authorization, whose holder now uses another name.
         if let (Some((names, query)), Some(deciding)) =
             (self.names.zip(name), verdict.as_ref().map(|it| &it.authorization))
             && let Some(details) =
@@ -555,9 +562,9 @@ impl Checker<'_> {
     }
 }
 
-/// Whether an authorization was annulled, and one of `all` is its successor.
-fn is_succeeded(old: &StandingAuthorization, all: &[StandingAuthorization]) -> bool {
-    let mut current = all.iter().filter(|it| it.standing != Standing::Annulled);
+/// Whether an authorization was annulled, and one of `authorizations` is its successor.
+fn has_successor(old: &StandingAuthorization, authorizations: &[StandingAuthorization]) -> bool {
+    let mut current = authorizations.iter().filter(|it| it.standing != Standing::Annulled);
     old.standing == Standing::Annulled
         && current.any(|it| succeeds(&it.authorization, &old.authorization))
 }

@@ -82,7 +82,7 @@ impl Match {
 pub struct CheckedEntry {
     /// The way in which the entry matches an operator.
     pub matched: Match,
-    /// The decision; present only if the entry names one operator.
+    /// The verdict; present only if the entry matches exactly one operator.
     pub verdict: Option<Verdict>,
     /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come
     /// first.
@@ -90,8 +90,9 @@ pub struct CheckedEntry {
     /// The lookup tags that the result is based on. Each has its identifier if the entry supplied
     /// it.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
-    /// The spellings of the entry's identifier whose tags the ledger knows. Empty unless they
-    /// reveal a link to another tag: that of the equivalent TIN or of the head office.
+    /// The forms of the entry's identifier whose lookup tags are on the ledger. They are listed
+    /// only if they reveal a link to another tag, namely the tag of the equivalent TIN or of the
+    /// head office.
     pub(crate) revealing: Vec<(Scheme, String)>,
     /// The reason why the entry is invalid. With [`Match::None`], the entry is only possibly
     /// invalid.
@@ -102,8 +103,8 @@ pub struct CheckedEntry {
     pub differs: Option<Part>,
     /// Whether the entry has a country that is not a known name or code.
     pub unreadable_country: bool,
-    /// Present if the entry is only a name, and an officer may choose, or has chosen, one of its
-    /// candidates.
+    /// Present if the entry consists only of a name that needs an officer's confirmation, or has
+    /// received one.
     pub open_name: Option<OpenName>,
 }
 
@@ -146,12 +147,14 @@ impl CheckedEntry {
 }
 
 /// Removes duplicates, moves valid authorizations to the front, and keeps at most [`MAX_OTHERS`].
-pub(crate) fn valid_first(mut all: Vec<StandingAuthorization>) -> Vec<StandingAuthorization> {
+pub(crate) fn valid_first(
+    mut authorizations: Vec<StandingAuthorization>,
+) -> Vec<StandingAuthorization> {
     let mut seen = BTreeSet::new();
-    all.retain(|it| {
+    authorizations.retain(|it| {
         seen.insert((it.authorization.member.clone(), it.authorization.number.clone()))
     });
-    all.sort_by_key(|it| it.standing != Standing::Valid);
-    all.truncate(MAX_OTHERS);
-    all
+    authorizations.sort_by_key(|it| it.standing != Standing::Valid);
+    authorizations.truncate(MAX_OTHERS);
+    authorizations
 }

@@ -1,7 +1,7 @@
-//! An officer's confirmation that a similar or ambiguous name refers to one of its candidates.
+//! An officer's confirmation that a similar or ambiguous name refers to a particular operator.
 //!
-//! A confirmation is not covered by erasure. It therefore stores the typed name and the legal name
-//! only as hashes, keyed with the lookup key.
+//! Erasing a record does not erase confirmations. They therefore store the entered name and the
+//! legal name only as hashes, keyed with the lookup key.
 
 use precinto_protocol::{
     aeo::{Scheme, verdict::Inquiry},
@@ -10,7 +10,8 @@ use precinto_protocol::{
 
 use crate::{CheckedEntry, Checker, Match, NameQuery, Part, entry::Country};
 
-/// A name that is similar or ambiguous, and that no other part of its entry contradicts.
+/// A name that an officer can resolve. It resembles an operator's name or matches several
+/// operators, and nothing else in its entry contradicts it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct OpenName {
     /// The keyed hash of the name and the country. Letter case and punctuation do not change it.
@@ -28,7 +29,8 @@ impl Checker<'_> {
         let plain = text.to_lowercase().replace(['.', '\''], "");
         let words = plain.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation());
         let words = Vec::from_iter(words.filter(|it| !it.is_empty())).join(" ");
-        let spelling = self.keyed(&format!("spelling\n{}\n{words}", country.unwrap_or_default()));
+        let spelling =
+            self.keyed_hash(&format!("spelling\n{}\n{words}", country.unwrap_or_default()));
         Some(OpenName { spelling, country })
     }
 
@@ -36,7 +38,7 @@ impl Checker<'_> {
     /// has that name. A confirmation of `spelling` stays valid while this hash is unchanged.
     pub fn name_hash(&self, spelling: Hash, member: &str, number: &str) -> Option<Hash> {
         let name = &self.names?.details(member, number)?.name;
-        Some(self.keyed(&format!("name\n{spelling}\n{name}")))
+        Some(self.keyed_hash(&format!("name\n{spelling}\n{name}")))
     }
 
     /// Resolves an undecided name to the holder of the given authorization. Returns `None` if that
@@ -44,17 +46,17 @@ impl Checker<'_> {
     /// that decides the verdict.
     pub fn confirmed(
         &self,
-        open: &CheckedEntry,
+        unresolved: &CheckedEntry,
         member: &str,
         number: &str,
         inquiry: &Inquiry,
     ) -> Option<CheckedEntry> {
-        let country = open.open_name?.country;
+        let country = unresolved.open_name?.country;
         let details = self.names?.details(member, number)?;
         let hit =
             self.of_records((Match::Name, Part::Name), [details].into_iter(), inquiry).pop()?;
         let operators = hit.operators();
-        if !open.others.iter().any(|it| operators.contains(&it.authorization.operator))
+        if !unresolved.others.iter().any(|it| operators.contains(&it.authorization.operator))
             || country.is_some_and(|it| !self.is_in(&hit, it))
         {
             return None;
@@ -62,12 +64,15 @@ impl Checker<'_> {
         let evidence = Vec::from_iter(country.map(|_| Part::Country));
         let checked =
             self.decide(vec![hit], evidence, Some(&NameQuery::new(&details.name)), inquiry);
-        checked.verdict.is_some().then_some(CheckedEntry { open_name: open.open_name, ..checked })
+        checked
+            .verdict
+            .is_some()
+            .then_some(CheckedEntry { open_name: unresolved.open_name, ..checked })
     }
 
     /// Hashes a text with the lookup key. The text must contain a line break. No identifier has
     /// one, so the hash cannot equal an operator's tag.
-    fn keyed(&self, text: &str) -> Hash {
+    fn keyed_hash(&self, text: &str) -> Hash {
         (self.tag)(Scheme::Aeo, text)
     }
 }

@@ -1,5 +1,5 @@
-//! Tracks the eligibility of every authorization at one member over time. It orders the changes for
-//! the feed, and selects the changes to report to officers.
+//! Tracks, over time, which benefits one member grants to each authorization. Orders the changes
+//! for the feed, and selects the changes to report to officers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -61,42 +61,48 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// Updates the rows from the register, and returns those that changed after the sequence number
-    /// `number`. Each item has the change's sequence number, the verdict, and the length of the
-    /// authorization's history.
+    /// Updates the rows from the register, and returns those that changed after `sequence`. Each
+    /// item has the change's sequence number, the verdict, and the length of the authorization's
+    /// history.
     pub fn after<'a>(
         &'a mut self,
         view: &'a View<'_>,
-        number: u64,
+        sequence: u64,
     ) -> impl Iterator<Item = (u64, Verdict, usize)> + 'a {
-        let passed = view.shared_points().range(..=view.now.effective_ms).count();
+        let elapsed_points = view.shared_points().range(..=view.now.effective_ms).count();
         let aliases = view.register.aliases_set;
         let decisions = view.removals.withholdings().recorded();
-        let decided = decisions.partition_point(|it| *it <= view.now.recorded_ms);
+        let decision_count = decisions.partition_point(|it| *it <= view.now.recorded_ms);
         let former = view.removals.former();
-        // A supervisor can erase the grounds of a decision without a transaction.
+        // Include the grounds of each decision in the fingerprint, because a supervisor can erase
+        // them without a transaction.
         let entries = view.removals.withholdings().logs().flatten();
         let grounds = Vec::from_iter(entries.map(|it| &it.decision.reference));
         let implied = view.removals.withholdings().implied().flatten();
         let implied =
             implied.map(|it| (it.decision.operator, it.decision.effective_ms, it.recorded_ms));
-        let withholdings = (decided, grounds, Vec::from_iter(implied));
-        let context =
-            Some(fingerprint(&(view.register.mras(), former, passed, aliases, withholdings)));
+        let withholdings = (decision_count, grounds, Vec::from_iter(implied));
+        let context = Some(fingerprint(&(
+            view.register.mras(),
+            former,
+            elapsed_points,
+            aliases,
+            withholdings,
+        )));
         if std::mem::replace(&mut self.context, context) != context {
             self.stamps.clear();
         }
         let entries = &view.register.entries;
         self.stamps.resize(entries.len(), Stamp::default());
-        for (at, (entry, stamp)) in entries.iter().zip(&mut self.stamps).enumerate() {
+        for (index, (entry, stamp)) in entries.iter().zip(&mut self.stamps).enumerate() {
             if std::mem::replace(stamp, entry.stamp()) != entry.stamp() {
                 let row = view.verdict(entry, view.now).map(|it| view.content(&it, entry));
-                self.journal.set(at, row);
+                self.journal.set(index, row);
             }
         }
-        self.journal.after(number).filter_map(move |(number, at)| {
-            let entry = entries.get(*at)?;
-            Some((number, view.verdict(entry, view.now)?, entry.transitions()))
+        self.journal.after(sequence).filter_map(move |(sequence, index)| {
+            let entry = entries.get(*index)?;
+            Some((sequence, view.verdict(entry, view.now)?, entry.transitions()))
         })
     }
 }
@@ -163,14 +169,17 @@ impl<'a> View<'a> {
     pub(crate) fn benefits(&self, entry: &Entry, as_of: AsOf) -> Option<Benefits> {
         let verdict = self.verdict(entry, as_of)?;
         let status = self.removals.authorization(&verdict.authorization, as_of).0;
-        let pairs = verdict.arrangements.iter().flat_map(|it| {
-            it.types.iter().flat_map(|kind| it.roles.iter().map(move |role| (*kind, *role)))
+        let pairs = verdict.arrangements.iter().flat_map(|arrangement| {
+            arrangement
+                .types
+                .iter()
+                .flat_map(|kind| arrangement.roles.iter().map(move |role| (*kind, *role)))
         });
         (status == Standing::Valid.name()).then(|| pairs.collect())
     }
 
-    /// If a change at `time_ms` removed all benefits, returns the reason under an arrangement that
-    /// granted benefits until then.
+    /// If a change at `time_ms` removed all benefits, returns the reason. It is taken from the
+    /// first arrangement that granted benefits until then.
     fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
         let after = self.verdict(entry, known_at(time_ms)).filter(|it| !it.is_due())?;
         let before = self.verdict(entry, known_at(time_ms - 1))?.arrangements;
@@ -189,7 +198,7 @@ impl<'a> View<'a> {
     /// authorizations that stayed valid. A change that an arrangement caused is listed only if it
     /// is a loss for a `watched` operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
-        let shared = self.shared_points();
+        let shared_points = self.shared_points();
         let mut changes = Vec::new();
         for entry in &self.register.entries {
             let is_watched = watched.contains(&entry.present.authorization.operator);
@@ -199,15 +208,16 @@ impl<'a> View<'a> {
                 continue;
             }
             let Some(present) = self.benefits(entry, self.now) else { continue };
-            let own = entry.change_points();
-            let mut points = BTreeSet::from_iter(own.iter().chain(&shared).copied());
+            let entry_points = entry.change_points();
+            let mut points =
+                BTreeSet::from_iter(entry_points.iter().chain(&shared_points).copied());
             points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
-            // The announced changes that nothing has reversed: for each benefit, whether it was
-            // lost, and when.
+            // The changes to report that have not been reversed. Maps each benefit to whether it
+            // was lost (or gained), and when.
             let mut unreversed = BTreeMap::new();
             for time_ms in points {
-                let is_own = own.contains(&time_ms);
-                if !is_own && !is_watched && unreversed.is_empty() {
+                let is_entry_change = entry_points.contains(&time_ms);
+                if !is_entry_change && !is_watched && unreversed.is_empty() {
                     continue;
                 }
                 let Some(after) = self.benefits(entry, known_at(time_ms)) else { continue };
@@ -215,16 +225,16 @@ impl<'a> View<'a> {
                 let Some(before) = self.benefits(entry, known_at(time_ms - 1)) else { continue };
                 for benefit in before.symmetric_difference(&after) {
                     let lost = before.contains(benefit);
-                    if is_own || (lost && is_watched) {
+                    if is_entry_change || (lost && is_watched) {
                         unreversed.insert(*benefit, (lost, time_ms));
                     }
                 }
             }
             unreversed.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
             for lost in [true, false] {
-                let found = unreversed.iter().filter(|it| it.1.0 == lost);
-                let Some(changed_ms) = found.clone().map(|it| it.1.1).max() else { continue };
-                let benefits = found.map(|it| *it.0).collect();
+                let matching = unreversed.iter().filter(|it| it.1.0 == lost);
+                let Some(changed_ms) = matching.clone().map(|it| it.1.1).max() else { continue };
+                let benefits = matching.map(|it| *it.0).collect();
                 let cause = Cause::Eligibility(benefits, self.refusal(entry, changed_ms));
                 changes.push(Change { authorization: &entry.present, lost, changed_ms, cause });
             }
@@ -245,11 +255,11 @@ impl<'a> View<'a> {
                 result.is_some_and(|it| it.answer.reason == BenefitReason::UnknownOperator)
             };
             let changed_ms = *points.iter().rfind(|it| applies(**it - 1) != applies(**it))?;
-            let is_covered = |it: &&Entry| {
-                it.key().0 == partner
-                    && it.present.standing == Standing::Valid
-                    && it.first_recorded_ms() <= changed_ms
-                    && mra.terms.covers(&it.present.authorization)
+            let is_covered = |entry: &&Entry| {
+                entry.key().0 == partner
+                    && entry.present.standing == Standing::Valid
+                    && entry.first_recorded_ms() <= changed_ms
+                    && mra.terms.covers(&entry.present.authorization)
             };
             let authorizations = self.register.entries.iter().filter(is_covered).count();
             let mra = mra.id.clone();

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use crate::readings::is_label;
 
-/// Minimum number of digits for words within a line to be looked up as an identifier.
+/// Words within a line are looked up as an identifier only if they contain at least this many
+/// digits.
 const MIN_EMBEDDED_DIGITS: usize = 7;
 
 /// Maximum number of lookups of identifiers or numbers within one line.
@@ -34,8 +35,8 @@ impl<'a> From<&'a str> for Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    /// Returns the cell that stands for the entry in a response and in a proof: the first with a
-    /// digit, or else the name.
+    /// Returns the cell that represents the entry in responses and proofs: the identifier or the
+    /// number if it contains a digit, otherwise the name.
     pub fn text(&self) -> &'a str {
         let codes = [self.identifier, self.number];
         let filled = [self.name].into_iter().chain(codes).find(|it| !it.is_empty());
@@ -48,7 +49,7 @@ impl<'a> Entry<'a> {
 pub(crate) enum Country {
     #[default]
     Absent,
-    /// A text that names no single country.
+    /// A text that does not identify exactly one country.
     Unrecognized,
     /// An ISO 3166-1 code.
     Code(&'static str),
@@ -57,17 +58,18 @@ pub(crate) enum Country {
 impl Country {
     /// Reads a name, a code, or a name beside its own code, as in `BRAZIL (BR)`.
     pub(crate) fn read(cell: &str, code_of: fn(&str) -> Option<&'static str>) -> Country {
-        let is_sign = |it: char| !it.is_alphanumeric();
-        let text = cell.trim_matches(is_sign);
+        let is_separator = |it: char| !it.is_alphanumeric();
+        let text = cell.trim_matches(is_separator);
         if text.is_empty() {
             return Country::Absent;
         }
-        let agreed = |(first, second): (&str, &str)| {
-            let code = code_of(first.trim_matches(is_sign))?;
-            (code_of(second.trim_matches(is_sign)) == Some(code)).then_some(code)
+        let common_code = |(first, second): (&str, &str)| {
+            let code = code_of(first.trim_matches(is_separator))?;
+            (code_of(second.trim_matches(is_separator)) == Some(code)).then_some(code)
         };
-        let mut halves = text.rsplit_once(is_sign).into_iter().chain(text.split_once(is_sign));
-        let code = code_of(text).or_else(|| halves.find_map(agreed));
+        let mut halves =
+            text.rsplit_once(is_separator).into_iter().chain(text.split_once(is_separator));
+        let code = code_of(text).or_else(|| halves.find_map(common_code));
         code.map_or(Country::Unrecognized, Country::Code)
     }
 }
@@ -80,49 +82,50 @@ pub(crate) fn has_digit(text: &str) -> bool {
 /// without those codes and their labels.
 pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Vec<T>, String) {
     let mut words: Vec<Range<usize>> = Vec::new();
-    for (at, sign) in line
+    for (index, character) in line
         .char_indices()
         .filter(|it| !it.1.is_whitespace() && it.1 != ':' && !SEPARATORS.contains(it.1))
     {
         match words.last_mut() {
-            Some(word) if word.end == at => word.end += sign.len_utf8(),
-            _ => words.push(at..at + sign.len_utf8()),
+            Some(word) if word.end == index => word.end += character.len_utf8(),
+            _ => words.push(index..index + character.len_utf8()),
         }
     }
     let text = |span: &Range<usize>| &line[words[span.start].start..words[span.end - 1].end];
-    let is_numeric = |at: usize| has_digit(&line[words[at].clone()]);
+    let is_numeric = |index: usize| has_digit(&line[words[index].clone()]);
     let mut found = Vec::new();
     let mut rest = String::new();
-    let mut kept = 0;
+    let mut consumed_end = 0;
     let mut tries = 0;
-    let mut at = 0;
-    while at < words.len() && tries < MAX_EMBEDDED {
-        // An identifier may be written in groups, and an authorization number is one word with a
-        // letter.
-        let run = at..at + (at..words.len()).take_while(|it| is_numeric(*it)).count();
+    let mut index = 0;
+    while index < words.len() && tries < MAX_EMBEDDED {
+        // Try the whole run of words with digits, because an identifier may be written in groups.
+        // Then try the first word alone, which may be an authorization number.
+        let run = index..index + (index..words.len()).take_while(|it| is_numeric(*it)).count();
         let is_code = |span: &Range<usize>| {
             text(span).chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS
                 || (span.len() == 1
                     && text(span).len() > 2
                     && text(span).contains(char::is_alphabetic))
         };
-        let spans = [run.clone(), at..at + 1].into_iter().take(run.len().min(2)).filter(is_code);
+        let spans =
+            [run.clone(), index..index + 1].into_iter().take(run.len().min(2)).filter(is_code);
         let hit = spans.inspect(|_| tries += 1).find_map(|span| Some((find(text(&span))?, span)));
-        at = match hit {
-            None => at + 1,
+        index = match hit {
+            None => index + 1,
             Some((result, span)) => {
-                let labels = words[..at]
+                let labels = words[..index]
                     .iter()
                     .rev()
-                    .take_while(|it| it.start >= kept && is_label(&line[(*it).clone()]));
-                rest += &line[kept..labels.last().unwrap_or(&words[at]).start];
-                kept = words[span.end - 1].end;
+                    .take_while(|it| it.start >= consumed_end && is_label(&line[(*it).clone()]));
+                rest += &line[consumed_end..labels.last().unwrap_or(&words[index]).start];
+                consumed_end = words[span.end - 1].end;
                 found.push(result);
                 span.end
             }
         };
     }
-    (found, rest + &line[kept..])
+    (found, rest + &line[consumed_end..])
 }
 
 /// Splits a line at its last separator. The last part may be a country.

@@ -1,10 +1,11 @@
 //! Extends a party's withholdings to the operators that are linked with a withheld one.
 //!
-//! Every period in which an operator is withheld *implies* the same period for all operators that a
-//! [`search`] reaches.
+//! Every period in which an operator is withheld *implies* the same period for all the linked
+//! operators, which the [`search`] module finds.
 //!
-//! The node answers from the implied periods at once. It also records each of them on the ledger,
-//! so that proofs and other nodes have it, and so that it outlasts the link.
+//! Queries use the implied periods immediately. The node also records each of them on the ledger as
+//! an *extension*, so that proofs and other nodes include it, and so that it remains if the link is
+//! removed.
 
 mod keys;
 mod missing;
@@ -36,8 +37,8 @@ pub struct Extended {
     pub withholdings: Arc<Withholdings>,
     /// The extensions that the party's node must still record.
     pub missing: Vec<ExtendWithholding>,
-    /// Maps each released operator to the operators that must be released too, because their only
-    /// link with the source passes through it.
+    /// Maps each released operator to the operators that must be released too. Those operators are
+    /// linked to the originally withheld one only through the released operator.
     pub dependent: BTreeMap<Hash, BTreeSet<Hash>>,
 }
 
@@ -72,7 +73,7 @@ pub struct Extensions {
 }
 
 impl Extensions {
-    /// Returns the last result of [`Extensions::follow`], if it still holds.
+    /// Returns the last result of [`Extensions::follow`], if its inputs are unchanged.
     pub fn current(
         &self,
         register: &Register,
@@ -107,21 +108,25 @@ impl Extensions {
         self.spellings.follow(checker);
         let register = checker.register;
         let recorded = checker.removals.withholdings();
-        let own = recorded.logs().filter(|log| log[0].decision.party == party);
-        let mut periods = Vec::from_iter(own.flat_map(|log| Period::of_log(log, recorded)));
-        // An extension needs its own search only if its source no longer reaches it.
+        let party_logs = recorded.logs().filter(|log| log[0].decision.party == party);
+        let mut periods = Vec::from_iter(party_logs.flat_map(|log| Period::of_log(log, recorded)));
+        // Process direct decisions first. An extension then needs its own search only if the search
+        // from its source did not reach it.
         periods.sort_by_key(|it| !is_decided(it.start));
         let keys = Keys::new(checker, party, &self.spellings);
         let mut search = Search::new(register, keys, &periods, recorded);
-        let mut all = Withholdings::clone(recorded);
+        let mut withholdings = Withholdings::clone(recorded);
         let mut dependent = BTreeMap::<_, BTreeSet<_>>::new();
         for period in &periods {
-            if all.implied_for(&period.start.decision.operator).any(|it| period.is_within(it)) {
+            if withholdings
+                .implied_for(&period.start.decision.operator)
+                .any(|it| period.is_within(it))
+            {
                 continue;
             }
             for Reached { operator, known_ms, releases } in search.reached(period) {
                 if arrangement(register, party, &operator).is_some() {
-                    all.imply(period.implied(operator, known_ms, &releases));
+                    withholdings.imply(period.implied(operator, known_ms, &releases));
                 }
                 if let Some(release) = releases.last()
                     && awaits_release(recorded.log(&operator, party), period, release)
@@ -130,8 +135,9 @@ impl Extensions {
                 }
             }
         }
-        let missing = missing::calls(&all, register, party);
-        let extended = Arc::new(Extended { withholdings: Arc::new(all), missing, dependent });
+        let missing = missing::calls(&withholdings, register, party);
+        let extended =
+            Arc::new(Extended { withholdings: Arc::new(withholdings), missing, dependent });
         self.last = Some(CachedResult {
             revisions: revisions(register, checker.names),
             recorded: recorded.clone(),
@@ -147,8 +153,8 @@ fn arrangement<'a>(register: &'a Register, party: &str, operator: &Hash) -> Opti
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
-/// Whether the operator of `log` still has an extension of `period` that another operator's
-/// `release` should end too.
+/// Whether `log` still contains an extension of `period` that should have ended when another
+/// operator was released by `release`.
 fn awaits_release(
     log: &[RecordedWithholding],
     period: &Period<'_>,

@@ -1,8 +1,8 @@
-//! Findings: the member's and its partners' control results that have an irregularity. Also tracks
+//! Findings: control results with an irregularity, from this member or its partners. Also tracks
 //! the partners' corrections of such results.
 //!
-//! `links` joins the findings to the firms and containers that they name, and `notices` selects the
-//! notifications for one account.
+//! The `links` module indexes findings by the firms and containers that they mention. The `notices`
+//! module selects the notifications for one account.
 
 mod links;
 mod notices;
@@ -26,7 +26,8 @@ pub use self::{
 };
 use crate::{Journal, fingerprint};
 
-/// The period for which a finding, a correction or a withdrawal is announced after it is recorded.
+/// Officers are notified of a finding, a correction or a withdrawal for this many milliseconds
+/// after it is recorded.
 pub const ANNOUNCED_MS: u64 = 90 * DAY_MS;
 
 /// The owner and the id of a control result.
@@ -48,14 +49,16 @@ fn entries<'a>(document: &'a Value, list: &str) -> impl Iterator<Item = &'a Valu
 impl Shipment {
     /// Reads a document, from which any field may be withheld.
     pub fn read(document: &Value) -> Shipment {
-        let operator = |it: &Value| {
-            let scheme: Scheme = it["scheme"].as_str()?.parse().ok()?;
-            let identifier = scheme.normalize_stored(it["value"].as_str()?).ok()?;
-            Some((it["role"].as_str().unwrap_or_default().into(), scheme, identifier))
+        let operator = |entry: &Value| {
+            let scheme: Scheme = entry["scheme"].as_str()?.parse().ok()?;
+            let identifier = scheme.normalize_stored(entry["value"].as_str()?).ok()?;
+            Some((entry["role"].as_str().unwrap_or_default().into(), scheme, identifier))
         };
-        let container = |it: &Value| {
+        let container = |entry: &Value| {
             let scheme = ConsignmentScheme::Container;
-            scheme.normalize(it["value"].as_str().filter(|_| it["scheme"] == scheme.name())?).ok()
+            scheme
+                .normalize(entry["value"].as_str().filter(|_| entry["scheme"] == scheme.name())?)
+                .ok()
         };
         let subheading = |it: &Value| Some(it["hs"].as_str()?.get(..6)?.into());
         Shipment {
@@ -89,7 +92,7 @@ pub struct Finding {
     pub prompted_by: Option<FindingKey>,
     /// Whether the node read a document. Otherwise the finding has only the ledger's public facts.
     pub is_read: bool,
-    /// Whether the version may name firms that the node cannot read.
+    /// Whether the version may mention firms in fields that this node cannot read.
     pub hides_firms: bool,
     /// The countries of the route.
     route: Box<[[u8; 2]]>,
@@ -101,19 +104,22 @@ impl Finding {
     /// Returns `None` unless the version is a control result.
     pub fn read(version: &Version<Facts>, document: &Value) -> Option<Finding> {
         let Facts::Control(facts) = &version.facts else { return None };
-        let first = || Date::parse(&format!("{}-01", facts.month));
-        let month = || first().map(Date::start_ms);
+        let first_of_month = || Date::parse(&format!("{}-01", facts.month));
+        let month_start_ms = || first_of_month().map(Date::start_ms);
         let route = &document["route"];
         let countries = entries(route, "via").chain([&route["departure"], &route["destination"]]);
         Some(Finding {
             key: (version.member.clone(), version.id),
             version: version.number,
             recorded_ms: version.recorded_ms,
-            controlled_ms: document["controlled"].as_str().and_then(parse_time).or_else(month)?,
+            controlled_ms: document["controlled"]
+                .as_str()
+                .and_then(parse_time)
+                .or_else(month_start_ms)?,
             controlled_on: document["controlled"]
                 .as_str()
                 .and_then(|it| Date::parse(it.get(..10)?))
-                .or_else(first)?,
+                .or_else(first_of_month)?,
             is_month_only: !document["controlled"].is_string(),
             is_serious: entries(document, "irregularities").any(|it| it["severity"] == "serious"),
             categories: facts.categories.clone(),
@@ -133,11 +139,11 @@ pub struct Revision {
     pub newest: Arc<Finding>,
     /// The reason, if the result is withdrawn.
     pub withdrawn: Option<WithdrawalReason>,
-    /// Whether an agreement shares the newest version for alerts, so that its document is here or
-    /// will arrive.
+    /// Whether an agreement shares the newest version for the purpose of alerts. If so, this node
+    /// has its document or will receive it.
     pub is_shared: bool,
-    /// Whether an agreement has shared a replaced finding for alerts. Its document may be erased by
-    /// now.
+    /// Whether an agreement shared one of the replaced findings for the purpose of alerts. That
+    /// finding's document may have been erased since.
     pub was_shared: bool,
     /// Ledger time of the result's first version.
     pub first_ms: u64,

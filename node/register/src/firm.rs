@@ -1,11 +1,13 @@
 //! Resolves a firm: all tags, identifiers and authorizations that belong together. The search, the
 //! findings and data subject requests all use [`Checker::firm`].
 //!
-//! A firm is joined, transitively, by:
-//! * the spellings of an identifier: its TIN, and its head office;
+//! These links are followed transitively:
+//! * the *spellings* of an identifier, which include its equivalent TIN and its head office's
+//!   identifier;
 //! * the aliases in force for the member, in both directions;
-//! * an identifier in an `aeo` record, or an authorization number in the scheme `aeo`, unless
-//!   several firms claim it.
+//! * the identifiers that an operator *claims*, unless several firms claim the same one. An
+//!   operator claims the identifiers in its `aeo` records, and its authorization numbers (scheme
+//!   `aeo`).
 //!
 //! A lookup for eligibility never uses a [`Firm`], because verifiers follow only one alias, in one
 //! direction. A withholding reaches the rest of a firm through [`Extensions`](crate::Extensions).
@@ -26,32 +28,33 @@ type Identifier = (Scheme, String);
 /// The lookup tags and identifiers under which the ledger and the records may know one firm.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Firm {
-    /// The lookup tags. Two identifiers name one firm if their firms' tags intersect.
+    /// The lookup tags. Two `Firm` values describe the same firm if they share a tag.
     pub tags: BTreeSet<Hash>,
     /// The canonical identifiers, as far as the node knows them.
     pub identifiers: BTreeSet<Identifier>,
     /// The tags of all spellings of `identifiers`.
-    spelled: BTreeSet<Hash>,
+    identified_tags: BTreeSet<Hash>,
 }
 
 impl Firm {
     /// Whether the firm has an identifier that the node knows only by its tag, such as an
     /// unpublished alias.
     pub fn has_unknown_identifier(&self) -> bool {
-        !self.tags.is_subset(&self.spelled)
+        !self.tags.is_subset(&self.identified_tags)
     }
 
-    /// Adds an identifier that [names](Firm::has) this firm.
+    /// Adds an identifier for which [`Firm::has`] is true.
     pub(crate) fn add(
         &mut self,
         (scheme, identifier): &Identifier,
         tag: &dyn Fn(Scheme, &str) -> Hash,
     ) {
-        self.spelled.extend(spellings(*scheme, identifier).iter().map(|it| tag(it.0, &it.1)));
+        self.identified_tags
+            .extend(spellings(*scheme, identifier).iter().map(|it| tag(it.0, &it.1)));
         self.identifiers.insert(canonical(*scheme, identifier));
     }
 
-    /// Whether a normalized identifier names this firm.
+    /// Whether a normalized identifier belongs to this firm.
     pub fn has(
         &self,
         scheme: Scheme,
@@ -63,12 +66,12 @@ impl Firm {
 }
 
 impl Checker<'_> {
-    /// Returns the firm that a normalized identifier names for `party`.
+    /// Resolves a normalized identifier to its firm, using the aliases that apply to `party`.
     pub fn firm(&self, scheme: Scheme, identifier: &str, party: &str) -> Firm {
         self.join(vec![(scheme, identifier.into())], Vec::new(), party)
     }
 
-    /// Returns the firm of an operator for `party`.
+    /// Resolves an operator's tag to its firm, using the aliases that apply to `party`.
     pub fn firm_of(&self, operator: Hash, party: &str) -> Firm {
         self.join(Vec::new(), vec![operator], party)
     }
@@ -87,14 +90,15 @@ impl Checker<'_> {
         operators.iter().map(move |it| self.firm(it.0, &it.1, party)).chain(named)
     }
 
-    /// Returns the authorizations that a search for an identifier lists. The identifier's own
-    /// authorizations come first, followed by those of its firm and of every firm that claims it.
+    /// Returns the authorizations to show when a user searches for an identifier. Those issued
+    /// under that identifier come first, followed by those of its firm and of every firm that
+    /// claims it.
     pub fn authorizations(&self, identifier: &Identifier, party: &str) -> Vec<&Authorization> {
-        let own = (self.tag)(identifier.0, &identifier.1);
-        let mut others = self.firm(identifier.0, &identifier.1, party).tags;
-        others.extend(self.claimants(identifier));
-        others.remove(&own);
-        [own].iter().chain(&others).flat_map(|it| self.register.held_by(it)).collect()
+        let searched_tag = (self.tag)(identifier.0, &identifier.1);
+        let mut other_tags = self.firm(identifier.0, &identifier.1, party).tags;
+        other_tags.extend(self.claimants(identifier));
+        other_tags.remove(&searched_tag);
+        [searched_tag].iter().chain(&other_tags).flat_map(|it| self.register.held_by(it)).collect()
     }
 
     /// Follows all links from some identifiers and tags.
@@ -104,10 +108,10 @@ impl Checker<'_> {
         let mut seen = BTreeSet::new();
         loop {
             for identifier in identifiers.drain(..).filter(|it| seen.insert(it.clone())) {
-                let own = self.tags_of(&identifier);
-                tags.extend(self.sole_claimant(&identifier, &own, &links));
-                tags.extend(&own);
-                firm.spelled.extend(own);
+                let spelling_tags = self.tags_of(&identifier);
+                tags.extend(self.sole_claimant(&identifier, &spelling_tags, &links));
+                tags.extend(&spelling_tags);
+                firm.identified_tags.extend(spelling_tags);
                 firm.identifiers.insert(canonical(identifier.0, &identifier.1));
             }
             let Some(tag) = tags.pop() else { return firm };
@@ -127,11 +131,15 @@ impl Checker<'_> {
     /// Returns the identifiers in an operator's records, and the numbers of its authorizations.
     fn claimed_by(&self, operator: Hash) -> impl Iterator<Item = Identifier> {
         let held = self.register.held_by(&operator);
-        held.filter(|it| self.register.holder(&it.member, &it.number).is_some()).flat_map(|it| {
-            let record = self.names.and_then(|names| names.details(&it.member, &it.number));
-            let listed = record.into_iter().flat_map(|it| &it.identifiers).filter_map(read);
-            listed.chain(self.register.bare_numbers(it).map(|it| (Scheme::Aeo, it)))
-        })
+        held.filter(|it| self.register.holder(&it.member, &it.number).is_some()).flat_map(
+            |authorization| {
+                let record = self
+                    .names
+                    .and_then(|names| names.details(&authorization.member, &authorization.number));
+                let listed = record.into_iter().flat_map(|it| &it.identifiers).filter_map(read);
+                listed.chain(self.register.bare_numbers(authorization).map(|it| (Scheme::Aeo, it)))
+            },
+        )
     }
 
     /// Returns the records that list an identifier. A record is skipped if its issuer has retired
@@ -149,7 +157,7 @@ impl Checker<'_> {
         records
     }
 
-    /// Returns the operators that [claim](Self::claimed_by) an identifier.
+    /// Returns the operators that claim an identifier. This is the reverse of [`Self::claimed_by`].
     fn claimants(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
         let mut claimants = Vec::new();
         for (scheme, identifier) in spellings(*scheme, identifier) {
@@ -164,20 +172,25 @@ impl Checker<'_> {
         claimants
     }
 
-    /// Returns the only firm that claims an identifier, apart from the firm of its `own` tags.
-    /// Returns `None` if several firms claim it, so that a finding is not attributed to the wrong
-    /// one.
-    fn sole_claimant(&self, identifier: &Identifier, own: &[Hash], links: &Links) -> Option<Hash> {
+    /// Returns the only firm that claims an identifier, ignoring any firm that already has one of
+    /// `spelling_tags`. Returns `None` if several firms claim it, so that a finding is not
+    /// attributed to the wrong one.
+    fn sole_claimant(
+        &self,
+        identifier: &Identifier,
+        spelling_tags: &[Hash],
+        links: &Links,
+    ) -> Option<Hash> {
         let mut firms: BTreeSet<_> =
             self.claimants(identifier).into_iter().map(|it| links.id(it)).collect();
-        firms.retain(|firm| own.iter().all(|it| links.id(*it) != *firm));
+        firms.retain(|firm| spelling_tags.iter().all(|it| links.id(*it) != *firm));
         firms.pop_first().filter(|_| firms.is_empty())
     }
 
-    /// Whether an identifier leads back to an operator.
+    /// Whether an identifier resolves to the firm of `operator`.
     pub(crate) fn is_of(&self, identifier: &Identifier, operator: Hash, links: &Links) -> bool {
-        let own = self.tags_of(identifier);
-        let claimant = self.sole_claimant(identifier, &own, links);
-        own.into_iter().chain(claimant).any(|it| links.id(it) == links.id(operator))
+        let spelling_tags = self.tags_of(identifier);
+        let claimant = self.sole_claimant(identifier, &spelling_tags, links);
+        spelling_tags.into_iter().chain(claimant).any(|it| links.id(it) == links.id(operator))
     }
 }

@@ -1,4 +1,4 @@
-//! A change log with only the last change of each key, from which a consumer reads everything after
+//! A change log that retains only the last change of each key. A consumer reads all changes after
 //! its cursor.
 
 use std::collections::BTreeMap;
@@ -8,23 +8,23 @@ use precinto_protocol::hash::sha256;
 /// A digest of an item's content.
 pub type Fingerprint = [u8; 16];
 
-/// Returns the fingerprint of a value whose debug text has all of its content.
+/// Hashes a value's `Debug` output, which must therefore include all of the value's content.
 pub fn fingerprint(content: &impl std::fmt::Debug) -> Fingerprint {
     let digest = sha256(&[format!("{content:?}").as_bytes()]);
-    std::array::from_fn(|at| digest.0[at])
+    std::array::from_fn(|index| digest.0[index])
 }
 
 /// Gives each change an increasing sequence number, and retains only the last change of each key. A
 /// removal counts as a change.
 pub struct Journal<K> {
     by_key: BTreeMap<K, LastChange>,
-    by_number: BTreeMap<u64, K>,
+    by_sequence: BTreeMap<u64, K>,
 }
 
 /// The most recent change of one key.
 #[derive(Clone, Copy, Debug)]
 struct LastChange {
-    number: u64,
+    sequence: u64,
     /// `None` if the key was removed.
     content: Option<Fingerprint>,
     /// Whether the key had no earlier change.
@@ -33,7 +33,7 @@ struct LastChange {
 
 impl<K> Default for Journal<K> {
     fn default() -> Self {
-        Journal { by_key: BTreeMap::new(), by_number: BTreeMap::new() }
+        Journal { by_key: BTreeMap::new(), by_sequence: BTreeMap::new() }
     }
 }
 
@@ -41,16 +41,17 @@ impl<K: Ord + Clone> Journal<K> {
     /// Records a key's current content, or its removal if `content` is `None`. Does nothing if the
     /// content is unchanged.
     pub fn set(&mut self, key: K, content: Option<Fingerprint>) {
-        let before = self.by_key.get(&key).copied();
-        let number = self.newest() + 1;
-        if before.and_then(|change| change.content) == content {
+        let previous = self.by_key.get(&key).copied();
+        let sequence = self.newest() + 1;
+        if previous.and_then(|change| change.content) == content {
             return;
         }
-        if let Some(LastChange { number, .. }) = before {
-            self.by_number.remove(&number);
+        if let Some(LastChange { sequence, .. }) = previous {
+            self.by_sequence.remove(&sequence);
         }
-        self.by_key.insert(key.clone(), LastChange { number, content, is_first: before.is_none() });
-        self.by_number.insert(number, key);
+        self.by_key
+            .insert(key.clone(), LastChange { sequence, content, is_first: previous.is_none() });
+        self.by_sequence.insert(sequence, key);
     }
 
     /// Whether a key has changed only once, so that no consumer can have an earlier content.
@@ -58,15 +59,15 @@ impl<K: Ord + Clone> Journal<K> {
         self.by_key.get(key).is_some_and(|change| change.is_first)
     }
 
-    /// Returns the number of the last change; 0 before the first.
+    /// Returns the sequence number of the last change, or 0 if there is none.
     pub fn newest(&self) -> u64 {
-        self.by_number.last_key_value().map_or(0, |it| *it.0)
+        self.by_sequence.last_key_value().map_or(0, |it| *it.0)
     }
 
-    /// Returns the keys that changed after the sequence number `number`, in order, each with the
-    /// number of its last change.
-    pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &K)> {
-        self.by_number.range(number.saturating_add(1)..).map(|(number, key)| (*number, key))
+    /// Returns the keys that changed after `sequence`, in order, each with the sequence number of
+    /// its last change.
+    pub fn after(&self, sequence: u64) -> impl Iterator<Item = (u64, &K)> {
+        self.by_sequence.range(sequence.saturating_add(1)..).map(|(sequence, key)| (*sequence, key))
     }
 }
 

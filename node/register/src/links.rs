@@ -17,19 +17,19 @@ use crate::Register;
 /// Returns the lookup tag of a normalized identifier.
 type Tagger<'a> = &'a dyn Fn(Scheme, &str) -> Hash;
 
-/// The aliases in force for one member. They follow from the ledger alone.
+/// The aliases in force for one member. They are derived from the ledger alone.
 #[derive(PartialEq, Eq, Debug, Default)]
 pub struct Links {
     viewer: String,
-    /// For each linked tag, the id of its firm: the least of the firm's tags.
+    /// Maps each linked tag to the id of its firm, which is the firm's smallest tag.
     firms: HashMap<Hash, Hash>,
     /// The tags of each firm.
     tags: HashMap<Hash, Vec<Hash>>,
 }
 
 impl Links {
-    /// Returns the id that all linked identifiers of a firm have; `None` if no alias concerns the
-    /// firm. All spellings of an identifier have the same result.
+    /// Returns the id of the firm that an identifier belongs to, or `None` if that firm has no
+    /// alias. All spellings of an identifier give the same result.
     pub fn firm(&self, scheme: Scheme, identifier: &str, tag: Tagger<'_>) -> Option<Hash> {
         if self.firms.is_empty() {
             return None;
@@ -55,9 +55,9 @@ impl Register {
     /// Returns the aliases in force for `viewer`. The register computes them again only after it
     /// has changed.
     pub fn links(&self, viewer: &str, tag: Tagger<'_>) -> Arc<Links> {
-        let mut known = self.links.lock();
-        known.take_if(|it| it.viewer != viewer);
-        known.get_or_insert_with(|| Arc::new(self.link(viewer, tag))).clone()
+        let mut cached = self.links.lock();
+        cached.take_if(|it| it.viewer != viewer);
+        cached.get_or_insert_with(|| Arc::new(self.link(viewer, tag))).clone()
     }
 
     fn link(&self, viewer: &str, tag: Tagger<'_>) -> Links {
@@ -80,10 +80,10 @@ impl Register {
         }
         let mut links = Links { viewer: viewer.into(), ..Links::default() };
         for firm in BTreeSet::from_iter(neighbours.keys().copied()) {
-            let mut open = vec![firm];
-            while let Some(next) = open.pop() {
+            let mut pending = vec![firm];
+            while let Some(next) = pending.pop() {
                 let Some(others) = neighbours.remove(&next) else { continue };
-                open.extend(others);
+                pending.extend(others);
                 links.firms.insert(next, firm);
                 links.tags.entry(firm).or_default().push(next);
             }
@@ -94,9 +94,9 @@ impl Register {
 
     /// Returns the identifier behind a tag, if an authorization or a declaration publishes it.
     pub(crate) fn published(&self, tag: Hash) -> Option<(Scheme, String)> {
-        let of_aliases = self.declarations(&tag).filter_map(|it| it.identifier.as_ref());
-        let granted = self.held_by(&tag).filter_map(|it| it.terms.identifier.as_ref());
-        of_aliases.chain(granted).find_map(read)
+        let from_aliases = self.declarations(&tag).filter_map(|it| it.identifier.as_ref());
+        let from_authorizations = self.held_by(&tag).filter_map(|it| it.terms.identifier.as_ref());
+        from_aliases.chain(from_authorizations).find_map(read)
     }
 }
 

@@ -41,7 +41,7 @@ pub enum SortKey {
     Member,
     /// The name of the status.
     Standing,
-    /// The start of the status.
+    /// The time at which the status began.
     Since,
     /// The last day of validity. An authorization without an end sorts after all dates.
     ValidUntil,
@@ -79,16 +79,16 @@ struct Row<'a> {
 
 impl Filter<'_> {
     fn admits(&self, standing: &StandingAuthorization, status: &str) -> bool {
-        let it = &standing.authorization;
-        self.member.is_none_or(|member| member == it.member)
+        let authorization = &standing.authorization;
+        self.member.is_none_or(|member| member == authorization.member)
             && self.standing.is_none_or(|wanted| wanted == status)
-            && self.aeo_type.is_none_or(|wanted| it.terms.types.contains(&wanted))
-            && self.role.is_none_or(|wanted| it.terms.roles.contains(&wanted))
-            && self.mra.is_none_or(|terms| terms.covers(it))
+            && self.aeo_type.is_none_or(|wanted| authorization.terms.types.contains(&wanted))
+            && self.role.is_none_or(|wanted| authorization.terms.roles.contains(&wanted))
+            && self.mra.is_none_or(|terms| terms.covers(authorization))
             && self.ends.is_none_or(|(from, to)| {
-                it.terms.valid_until.is_some_and(|day| from <= day && day <= to)
+                authorization.terms.valid_until.is_some_and(|day| from <= day && day <= to)
             })
-            && self.operators.is_none_or(|wanted| wanted.contains(&it.operator))
+            && self.operators.is_none_or(|wanted| wanted.contains(&authorization.operator))
     }
 }
 
@@ -149,9 +149,10 @@ impl Register {
             None => None,
         };
         let sorting_names = names.filter(|_| order.key == SortKey::Name);
-        // The candidates, and a row that is known to come after the page.
+        // `rows` collects the candidates for the page. `upper_bound` is a row that is known to sort
+        // after the page.
         let mut rows = Vec::new();
-        let mut beyond = None::<Row<'_>>;
+        let mut upper_bound = None::<Row<'_>>;
         let mut total = 0;
         for entry in &self.entries {
             let Some(standing) = entry.at(as_of) else { continue };
@@ -163,18 +164,19 @@ impl Register {
             // Rule out rows by their prefix first, because looking up every full name is slow.
             if let Some(prefix) = sorting_names.and_then(|it| it.known_prefix(entry.name_key))
                 && (after.is_some_and(|it| order.compare_prefix(prefix, &it).is_lt())
-                    || beyond.is_some_and(|it| order.compare_prefix(prefix, &it).is_gt()))
+                    || upper_bound.is_some_and(|it| order.compare_prefix(prefix, &it).is_gt()))
             {
                 continue;
             }
             let row = order.row((entry, &standing), status, names);
             if after.is_none_or(|it| order.compare(&row, &it).is_gt())
-                && beyond.is_none_or(|it| order.compare(&row, &it).is_lt())
+                && upper_bound.is_none_or(|it| order.compare(&row, &it).is_lt())
             {
                 rows.push(row);
             }
             if rows.len() > 2 * limit {
-                beyond = Some(*rows.select_nth_unstable_by(limit, |a, b| order.compare(a, b)).1);
+                upper_bound =
+                    Some(*rows.select_nth_unstable_by(limit, |a, b| order.compare(a, b)).1);
                 rows.truncate(limit);
             }
         }
@@ -183,7 +185,7 @@ impl Register {
         Some(Page {
             authorizations: shown.map(Cow::into_owned).collect(),
             total,
-            more: beyond.is_some() || rows.len() > limit,
+            more: upper_bound.is_some() || rows.len() > limit,
         })
     }
 }

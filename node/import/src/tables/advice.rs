@@ -16,15 +16,19 @@ const SAMPLE_ROWS: usize = 500;
 pub struct Advice {
     /// The options to add, each with the values to pass.
     pub remedies: Vec<Remedy>,
-    /// The errors of the rows that would be accepted.
+    /// The errors in the rows that `skip_bad` would skip.
     pub errors: Vec<RowError>,
 }
 
 /// Searches for options with which the file can be published. As needed, it chooses the first
 /// candidate sheet, chooses the column with the most codes, and skips bad rows. Returns `None` if
 /// the file is still refused.
-pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -> Option<Advice> {
-    let mut choices = given.clone();
+pub fn advise(
+    bytes: &[u8],
+    version: (TableKind, &str, &str),
+    initial_choices: &Choices,
+) -> Option<Advice> {
+    let mut choices = initial_choices.clone();
     let mut advice = Advice { remedies: Vec::new(), errors: Vec::new() };
     loop {
         let (error, errors) = match prepare(bytes, version, &choices) {
@@ -35,14 +39,14 @@ pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -
             Err(error) => (error, Vec::new()),
         };
         let remedy = match error.remedy.map(|it| *it) {
-            Some(it) if it.option == "sheet" && choices.options.sheet.is_none() => {
-                choices.options.sheet = Some(it.values.first()?.clone());
-                *Remedy::new("sheet", &it.values[..1])
+            Some(suggestion) if suggestion.option == "sheet" && choices.options.sheet.is_none() => {
+                choices.options.sheet = Some(suggestion.values.first()?.clone());
+                *Remedy::new("sheet", &suggestion.values[..1])
             }
-            Some(it) if it.option == "skip_bad" && !choices.skip_bad => {
+            Some(suggestion) if suggestion.option == "skip_bad" && !choices.skip_bad => {
                 choices.skip_bad = true;
                 advice.errors = errors;
-                it
+                suggestion
             }
             _ if choices.columns.is_empty() => {
                 choices.columns =
@@ -60,7 +64,7 @@ pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -
 fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
     let mut headings = Vec::new();
     let mut counts = Vec::new();
-    let mut rows = 0;
+    let mut row_count = 0;
     let is_known = |heading: &str| is_default_heading(Some(list), heading);
     let start = |head: precinto_tabular::Head| {
         headings = head.headings;
@@ -73,11 +77,15 @@ fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
             for (count, cell) in counts.iter_mut().zip(&row.cells) {
                 *count += usize::from(list.codes(cell.text()).is_ok_and(|it| !it.is_empty()));
             }
-            rows += 1;
-            if rows < SAMPLE_ROWS { Ok(()) } else { Err(None) }
+            row_count += 1;
+            if row_count < SAMPLE_ROWS { Ok(()) } else { Err(None) }
         });
-    let (at, count) = counts.into_iter().enumerate().rev().max_by_key(|it| it.1)?;
-    (count * 2 > rows).then(|| {
-        if headings[at].is_empty() { (at + 1).to_string() } else { headings.swap_remove(at) }
+    let (column, count) = counts.into_iter().enumerate().rev().max_by_key(|it| it.1)?;
+    (count * 2 > row_count).then(|| {
+        if headings[column].is_empty() {
+            (column + 1).to_string()
+        } else {
+            headings.swap_remove(column)
+        }
     })
 }

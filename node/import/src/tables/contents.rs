@@ -16,7 +16,8 @@ pub struct Contents {
     pub headings: Vec<String>,
     /// Positions of the code columns, from 0. A correlation table has the older edition first.
     pub code_columns: Vec<usize>,
-    /// Positions of the rows that are subtitles, notes or accepted bad rows, in ascending order.
+    /// Positions, in ascending order, of the rows that hold no data: subtitles, notes, and bad rows
+    /// that the publisher chose to skip.
     pub remarks: Vec<usize>,
     /// The cells, row by row.
     text: String,
@@ -37,8 +38,10 @@ impl Contents {
             let code_columns = match &layout {
                 Some(layout) => layout.positions(&head, None)?,
                 None => {
-                    let column =
-                        list.unwrap_or(List::Labels).column(&head.headings).map(|at| vec![at]);
+                    let column = list
+                        .unwrap_or(List::Labels)
+                        .column(&head.headings)
+                        .map(|position| vec![position]);
                     column
                         .or_else(|_| correlation::default_columns(&head.headings))
                         .unwrap_or_default()
@@ -47,12 +50,13 @@ impl Contents {
             Ok(Contents { headings: head.headings, code_columns, ..Contents::default() })
         };
         scan(bytes, list, layout.as_ref(), start, |contents, row| {
-            let is_code = |at: &usize| {
+            let is_code = |position: &usize| {
                 list.unwrap_or(List::Labels)
-                    .codes(row.cells[*at].text())
+                    .codes(row.cells[*position].text())
                     .is_ok_and(|it| !it.is_empty())
             };
-            // A last row that has only a code may look like a note.
+            // Treat a last row with only a code as data, even if the parser classified it as a
+            // note.
             let is_last_code = row.kind == RowKind::Note
                 && row.problem.is_none()
                 && contents.code_columns.iter().any(is_code);
@@ -62,7 +66,8 @@ impl Contents {
                 return Err(Error::new("bad-rows", problem, ROW_HINT).at(row.line));
             }
             for cell in &row.cells {
-                // A subtitle is merged over the other cells of its row.
+                // Omit error cells outside data rows, because a merged subtitle leaves them in the
+                // rest of its row.
                 if row.kind == RowKind::Data || !matches!(cell, Cell::Error(_)) {
                     contents.text.push_str(cell.text());
                 }
@@ -79,12 +84,12 @@ impl Contents {
         self.ends.len().checked_div(self.headings.len()).unwrap_or(0)
     }
 
-    /// Returns the rows from the position `first` on, each with one cell for each heading.
+    /// Returns the rows, starting at the index `first`. Each row has one cell per heading.
     pub fn rows(&self, first: usize) -> impl Iterator<Item = Vec<&str>> {
         let width = self.headings.len();
-        let cell = |at: usize| {
-            let start = at.checked_sub(1).map_or(0, |before| self.ends[before]);
-            &self.text[start as usize..self.ends[at] as usize]
+        let cell = |index: usize| {
+            let start = index.checked_sub(1).map_or(0, |before| self.ends[before]);
+            &self.text[start as usize..self.ends[index] as usize]
         };
         (first..self.row_count())
             .map(move |row| (row * width..(row + 1) * width).map(cell).collect())

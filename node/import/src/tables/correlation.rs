@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Layout, Table, find_column, hs, name_lines, scan};
 
-/// A table that names its editions and has at least this many codes lists a whole edition, and not
-/// only the changes. An edition has over 5,000 subheadings, and a revision changes a few hundred.
-const WHOLE_EDITION: usize = 4000;
+/// A table is assumed to list a complete edition, not only the changes, if it has at least this
+/// many codes and its headings state the editions. An edition has over 5,000 subheadings, and a
+/// revision changes a few hundred.
+const MIN_CODES_IN_EDITION: usize = 4000;
 
 /// A correlation table, read in one direction.
 #[derive(Debug, Serialize, Deserialize)]
@@ -49,26 +50,26 @@ impl Correlation {
                     .extend(Some(to).filter(|code| !code.is_empty()));
             }
         }
-        // An accepted bad row may have been about any code that is not listed.
+        // Count skipped bad rows as unread too, because they could concern any unlisted code.
         let accepted = table.accepted.iter().map(|it| it.line);
         let mut unread: Vec<u64> =
             table.errors.iter().map(|error| error.line).chain(accepted).collect();
         unread.dedup();
         Ok(Correlation {
-            lists_unchanged: editions.is_some() && successors.len() >= WHOLE_EDITION,
+            lists_unchanged: editions.is_some() && successors.len() >= MIN_CODES_IN_EDITION,
             successors,
             unread,
         })
     }
 
-    /// Returns each listed code with the codes that replace it: none if the code ended. A table of
-    /// a whole edition also lists the codes that did not change.
+    /// Maps each listed code to the codes that replace it. The set is empty if the code was
+    /// deleted. A table of a complete edition also lists unchanged codes.
     pub fn changes(&self) -> &BTreeMap<String, BTreeSet<String>> {
         &self.successors
     }
 
-    /// Returns the digits of a code, and the codes that replace it: an empty set if the code
-    /// ended, and `None` if it did not change.
+    /// Returns the digits of a code and its replacements. These are an empty set if the code was
+    /// deleted, and `None` if it did not change.
     ///
     /// # Errors
     /// If the code is not understood (`bad-code`), or is not listed but may have changed.
@@ -102,7 +103,8 @@ impl Correlation {
     }
 }
 
-/// Splits a line of input into codes. The line has one code, which may have spaces, or several.
+/// Splits a line of input at whitespace if every word is a code of six or more digits. Otherwise,
+/// treats the line as one code that may contain spaces.
 pub fn codes_of_line(line: &str) -> Vec<&str> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let are_codes = words.iter().all(|word| code(word).is_ok_and(|it| it.len() >= 6));
@@ -117,8 +119,8 @@ pub(super) fn edition_of(heading: &str) -> Option<u16> {
     hs::edition(year).ok().and(year.parse().ok())
 }
 
-/// Returns the edition in any heading of a column that is known to hold codes, such as
-/// `Versión 2017`.
+/// Extracts the edition year from a heading in any wording, such as `Versión 2017`. Use it only for
+/// columns that are known to hold codes.
 pub(super) fn year_in(heading: &str) -> Option<u16> {
     hs::edition(heading).ok()?.parse().ok()
 }
@@ -130,8 +132,11 @@ pub(super) fn default_columns(headings: &[String]) -> Result<Vec<usize>, Error> 
 
 /// Finds the columns of the older and the newer edition, if exactly two headings name editions.
 pub(super) fn edition_columns(headings: &[String]) -> Option<Vec<usize>> {
-    let mut found: Vec<(u16, usize)> =
-        headings.iter().zip(0..).filter_map(|(it, at)| Some((edition_of(it)?, at))).collect();
+    let mut found: Vec<(u16, usize)> = headings
+        .iter()
+        .zip(0..)
+        .filter_map(|(it, column)| Some((edition_of(it)?, column)))
+        .collect();
     found.sort_unstable();
     let [older, newer] = found[..] else { return None };
     (older.0 < newer.0).then(|| vec![older.1, newer.1])
@@ -146,13 +151,14 @@ pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error
     };
     // The UN writes `n/a` for a code without a counterpart.
     let is_none = |text: &str| text.is_empty() || (layout.is_some() && text == "n/a");
-    let cell = |text: &str| Ok(vec![if is_none(text) { String::new() } else { code(text)? }]);
+    let parse_cell = |text: &str| Ok(vec![if is_none(text) { String::new() } else { code(text)? }]);
     let table = scan(bytes, None, layout, start, |table, row| {
         if table.accepts(layout, &row) {
             return Ok(());
         }
-        let pair = table.add(&row, cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
-        if pair.is_some() && table.positions.iter().any(|at| row.cells[*at].is_empty()) {
+        let pair =
+            table.add(&row, parse_cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
+        if pair.is_some() && table.positions.iter().any(|column| row.cells[*column].is_empty()) {
             table.unpaired.push(table.place(&row));
         }
         table.pairs.extend(pair);

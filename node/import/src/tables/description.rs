@@ -32,11 +32,11 @@ pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value 
     };
     let mut headings = table.map(|it| it.head.headings).unwrap_or_default();
     headings.resize(headings.len().clamp(1, 100), String::new());
-    let column = |it: &String| json!({ "name": reference(it), "description": text(it) });
+    let column = |it: &String| json!({ "name": to_reference(it), "description": text(it) });
     json!({
         "name": name,
         "kind": kind.name(),
-        "version": reference(&edition.label),
+        "version": to_reference(&edition.label),
         "title": format!("{name} {}", text(&edition.label)),
         "effective": edition.effective.to_string(),
         "file": { "sha256": edition.digest.to_hex(), "bytes": bytes, "media_type": media_type },
@@ -54,8 +54,8 @@ fn text(written: &str) -> String {
     if text.trim().is_empty() { NOT_STATED.into() } else { text.trim().into() }
 }
 
-/// Fits a text to the schema's `reference`: 1 to 64 ASCII letters, digits and separators.
-fn reference(written: &str) -> String {
+/// Fits a text to the schema's `to_reference`: 1 to 64 ASCII letters, digits and separators.
+fn to_reference(written: &str) -> String {
     let fit = |it: char| if it.is_ascii_alphanumeric() || "./:-".contains(it) { it } else { '_' };
     text(written).chars().take(64).map(fit).collect()
 }

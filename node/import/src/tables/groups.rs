@@ -1,4 +1,5 @@
-//! Distinguishes the groups of a tariff, such as `0101.2`, from codes that have lost a zero.
+//! Distinguishes a tariff's intermediate groups, such as `0101.2`, from codes that have lost a
+//! zero. Both have an odd number of digits.
 
 use precinto_tabular::Cell;
 
@@ -62,22 +63,23 @@ impl Groups {
         // A longer code elsewhere in the table confirms a group only if no leading zero can be
         // missing: 70200 may be 0702.00, although 7020.00 exists.
         candidates.retain(|Candidate { cell, digits, .. }| {
-            let is_whole = cell.text() != digits || (keeps_zeros && matches!(cell, Cell::Text(_)));
+            let is_intact = cell.text() != digits || (keeps_zeros && matches!(cell, Cell::Text(_)));
             let longer = complete.get(complete.partition_point(|it| it < digits));
-            !(is_whole && longer.is_some_and(|it| it.starts_with(digits)))
+            !(is_intact && longer.is_some_and(|it| it.starts_with(digits)))
         });
         numbers.retain(|(_, digits)| {
             let longer = complete.get(complete.partition_point(|it| it <= digits));
             has_decimals && !longer.is_some_and(|it| it.starts_with(digits))
         });
-        let cut = numbers.into_iter().map(move |(place, digits)| {
+        let truncation_errors = numbers.into_iter().map(move |(place, digits)| {
             let error = misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS)
                 .coded("changed-by-spreadsheet");
             RowError::of_cell(place, column, &digits, error)
         });
-        let odd = candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {
-            Some(RowError::of_cell(place, column, cell.text(), hs::digits(cell.text()).err()?))
-        });
-        odd.chain(cut)
+        let odd_length_errors =
+            candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {
+                Some(RowError::of_cell(place, column, cell.text(), hs::digits(cell.text()).err()?))
+            });
+        odd_length_errors.chain(truncation_errors)
     }
 }

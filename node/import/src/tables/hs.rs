@@ -12,10 +12,10 @@ const MAX_DIGITS: usize = 12;
 
 const EDITIONS: [u16; 8] = [1988, 1992, 1996, 2002, 2007, 2012, 2017, 2022];
 
-/// Returns the year of the HS edition that a label names: `2022`, `HS2022`, `2022 edition`.
+/// Extracts the HS edition's year from a label such as `2022`, `HS2022` or `2022 edition`.
 ///
 /// # Errors
-/// If the label names no edition, or more than one (`bad-label`).
+/// If the label contains no edition year, or more than one (`bad-label`).
 pub fn edition(label: &str) -> Result<String, Error> {
     let is_edition = |year: u16| EDITIONS.contains(&year) || (2027..=2099).contains(&year);
     let numbers = label.split(|it: char| !it.is_ascii_digit()).filter(|it| it.len() == 4);
@@ -74,11 +74,13 @@ pub(super) fn subheading(digits: &str) -> String {
 
 /// Returns the codes that a cell may have had before a spreadsheet dropped zeros.
 pub(super) fn guesses(text: &str) -> Vec<String> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    let zero = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };
-    let restored = format!("{}{whole}.{fraction}{}", zero(whole), zero(fraction));
+    let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
+    let padding = |part: &str| if part.len() % 2 == 1 { "0" } else { "" };
+    let restored =
+        format!("{}{integer_part}.{fraction}{}", padding(integer_part), padding(fraction));
     // A tariff line with an odd number of digits may also be complete.
-    let complete = whole.get(..SUBHEADING).unwrap_or_default();
-    let read = [restored.as_str(), complete].into_iter().filter_map(|code| digits(code).ok());
-    read.map(|code| subheading(&code)).collect()
+    let complete = integer_part.get(..SUBHEADING).unwrap_or_default();
+    let valid_codes =
+        [restored.as_str(), complete].into_iter().filter_map(|code| digits(code).ok());
+    valid_codes.map(|code| subheading(&code)).collect()
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use precinto_tabular::{Head, Row, fold};
 
-/// Folded headings of the column of descriptions, the preferred one first.
+/// Accepted headings of the description column, normalized with [`fold`], in order of preference.
 const HEADINGS: [&str; 13] = [
     "description",
     "descripcion",
@@ -30,17 +30,18 @@ pub(super) fn describe(
     code_column: usize,
     row: &Row,
 ) {
-    let others = || (0..head.headings.len()).filter(|at| *at != code_column);
-    let column =
-        HEADINGS.iter().find_map(|name| others().find(|at| fold(&head.headings[*at]) == *name));
-    let Some(cell) = column.and_then(|at| row.cells.get(at)) else { return };
+    let other_columns = || (0..head.headings.len()).filter(|index| *index != code_column);
+    let column = HEADINGS
+        .iter()
+        .find_map(|name| other_columns().find(|index| fold(&head.headings[*index]) == *name));
+    let Some(cell) = column.and_then(|index| row.cells.get(index)) else { return };
     let text = Vec::from_iter(cell.text().split_whitespace()).join(" ");
     if text.is_empty() {
         return;
     }
-    let known = descriptions.entry(label.into()).or_insert_with(|| text.clone());
-    if *known != text {
-        known.push_str("; ");
-        known.push_str(&text);
+    let description = descriptions.entry(label.into()).or_insert_with(|| text.clone());
+    if *description != text {
+        description.push_str("; ");
+        description.push_str(&text);
     }
 }

@@ -25,13 +25,15 @@ pub struct Layout {
     encoding: Option<String>,
     separator: Option<char>,
     heading_row: Option<u64>,
-    /// Numbers of the code columns, from 1. A correlation table has the older edition first.
+    /// Positions of the code columns, counted from 1. A correlation table has the older edition
+    /// first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     columns: Vec<usize>,
-    /// Lines of the bad rows that the publisher accepted. They have no codes.
+    /// Line numbers of the bad rows that the publisher chose to skip. These rows contribute no
+    /// codes.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) skip: BTreeSet<u64>,
-    /// Whether the publisher accepted all bad rows.
+    /// Whether the publisher chose to skip all bad rows.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) skip_bad: bool,
 }
@@ -43,7 +45,7 @@ impl Layout {
     /// If the layout is malformed, or is that of a later release (`bad-layout`).
     pub fn split(source: &str) -> Result<(&str, Option<Layout>), Error> {
         let mut starts = source.match_indices(MARKER).map(|it| it.0);
-        let start = starts.find(|at| *at == 0 || source[..*at].ends_with(' '));
+        let start = starts.find(|offset| *offset == 0 || source[..*offset].ends_with(' '));
         let Some(start) = start else { return Ok((source, None)) };
         let layout = serde_json::from_str(&source[start + MARKER.len() - 1..]).map_err(invalid)?;
         Ok((source[..start].trim_end(), Some(layout)))
@@ -56,13 +58,13 @@ impl Layout {
             encoding: head.encoding.map(str::to_owned),
             separator: if let Format::Delimited(it) = head.format { Some(it.into()) } else { None },
             heading_row: (!is_json).then_some(head.line),
-            columns: positions.iter().map(|at| at + 1).collect(),
+            columns: positions.iter().map(|index| index + 1).collect(),
             skip: BTreeSet::new(),
             skip_bad: false,
         }
     }
 
-    /// Returns the `source` that has the publisher's text and this layout.
+    /// Builds a version's `source` by appending this layout to the publisher's text.
     pub(super) fn append_to(&self, text: &str) -> Result<String, Error> {
         let json = serde_json::to_string(self).map_err(invalid)?;
         let source = format!("{text} layout={json}").trim_start().to_owned();
@@ -78,8 +80,8 @@ impl Layout {
     /// Returns the positions of the code columns. If `count` is given, the layout must have exactly
     /// that many.
     pub(super) fn positions(&self, head: &Head, count: Option<usize>) -> Result<Vec<usize>, Error> {
-        let exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
-        if !exist || count.is_some_and(|it| it != self.columns.len()) {
+        let columns_exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
+        if !columns_exist || count.is_some_and(|it| it != self.columns.len()) {
             return Err(invalid(format!("the columns {:?} do not fit the table", self.columns)));
         }
         Ok(self.columns.iter().map(|number| number - 1).collect())
@@ -132,8 +134,8 @@ pub(super) fn is_accepted(layout: Option<&Layout>, row: &Row) -> bool {
 /// names, so they never change.
 pub(super) fn is_default_heading(list: Option<List>, heading: &str) -> bool {
     let heading = fold(heading);
-    let own = list.map(List::headings).unwrap_or_default();
-    heading == "from" || HEADINGS.iter().chain(own).any(|known| *known == heading)
+    let list_headings = list.map(List::headings).unwrap_or_default();
+    heading == "from" || HEADINGS.iter().chain(list_headings).any(|known| *known == heading)
 }
 
 /// Reads a table with its layout, or with the default settings if it has none.
@@ -142,10 +144,10 @@ pub(super) fn scan<S>(
     list: Option<List>,
     layout: Option<&Layout>,
     start: impl FnOnce(Head) -> Result<S, Error>,
-    row: impl FnMut(&mut S, Row) -> Result<(), Error>,
+    on_row: impl FnMut(&mut S, Row) -> Result<(), Error>,
 ) -> Result<S, Error> {
     let options =
         layout.map_or(Ok(Options { as_stored: true, ..Options::default() }), Layout::options)?;
     let is_known = |heading: &str| is_default_heading(list, heading);
-    precinto_tabular::read(Cursor::new(bytes), &options, is_known, start, row)
+    precinto_tabular::read(Cursor::new(bytes), &options, is_known, start, on_row)
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{find_column, hs};
 
-/// Folded headings of the code column in any table.
+/// Headings that mark the code column in any table, normalized with [`fold`].
 pub(super) const HEADINGS: [&str; 2] = ["code", "codigo"];
 
 /// A kind of code that is validated against a published table.
@@ -45,7 +45,7 @@ impl List {
         }
     }
 
-    /// Describes the checked codes: "country codes".
+    /// Returns the name of these codes for use in messages, such as "country codes".
     pub fn subject(self) -> &'static str {
         match self {
             List::Countries => "country codes",
@@ -63,7 +63,7 @@ impl List {
         if self == List::Labels { 1 << 20 } else { 64 << 20 }
     }
 
-    /// Folded headings under which public lists have these codes.
+    /// Headings that public lists use for this kind of code, normalized with [`fold`].
     pub(super) fn headings(self) -> &'static [&'static str] {
         match self {
             List::Countries => &["iso31661alpha2", "alpha2", "countrycode"],
@@ -110,17 +110,25 @@ impl List {
             _ => text.trim().to_ascii_uppercase(),
         };
         let bytes = code.as_bytes();
-        let letters = |part: &[u8]| part.iter().all(u8::is_ascii_uppercase);
-        let plain = bytes.iter().all(u8::is_ascii_alphanumeric);
-        let (fits, form) = match self {
-            List::Countries => (bytes.len() == 2 && letters(bytes), "two letters, such as UY"),
-            List::Currencies => (bytes.len() == 3 && letters(bytes), "three letters, such as USD"),
-            List::Packagings => (bytes.len() == 2 && plain, "two letters or digits, such as CT"),
-            List::Units => {
-                ((2..=4).contains(&bytes.len()) && plain, "2 to 4 letters or digits, such as KGM")
+        let all_letters = |part: &[u8]| part.iter().all(u8::is_ascii_uppercase);
+        let is_alphanumeric = bytes.iter().all(u8::is_ascii_alphanumeric);
+        let (fits, expected_format) = match self {
+            List::Countries => (bytes.len() == 2 && all_letters(bytes), "two letters, such as UY"),
+            List::Currencies => {
+                (bytes.len() == 3 && all_letters(bytes), "three letters, such as USD")
             }
+            List::Packagings => {
+                (bytes.len() == 2 && is_alphanumeric, "two letters or digits, such as CT")
+            }
+            List::Units => (
+                (2..=4).contains(&bytes.len()) && is_alphanumeric,
+                "2 to 4 letters or digits, such as KGM",
+            ),
             List::Places => (
-                bytes.len() == 5 && plain && letters(&bytes[..2]) && !code.contains(['0', '1']),
+                bytes.len() == 5
+                    && is_alphanumeric
+                    && all_letters(&bytes[..2])
+                    && !code.contains(['0', '1']),
                 "a country and three letters or digits from 2 to 9, such as CLVAP or CL VAP",
             ),
             List::Labels | List::Hs => (
@@ -134,7 +142,7 @@ impl List {
         }
         Err(Misread::new(
             format!("does not have the form of {}", self.subject()),
-            format!("write {form}, or remove the row"),
+            format!("write {expected_format}, or remove the row"),
         )
         .coded("wrong-form"))
     }

@@ -12,11 +12,12 @@ use super::{Layout, List, Usage, edition, hs};
 /// The codes of a published table.
 #[derive(Debug)]
 pub struct LoadedCodes {
-    /// Codes that records may have. With an HS code, its heading and chapter are included.
+    /// The codes that are valid in records. An HS table also includes each code's heading and
+    /// chapter.
     pub codes: BTreeSet<String>,
-    /// The description of each label that has one, in a table of labels.
+    /// Maps labels to their descriptions. Empty unless this is a table of labels.
     pub descriptions: BTreeMap<String, String>,
-    /// Year of the HS edition, if the table checks HS codes.
+    /// Year of the HS edition, if this is the table of HS codes.
     pub edition: Option<String>,
     /// The reason why `table publish` would refuse this table today.
     pub warning: Option<Error>,
@@ -43,18 +44,19 @@ pub fn load(
     };
     let mut table = Usage::Checking(list).read(bytes, layout);
     let mut descriptions = table.as_mut().map(|it| take(&mut it.descriptions)).unwrap_or_default();
-    // A spreadsheet can repeat one long text in every row.
+    // Drop the descriptions if they exceed the file size limit. A small spreadsheet can repeat one
+    // long text in every row.
     if descriptions.values().map(|it| it.len() as u64).sum::<u64>() > list.max_bytes() {
         descriptions.clear();
     }
-    let strict = table.and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
-    let (codes, warning) = match strict {
+    let validated_codes = table.and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
+    let (codes, warning) = match validated_codes {
         Ok(codes) => (codes, None),
         Err(error) if layout.is_some() => return Err(error),
         Err(error) => {
             let cells = plain_cells(bytes).filter(|_| list != List::Hs || is_year);
-            let read = cells.iter().flatten().flat_map(|cell| lenient(list, cell));
-            let codes: BTreeSet<String> = read.collect();
+            let candidates = cells.iter().flatten().flat_map(|cell| lenient_codes(list, cell));
+            let codes: BTreeSet<String> = candidates.collect();
             if codes.is_empty() {
                 return Err(error);
             }
@@ -64,8 +66,8 @@ pub fn load(
     Ok(LoadedCodes { codes: list.with_parents(codes), descriptions, edition, warning })
 }
 
-/// Returns the codes that a cell has or may have meant.
-fn lenient(list: List, cell: &str) -> Vec<String> {
+/// Returns a cell's codes. For a malformed HS code, returns the codes that may have been intended.
+fn lenient_codes(list: List, cell: &str) -> Vec<String> {
     list.codes(cell).unwrap_or_else(|_| match list {
         List::Hs => {
             let undotted = hs::digits(&cell.replace('.', "")).map(|it| hs::subheading(&it));
@@ -79,8 +81,8 @@ fn lenient(list: List, cell: &str) -> Vec<String> {
 /// the table reader refuses, such as one with an unclosed quote.
 fn plain_cells(bytes: &[u8]) -> Option<Vec<String>> {
     let text = std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');
-    let first = text.trim_start().lines().next()?;
-    let count = |separator: &u8| first.matches(char::from(*separator)).count();
+    let first_line = text.trim_start().lines().next()?;
+    let count = |separator: &u8| first_line.matches(char::from(*separator)).count();
     let separator = [b';', b'\t', b','].into_iter().max_by_key(count)?;
     let mut reader = csv::ReaderBuilder::new().delimiter(separator).from_reader(text.as_bytes());
     let column = reader.headers().ok()?.iter().position(|heading| heading == "code")?;

@@ -53,8 +53,8 @@ const MAX_ERRORS: usize = 1000;
 /// Maximum number of additional passes that skip newly found bad rows.
 const MAX_ROUNDS: usize = 3;
 
-/// Maximum number of lines that a message names.
-const MAX_NAMED: usize = 10;
+/// Maximum number of lines or headings listed in a message.
+const MAX_LISTED: usize = 10;
 
 const ROW_HINT: &str =
     "give each row one cell for each heading, and put quotes around text that has the separator";
@@ -68,22 +68,22 @@ pub struct Table {
     pub rows: u32,
     /// The first 1,000 errors. A table with errors must not be published.
     pub errors: Vec<RowError>,
-    /// Place and normalized codes of the first 100 rows that have codes. A row of a correlation
-    /// table has two codes, `from` and `to`, of which one may be empty.
+    /// The first 100 rows that have codes, each as its position and its normalized codes. A row of
+    /// a correlation table has two codes, `from` and `to`, one of which may be empty.
     pub understood: Vec<(Place, Vec<String>)>,
     /// The code list that the table supplies for validating records, if any.
     pub list: Option<List>,
-    /// Year of the HS edition, if the table checks HS codes.
+    /// Year of the HS edition, if this is the table of HS codes.
     pub edition: Option<String>,
     /// Headings of the columns from which codes were read.
     pub columns: Vec<String>,
-    /// Normalized codes of a table that checks records.
+    /// The normalized codes, if the table is used to validate records.
     pub codes: BTreeSet<String>,
-    /// The description of each label that has one, in a table of labels.
+    /// Maps labels to their descriptions. Empty unless this is a table of labels.
     descriptions: BTreeMap<String, String>,
     /// Lines that have no code and are ignored, such as subtitles and totals.
     pub skipped: Vec<Place>,
-    /// Lines of the bad rows that the publisher accepted.
+    /// Lines of the bad rows that the publisher chose to skip.
     pub accepted: Vec<Place>,
     /// Lines of all rows with errors.
     pub bad: BTreeSet<u64>,
@@ -127,7 +127,8 @@ impl Usage {
     fn read(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
         let mut table = self.read_once(bytes, layout)?;
         let Some(mut layout) = layout.filter(|it| it.skip_bad).cloned() else { return Ok(table) };
-        // Skipping a row can make another row bad: a group of a tariff needs a code below it.
+        // Repeat, because skipping a row can invalidate another: a tariff group is valid only if a
+        // longer code belongs to it.
         for _ in 0..MAX_ROUNDS {
             if !table.bad.is_empty() {
                 layout.skip.append(&mut table.bad);
@@ -154,8 +155,8 @@ impl Usage {
         match (self, layout) {
             (Usage::Checking(list), _) => read_code_list(bytes, list, layout),
             (Usage::Correlation, _) => correlation::read(bytes, layout),
-            (Usage::Other, Some(_)) => other(bytes, layout),
-            (Usage::Other, None) => other_or_document(bytes),
+            (Usage::Other, Some(_)) => read_uninterpreted(bytes, layout),
+            (Usage::Other, None) => read_table_or_document(bytes),
         }
     }
 }
@@ -163,9 +164,9 @@ impl Usage {
 /// Formats line numbers for a message: "line 2", "lines 2, 3". A long list is abbreviated.
 pub fn name_lines(lines: impl IntoIterator<Item = impl Into<Place>>) -> String {
     let lines: BTreeSet<Place> = lines.into_iter().map(Into::into).collect();
-    let first: Vec<String> = lines.iter().take(MAX_NAMED).map(Place::to_string).collect();
+    let first: Vec<String> = lines.iter().take(MAX_LISTED).map(Place::to_string).collect();
     let plural = if lines.len() == 1 { "" } else { "s" };
-    let more = lines.len().saturating_sub(MAX_NAMED);
+    let more = lines.len().saturating_sub(MAX_LISTED);
     let more = if more > 0 { format!(" and {more} others") } else { String::new() };
     format!("line{plural} {}{more}", first.join(", "))
 }
@@ -212,11 +213,11 @@ impl Table {
             ("hidden-rows", "hidden rows are part of the table", &self.hidden),
             ("doubtful-cells", "cells are struck through or have no usable value", &self.doubtful),
         ];
-        let found = kinds.into_iter().filter(|(_, _, rows)| !rows.is_empty());
-        let found = found.map(|(code, fact, rows)| {
+        let row_notices = kinds.into_iter().filter(|(_, _, rows)| !rows.is_empty());
+        let row_notices = row_notices.map(|(code, fact, rows)| {
             Notice::new(code, format!("{fact}: {}", name_lines(rows.iter().copied())))
         });
-        let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
+        let encoding_notice = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
             let detail = format!(
                 "the encoding {encoding} is a guess, which is right if {:?} looks right",
                 self.sample
@@ -226,7 +227,7 @@ impl Table {
                 ..Notice::new("guessed-encoding", detail).with(Remedy::open("encoding"))
             }
         });
-        found.chain(guessed).collect()
+        row_notices.chain(encoding_notice).collect()
     }
 
     fn count(&mut self, row: &Row) {
@@ -237,8 +238,10 @@ impl Table {
         self.cells = hasher.finish();
         let headings = self.head.headings.iter().take_while(|_| self.rows == 1).map(String::as_str);
         let accented = row.cells.iter().map(Cell::text).chain(headings).filter(|it| !it.is_ascii());
-        let wanted = 3 - self.sample.len();
-        self.sample.extend(accented.take(wanted).map(|it| it.chars().take(60).collect::<String>()));
+        let missing_samples = 3 - self.sample.len();
+        self.sample.extend(
+            accented.take(missing_samples).map(|it| it.chars().take(60).collect::<String>()),
+        );
         let place = self.place(row);
         self.hidden.extend(row.hidden.then_some(place));
         let margin =
@@ -252,7 +255,7 @@ impl Table {
 
     fn new(head: Head, list: Option<List>, positions: Vec<usize>) -> Table {
         Table {
-            columns: positions.iter().map(|at| head.headings[*at].clone()).collect(),
+            columns: positions.iter().map(|position| head.headings[*position].clone()).collect(),
             head,
             rows: 0,
             errors: Vec::new(),
@@ -299,10 +302,10 @@ impl Table {
         if let Some(problem) = &row.problem {
             errors.push(RowError::of_row(place, problem.clone(), ROW_HINT).coded("malformed-row"));
         } else {
-            for (at, column) in self.positions.iter().zip(&self.columns) {
-                let text = row.cells[*at].text();
+            for (position, column) in self.positions.iter().zip(&self.columns) {
+                let text = row.cells[*position].text();
                 match normalize(text) {
-                    Ok(_) if row.struck.contains(at) => {
+                    Ok(_) if row.struck.contains(position) => {
                         let reason = "is struck through";
                         let hint = "remove the row or the strikethrough";
                         let misread = Misread::new(reason, hint);
@@ -313,7 +316,8 @@ impl Table {
                 }
             }
         }
-        // A subtitle may be a word that has the form of a label or a unit.
+        // Skip a subtitle even if it parses as a code: an ordinary word can look like a label or a
+        // unit.
         let is_word = row.kind == RowKind::Title && self.list != Some(List::Hs);
         if is_remark(row) && (is_word || !errors.is_empty()) {
             self.skipped.push(place);
@@ -338,14 +342,15 @@ impl Table {
     }
 }
 
-/// Whether a row is a subtitle or a note. A row of digits alone may be a damaged code.
+/// Whether a row is a subtitle or a note. The row must contain letters, because digits alone may be
+/// a damaged code.
 fn is_remark(row: &Row) -> bool {
     let has_words =
         |cell: &Cell| matches!(cell, Cell::Text(text) if text.contains(char::is_alphabetic));
     row.kind != RowKind::Data && row.cells.iter().any(has_words)
 }
 
-/// Reads a table that checks records.
+/// Reads a table that is used to validate records.
 fn read_code_list(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, Error> {
     if bytes.len() as u64 > list.max_bytes() {
         let limit = list.max_bytes() >> 20;
@@ -392,7 +397,7 @@ fn read_code_list(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<T
 }
 
 /// Reads a table whose codes Precinto does not interpret.
-fn other(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
+fn read_uninterpreted(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
     let start = |head| {
         let positions = layout.map(|it| it.positions(&head, None)).transpose()?;
         Ok(Table::new(head, None, positions.unwrap_or_default()))
@@ -406,7 +411,7 @@ fn other(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
 }
 
 /// Reads a table that has no special usage and no layout, or a JSON document such as a schema.
-fn other_or_document(bytes: &[u8]) -> Result<Table, Error> {
+fn read_table_or_document(bytes: &[u8]) -> Result<Table, Error> {
     let text = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii_start();
     let document = || {
         serde_json::from_slice::<IgnoredAny>(text).ok()?;
@@ -418,20 +423,21 @@ fn other_or_document(bytes: &[u8]) -> Result<Table, Error> {
     if let Some(table) = text.starts_with(b"{").then(document).flatten() {
         return Ok(table);
     }
-    match other(bytes, None) {
+    match read_uninterpreted(bytes, None) {
         Ok(table) if table.errors.is_empty() => Ok(table),
-        // An array may hold values that are not rows.
+        // Fall back to a plain JSON document, because an array's items need not be rows.
         table => text.starts_with(b"[").then(document).flatten().map_or(table, Ok),
     }
 }
 
-/// Finds the column with the first of these folded `names` that is among the headings.
+/// Tries each of `names` in order, and returns the position of the first matching column.
 ///
-/// A heading that is spelled exactly like the name is preferred to its other spellings.
+/// An exact match is preferred. Otherwise, headings are normalized with [`fold`] before the
+/// comparison.
 fn find_column(headings: &[String], names: &[&str]) -> Result<usize, Error> {
     for name in names {
-        let matching = |same: &dyn Fn(&str) -> bool| -> Vec<usize> {
-            (0..headings.len()).filter(|at| same(&headings[*at])).collect()
+        let matching = |is_match: &dyn Fn(&str) -> bool| -> Vec<usize> {
+            (0..headings.len()).filter(|position| is_match(&headings[*position])).collect()
         };
         let exact = matching(&|heading| heading == *name);
         let found = if exact.is_empty() { matching(&|it| fold(it) == *name) } else { exact };
@@ -440,14 +446,15 @@ fn find_column(headings: &[String], names: &[&str]) -> Result<usize, Error> {
             [only] => return Ok(only),
             _ => {
                 let message = format!("the table has more than one column {name:?}");
-                let numbers: Vec<String> = found.iter().map(|at| (at + 1).to_string()).collect();
+                let numbers: Vec<String> =
+                    found.iter().map(|position| (position + 1).to_string()).collect();
                 return Err(Error::new("no-codes", message, "choose one by its number")
                     .with(Remedy::new("columns", &numbers)));
             }
         }
     }
     let name = names.first().copied().unwrap_or_default();
-    let shown = &headings[..headings.len().min(MAX_NAMED)];
+    let shown = &headings[..headings.len().min(MAX_LISTED)];
     let message = format!("the table has no column {name:?}; its headings start with {shown:?}");
     Err(Error::new("no-codes", message, "name each code column").with(Remedy::open("columns")))
 }

@@ -23,9 +23,9 @@ pub struct Choices {
     /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition
     /// first.
     pub columns: Vec<String>,
-    /// Whether the publisher accepts all bad rows. Such rows contribute no codes.
+    /// Whether to skip all bad rows. Skipped rows contribute no codes.
     pub skip_bad: bool,
-    /// Deprecated: the lines of the bad rows that the publisher accepts.
+    /// Deprecated: the line numbers of the bad rows to skip.
     pub accept_rows: Vec<u64>,
 }
 
@@ -34,9 +34,9 @@ pub struct Choices {
 pub struct Publication {
     /// The table as every partner will read it.
     pub table: Table,
-    /// The layout; `None` if the default reading gives the same table.
+    /// The layout; `None` if reading the file with the default settings gives the same table.
     pub layout: Option<Layout>,
-    /// Whether the table is unreadable or has other codes without its layout.
+    /// Whether reading the file without its layout would fail or give different codes.
     pub needs_layout: bool,
     /// Facts that the publisher should know.
     pub notices: Vec<Notice>,
@@ -79,12 +79,13 @@ pub fn prepare(
                 notices: Vec::from_iter(rates::notice(bytes, (kind, name), None)),
             });
         }
-        // Earlier releases refuse this format.
+        // Treat an XLS file as unreadable without a layout, because earlier releases refuse that
+        // format.
         default => default.ok().filter(|it| it.head.format != Format::Xls),
     };
-    let good = default.as_ref().filter(|it| it.errors.is_empty());
+    let valid_default = default.as_ref().filter(|it| it.errors.is_empty());
     let (head, positions) =
-        detect(bytes, usage, choices, good.is_some()).map_err(|error| match usage {
+        detect(bytes, usage, choices, valid_default.is_some()).map_err(|error| match usage {
             Usage::Checking(_) => Error { code: "no-codes", ..error },
             _ => error,
         })?;
@@ -93,10 +94,10 @@ pub fn prepare(
     sheets::check(&head, is_chosen, |_| false)?;
     let mut layout = Layout::new(&head, &positions);
     let mut table = usage.read(bytes, Some(&layout))?;
-    layout.skip = accepted(&table, &choices.accept_rows)?;
+    layout.skip = lines_to_skip(&table, &choices.accept_rows)?;
     layout.skip_bad = choices.skip_bad && !table.bad.is_empty();
-    let skips = layout.skip_bad || !layout.skip.is_empty();
-    if skips {
+    let skips_rows = layout.skip_bad || !layout.skip.is_empty();
+    if skips_rows {
         if table.head.shares_lines {
             let message = "the rows of this file share lines, so none can be skipped";
             return Err(Error::new("bad-option", message, "correct the bad rows"));
@@ -106,20 +107,20 @@ pub fn prepare(
     let table = Table { edition, ..table };
     let is_same_place =
         |it: &Table| it.head.sheet == table.head.sheet && it.positions == table.positions;
-    let same =
-        good.filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
-    let is_default = !skips
-        && same
+    let equivalent_default = valid_default
+        .filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
+    let is_default = !skips_rows
+        && equivalent_default
             .is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
     let mut notices = table.notices(head.encoding_guessed);
     notices.extend(sheets::notice(&head));
     if !is_default && table.errors.is_empty() {
         let note = match (usage, &default) {
-            _ if skips => Some(
+            _ if skips_rows => Some(
                 "nodes and clients of earlier releases do not know accepted rows; upgrade them before they use this version",
             ),
-            (Usage::Checking(_), _) if same.is_some() => None,
-            (Usage::Checking(list), _) => at_earlier_nodes(bytes, list, label, &table)?,
+            (Usage::Checking(_), _) if equivalent_default.is_some() => None,
+            (Usage::Checking(list), _) => check_earlier_releases(bytes, list, label, &table)?,
             (Usage::Correlation, Some(it)) if it.pairs == table.pairs => None,
             (Usage::Correlation, Some(it)) if !is_same_place(it) && !it.pairs.is_empty() => {
                 return Err(ambiguous());
@@ -133,11 +134,16 @@ pub fn prepare(
     }
     let layout = (!is_default).then_some(layout);
     notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));
-    Ok(Publication { needs_layout: same.is_none() || skips, layout, table, notices })
+    Ok(Publication {
+        needs_layout: equivalent_default.is_none() || skips_rows,
+        layout,
+        table,
+        notices,
+    })
 }
 
-/// Returns the lines that the publisher accepts, each of which must be bad.
-fn accepted(table: &Table, lines: &[u64]) -> Result<BTreeSet<u64>, Error> {
+/// Returns the lines that the publisher wants to skip. Fails if one of them has no error.
+fn lines_to_skip(table: &Table, lines: &[u64]) -> Result<BTreeSet<u64>, Error> {
     let Some(good) = lines.iter().find(|it| !table.bad.contains(it)) else {
         return Ok(lines.iter().copied().collect());
     };
@@ -154,7 +160,7 @@ fn is_relationship(heading: &str) -> bool {
 
 /// Describes what a node that ignores layouts does with a table, and refuses a table that such a
 /// node would misread.
-fn at_earlier_nodes(
+fn check_earlier_releases(
     bytes: &[u8],
     list: List,
     label: &str,
@@ -195,7 +201,9 @@ fn detect(
     let attempt = |is_known: &dyn Fn(&str) -> bool| {
         let head = head(bytes, &choices.options, is_known)?;
         let positions = match usage {
-            _ if !choices.columns.is_empty() => chosen(&head.headings, &choices.columns, usage)?,
+            _ if !choices.columns.is_empty() => {
+                chosen_columns(&head.headings, &choices.columns, usage)?
+            }
             Usage::Checking(list) => {
                 let tariffs: Vec<&str> = tariffs.iter().map(String::as_str).collect();
                 vec![find_column(
@@ -235,19 +243,23 @@ fn detect(
 }
 
 /// Returns the positions of the columns that the publisher named.
-fn chosen(headings: &[String], columns: &[String], usage: Usage) -> Result<Vec<usize>, Error> {
+fn chosen_columns(
+    headings: &[String],
+    columns: &[String],
+    usage: Usage,
+) -> Result<Vec<usize>, Error> {
     let position = |name: &String| {
         let number = name.parse::<usize>().ok().filter(|it| (1..=headings.len()).contains(it));
         find_column(headings, &[name, &fold(name)]).or_else(|error| {
-            let at: usize = number.ok_or(error)? - 1;
-            check_heading(&headings[at], usage).map(|()| at)
+            let index: usize = number.ok_or(error)? - 1;
+            check_heading(&headings[index], usage).map(|()| index)
         })
     };
     let mut positions = columns.iter().map(position).collect::<Result<Vec<usize>, _>>()?;
     let needed = match (usage, &positions[..]) {
         (Usage::Checking(_), [_]) | (Usage::Other, _) => return Ok(positions),
         (Usage::Correlation, &[from, to]) if from != to => {
-            let [from, to] = [from, to].map(|at| correlation::year_in(&headings[at]));
+            let [from, to] = [from, to].map(|index| correlation::year_in(&headings[index]));
             if to.is_some() && from > to {
                 positions.reverse();
             }

@@ -16,11 +16,12 @@ use crate::{
     problem::{Examples, shortened},
 };
 
-/// Folded headings of the currency code column, in order of preference. If a table has both `Code`
-/// and `Currency`, the latter holds names.
+/// Accepted headings of the currency code column, normalized with [`fold`], in order of preference.
+/// If a table has both `Code` and `Currency`, the latter holds names.
 const CURRENCY_HEADINGS: &str = "iso4217 iso isocode codigoiso codeiso currencycode code codigo currency moneda divisa moeda devise monnaie";
 
-/// Folded headings of the number of units that a rate is quoted for.
+/// Normalized headings of the units column, which says whether a rate is for 1 unit or, for
+/// example, 100.
 const UNIT_HEADINGS: &str = "units unit unidades unidad unidade unites unite";
 
 /// Words that may begin the heading of the rates, as in `Tipo de cambio en UYU`.
@@ -41,8 +42,8 @@ const HEADING_HINT: &str = "name the column `per USD` if it has the units of eac
 pub struct ExchangeRates {
     /// ISO 4217 code of the base currency.
     pub base: String,
-    /// Value of one unit of each currency in the base currency, which is included as 1. Every value
-    /// is finite and positive.
+    /// Maps each currency to the value of one unit in the base currency. The base currency itself
+    /// maps to 1. Every value is finite and positive.
     pub in_base: BTreeMap<String, f64>,
 }
 
@@ -66,12 +67,12 @@ pub(super) fn notice(
     (kind, name): (TableKind, &str),
     layout: Option<&Layout>,
 ) -> Option<Notice> {
-    let understood = match (kind == TableKind::ExchangeRates, name == ExchangeRates::NAME) {
+    let parsed = match (kind == TableKind::ExchangeRates, name == ExchangeRates::NAME) {
         (false, false) => return None,
         (true, true) => read(bytes, layout).map_err(|it| format!("{it} ({})", it.hint)),
         _ => Err("they read only the table whose name and kind are both exchange-rates".into()),
     };
-    Some(match understood {
+    Some(match parsed {
         Ok((rates, unquoted)) => {
             let ExchangeRates { base, in_base } = &rates;
             let others = in_base.iter().filter(|(code, _)| *code != base).take(MAX_SHOWN);
@@ -105,8 +106,8 @@ fn unusable(message: impl Into<String>, hint: impl Into<String>) -> Error {
 /// The meaning of the column of rates.
 struct Quotation {
     base: &'static str,
-    /// Whether a rate is the number of units for one unit of the base currency, and not the value
-    /// of one unit.
+    /// True if a rate is the amount that one unit of the base currency buys (`per USD`). False if
+    /// it is the value of one unit in the base currency (`in USD`).
     is_per_base: bool,
 }
 
@@ -143,10 +144,10 @@ impl Columns {
     fn new(head: Head, layout: Option<&Layout>) -> Result<Columns, Error> {
         let headings = &head.headings;
         let chosen = layout.map(|it| it.positions(&head, None)).transpose()?.unwrap_or_default();
-        let quoted = |at: usize| Some((at, Quotation::of(&headings[at])?));
-        let mut rates: Vec<_> = chosen.iter().copied().filter_map(quoted).collect();
+        let quotation_in = |column: usize| Some((column, Quotation::of(&headings[column])?));
+        let mut rates: Vec<_> = chosen.iter().copied().filter_map(quotation_in).collect();
         if rates.is_empty() {
-            rates.extend((0..headings.len()).filter_map(quoted));
+            rates.extend((0..headings.len()).filter_map(quotation_in));
         }
         if let [(one, _), (other, _), ..] = rates[..] {
             let message = format!("both {:?} and {:?} have rates", headings[one], headings[other]);
@@ -159,7 +160,7 @@ impl Columns {
             return Err(unusable(message, HEADING_HINT).at(head.line));
         };
         let names: Vec<&str> = CURRENCY_HEADINGS.split(' ').collect();
-        let currency = chosen.into_iter().find(|at| *at != rate);
+        let currency = chosen.into_iter().find(|column| *column != rate);
         let currency =
             currency.or_else(|| find_column(headings, &names).ok()).ok_or_else(|| {
                 unusable("no single column has the currencies", "name that column `currency`")
@@ -168,22 +169,23 @@ impl Columns {
         Ok(Columns { units: headings.iter().position(is_units), head, currency, rate, quotation })
     }
 
-    fn error(&self, row: &Row, at: usize, reason: &str, hint: &str) -> Error {
-        let heading = &self.head.headings[at];
-        let text = shortened(row.cells[at].text());
+    fn error(&self, row: &Row, column: usize, reason: &str, hint: &str) -> Error {
+        let heading = &self.head.headings[column];
+        let text = shortened(row.cells[column].text());
         unusable(format!("{heading} {text:?} {reason}"), hint).at(row.line)
     }
 
     /// Refuses an unread column that seems to give the units of each quotation, such as 1 or 100.
     /// Ignoring it would make some rates 100 times too high.
     fn check_unread(&self, rows: &[Row]) -> Result<(), Error> {
-        let is_unread = |at: &usize| *at != self.rate && Some(*at) != self.units;
-        for at in (0..self.head.headings.len()).filter(is_unread) {
-            let texts = rows.iter().map(|it| it.cells[at].text()).filter(|it| !it.is_empty());
+        let is_unread = |column: &usize| *column != self.rate && Some(*column) != self.units;
+        for column in (0..self.head.headings.len()).filter(is_unread) {
+            let texts = rows.iter().map(|it| it.cells[column].text()).filter(|it| !it.is_empty());
             let texts: BTreeSet<&str> = texts.collect();
-            let is_power = |text: &&str| text.trim_end_matches(['0', '.', ',', ' ']) == "1";
-            if texts.iter().all(is_power) && texts.iter().any(|it| it.starts_with("10")) {
-                let message = format!("{:?} may be the number of units", self.head.headings[at]);
+            let is_power_of_ten = |text: &&str| text.trim_end_matches(['0', '.', ',', ' ']) == "1";
+            if texts.iter().all(is_power_of_ten) && texts.iter().any(|it| it.starts_with("10")) {
+                let message =
+                    format!("{:?} may be the number of units", self.head.headings[column]);
                 return Err(unusable(message, "name that column `units`, or remove it"));
             }
         }
@@ -192,22 +194,31 @@ impl Columns {
 
     /// Returns the value of one unit of the row's currency in the base currency.
     fn value(&self, row: &Row, spelling: &Spelling) -> Result<f64, Error> {
-        let number = |at: usize| {
-            // The reader's own hint names an option that a published table does not have.
+        let number = |column: usize| {
+            // Replace the parser's hint, which suggests an option that published tables do not
+            // have.
             let hint = "write a number without separators of thousands, and not with exactly three decimals";
-            let text = spelling.decimal(&row.cells[at]);
-            let text = text.map_err(|it| self.error(row, at, &it.reason, hint))?;
+            let text = spelling.decimal(&row.cells[column]);
+            let text = text.map_err(|it| self.error(row, column, &it.reason, hint))?;
             let number = text.parse::<f64>().ok().filter(|it| (1e-15..=1e15).contains(it));
             number.ok_or_else(|| {
-                self.error(row, at, "is not between 1e-15 and 1e15", "correct or clear the cell")
+                self.error(
+                    row,
+                    column,
+                    "is not between 1e-15 and 1e15",
+                    "correct or clear the cell",
+                )
             })
         };
         let rate = number(self.rate)?;
-        let units = self.units.filter(|at| !row.cells[*at].is_empty());
-        match (units.map(|at| number(at).map(|it| (at, it))).transpose()?, &self.quotation) {
-            (Some((at, units)), Quotation { is_per_base: true, base }) if units != 1.0 => {
+        let units = self.units.filter(|column| !row.cells[*column].is_empty());
+        match (
+            units.map(|column| number(column).map(|it| (column, it))).transpose()?,
+            &self.quotation,
+        ) {
+            (Some((column, units)), Quotation { is_per_base: true, base }) if units != 1.0 => {
                 let hint = format!("write the units of the currency for one {base}");
-                Err(self.error(row, at, "can count either of the two currencies", &hint))
+                Err(self.error(row, column, "can count either of the two currencies", &hint))
             }
             (_, Quotation { is_per_base: true, .. }) => Ok(1.0 / rate),
             (units, _) => Ok(rate / units.map_or(1.0, |it| it.1)),
@@ -238,24 +249,24 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     let mut unquoted = Examples::default();
     rows.retain(|row| {
         let cell = &row.cells[columns.rate];
-        let has_none = cell.is_empty() || matches!(cell, Cell::Text(it) if is_placeholder(it));
-        if let Some(code) = code_of(row).filter(|_| has_none) {
+        let lacks_rate = cell.is_empty() || matches!(cell, Cell::Text(it) if is_placeholder(it));
+        if let Some(code) = code_of(row).filter(|_| lacks_rate) {
             unquoted.add(code);
         }
-        !has_none
+        !lacks_rate
     });
     columns.check_unread(&rows)?;
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
     let mut evidence = Evidence::new(spelling);
-    let mut mixture = ConversionEvidence::default();
+    let mut conversions = ConversionEvidence::default();
     for row in &rows {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         evidence.number(&row.cells[columns.rate], row.line);
-        mixture.number(&row.cells[columns.rate], row.line);
+        conversions.number(&row.cells[columns.rate], row.line);
     }
     if columns.head.format.is_workbook() {
         let settled = ConversionEvidence::settle_numbers(
-            &mut [(&columns.head.headings[columns.rate], &mut mixture)],
+            &mut [(&columns.head.headings[columns.rate], &mut conversions)],
             None,
         );
         settled.map_err(|it| {

@@ -1,4 +1,4 @@
-//! Rules of operators' details.
+//! Validation rules for `aeo` records, which hold an operator's details.
 
 use crate::{
     json_node::JsonNode,

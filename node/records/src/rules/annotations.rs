@@ -1,4 +1,5 @@
-//! Rules of annotations: each marks a part of an existing image, and the consensus is valid.
+//! Validation rules for annotations: each must mark a part of an existing image, and the consensus
+//! must be valid.
 
 use std::collections::BTreeMap;
 
@@ -37,11 +38,11 @@ fn check_answers(record: &JsonNode<'_>, problems: &mut Problems) {
     if record.field("answers").is_none() {
         return;
     }
-    let listed = check_unique(record.entries("answers"), "author", problems);
+    let listed_authors = check_unique(record.entries("answers"), "author", problems);
     let adjudicator = record.field("adjudication").and_then(|it| it.text("by"));
     for annotation in record.entries("annotations") {
         if annotation.text("author") != adjudicator {
-            check_known(annotation.field("author"), &listed, "answers", problems);
+            check_known(annotation.field("author"), &listed_authors, "answers", problems);
         }
     }
 }
@@ -50,26 +51,27 @@ fn check_shape(annotation: &JsonNode<'_>, image: &JsonNode<'_>, problems: &mut P
     let Some(shape) = annotation.field("shape") else { return };
     let sides = image.number("width").zip(image.number("height"));
     let Some((width, height)) = sides else { return };
-    let inside =
+    let is_inside =
         |x: u128, y: u128| x <= decimal::from_integer(width) && y <= decimal::from_integer(height);
-    let outside = format!("is outside the image, which is {width} by {height} pixels");
+    let outside_hint = format!("is outside the image, which is {width} by {height} pixels");
     let corner = |node: &JsonNode<'_>| number(node, "x").zip(number(node, "y"));
-    if let Some(a_box) = shape.field("box") {
-        check_positive(&a_box, "width", problems);
-        check_positive(&a_box, "height", problems);
-        if let Some((x, y)) = corner(&a_box)
-            && let Some((across, down)) = number(&a_box, "width").zip(number(&a_box, "height"))
-            && !inside(x + across, y + down)
+    if let Some(rectangle) = shape.field("box") {
+        check_positive(&rectangle, "width", problems);
+        check_positive(&rectangle, "height", problems);
+        if let Some((x, y)) = corner(&rectangle)
+            && let Some((box_width, box_height)) =
+                number(&rectangle, "width").zip(number(&rectangle, "height"))
+            && !is_inside(x + box_width, y + box_height)
         {
-            problems.add(a_box.pointer, Fault::OutsideImage, outside.as_str());
+            problems.add(rectangle.pointer, Fault::OutsideImage, outside_hint.as_str());
         }
     }
     let points: Vec<JsonNode<'_>> = shape.entries("polygon").collect();
     let mut corners = Vec::new();
     for point in &points {
         match corner(point) {
-            Some((x, y)) if inside(x, y) => corners.push((x as i128, y as i128)),
-            Some(_) => problems.add(&*point.pointer, Fault::OutsideImage, outside.as_str()),
+            Some((x, y)) if is_inside(x, y) => corners.push((x as i128, y as i128)),
+            Some(_) => problems.add(&*point.pointer, Fault::OutsideImage, outside_hint.as_str()),
             None => {}
         }
     }
@@ -85,16 +87,16 @@ fn are_on_one_line(points: &[(i128, i128)]) -> bool {
     let (x, y) = points[0];
     let from_first = points.iter().map(|point| (point.0 - x, point.1 - y));
     let mut others = from_first.filter(|it| *it != (0, 0));
-    let Some((across, down)) = others.next() else { return true };
-    others.all(|it| {
-        let products = across.checked_mul(it.1).zip(down.checked_mul(it.0));
+    let Some((dx, dy)) = others.next() else { return true };
+    others.all(|offset| {
+        let products = dx.checked_mul(offset.1).zip(dy.checked_mul(offset.0));
         products.is_some_and(|(one, other)| one == other)
     })
 }
 
 /// Checks that the consensus and the adjudication refer to existing annotations and agree with
-/// their review status. Also checks the adjudication's time, and that its author wrote no contested
-/// annotation.
+/// their review status. Also checks the adjudication's time, and that the adjudicator drew none of
+/// the contested annotations.
 fn check_consensus(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
     let ids = check_unique(record.entries("annotations"), "id", problems);
     let by_id = record.entries("annotations").filter_map(|it| Some((it.text("id")?, it)));

@@ -36,20 +36,20 @@ pub(super) fn check(
     });
 }
 
-/// Calls `call` for every object with an identifier or an HS code, parents before children.
-fn visit(value: &Value, path: &JsonPath<'_>, call: &mut impl FnMut(&JsonNode<'_>)) {
+/// Calls `visitor` for every object with an identifier or an HS code, parents before children.
+fn visit(value: &Value, path: &JsonPath<'_>, visitor: &mut impl FnMut(&JsonNode<'_>)) {
     match value {
         Value::Object(fields) => {
             if fields.contains_key("scheme") || fields.contains_key("hs") {
-                call(&JsonNode { value, pointer: path.pointer() });
+                visitor(&JsonNode { value, pointer: path.pointer() });
             }
             for (name, value) in fields {
-                visit(value, &JsonPath::Field(path, name), call);
+                visit(value, &JsonPath::Field(path, name), visitor);
             }
         }
         Value::Array(entries) => {
             for (index, value) in entries.iter().enumerate() {
-                visit(value, &JsonPath::Entry(path, index), call);
+                visit(value, &JsonPath::Entry(path, index), visitor);
             }
         }
         _ => {}

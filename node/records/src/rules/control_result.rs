@@ -1,5 +1,5 @@
-//! Rules of control results: the overall result must agree with the details, because training
-//! relies on it.
+//! Validation rules for control results. The overall result must agree with the details, because
+//! risk models are trained on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +23,8 @@ const NON_INTRUSIVE: &[&str] = &["30"];
 const CONSEQUENCES: [&str; 6] =
     ["corrected", "seized", "destroyed", "fined", "prosecuted", "authorization-suspended"];
 
-/// Declared fields whose `found` value has the same format, so that the two can be compared.
+/// Fields of a line whose declared value and `found` value have the same format, so that the two
+/// can be compared.
 const COMPARABLE: [&str; 5] = ["hs", "national_code", "description", "origin", "net_mass"];
 
 pub(super) fn check(record: &JsonNode<'_>, now_ms: u64, problems: &mut Problems) {
@@ -74,10 +75,11 @@ fn check_regular(record: &JsonNode<'_>, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     let irregularities = record.field("irregularities");
     let irregularities =
-        irregularities.filter(|it| it.value.as_array().is_some_and(|it| !it.is_empty()));
+        irregularities.filter(|field| field.value.as_array().is_some_and(|it| !it.is_empty()));
     let wrong = verdicts(record).filter(|it| it.text("verdict") == Some("wrong"));
-    let is_consequence =
-        |it: &JsonNode<'_>| it.value.as_str().is_some_and(|it| CONSEQUENCES.contains(&it));
+    let is_consequence = |measure: &JsonNode<'_>| {
+        measure.value.as_str().is_some_and(|it| CONSEQUENCES.contains(&it))
+    };
     let contradicting = irregularities
         .into_iter()
         .chain(record.entries("measures").filter(is_consequence))
@@ -91,8 +93,8 @@ fn check_regular(record: &JsonNode<'_>, problems: &mut Problems) {
     }
 }
 
-/// Checks a result that reports goods as declared: it needs a physical control, and no seal may be
-/// broken or missing.
+/// Checks a result that says the goods match the declaration: it needs a physical control, and no
+/// seal may be broken or missing.
 fn check_conforming(record: &JsonNode<'_>, problems: &mut Problems) {
     if !has_control(record, PHYSICAL) {
         let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";
@@ -112,13 +114,13 @@ fn has_control(record: &JsonNode<'_>, types: &[&str]) -> bool {
 /// Checks that the listed controls support the author's method.
 fn check_method(record: &JsonNode<'_>, problems: &mut Problems) {
     let Some(author) = record.field("author") else { return };
-    let (needed, what) = match author.text("method") {
+    let (required_types, description) = match author.text("method") {
         Some("goods" | "laboratory") => (PHYSICAL, "a control of the goods (40 to 45)"),
         Some("images") => (NON_INTRUSIVE, "a non-intrusive inspection (30)"),
         _ => return,
     };
-    if !has_control(record, needed) {
-        let hint = format!("requires {what}, which is not among the controls");
+    if !has_control(record, required_types) {
+        let hint = format!("requires {description}, which is not among the controls");
         problems.add(author.at("method"), Fault::Contradiction, hint);
     }
 }
@@ -133,8 +135,8 @@ fn check_lines(record: &JsonNode<'_>, problems: &mut Problems) {
         let Some(checked) = line.field("checked") else { continue };
         for name in COMPARABLE {
             let found = checked.field(name).and_then(|it| it.field("found"));
-            let same = |it: &JsonNode<'_>| line.value.get(name) == Some(it.value);
-            if let Some(found) = found.filter(same) {
+            let equals_declared = |it: &JsonNode<'_>| line.value.get(name) == Some(it.value);
+            if let Some(found) = found.filter(equals_declared) {
                 let hint = "equals the declared value, so the declaration was correct";
                 problems.add(found.pointer, Fault::Contradiction, hint);
             }
@@ -156,9 +158,9 @@ fn verdicts<'r>(record: &JsonNode<'r>) -> impl Iterator<Item = JsonNode<'r>> {
 fn check_suspicions(record: &JsonNode<'_>, problems: &mut Problems) {
     // Line numbers by irregularity type. `None` means that an irregularity names no line.
     let mut irregularities = BTreeMap::<&str, BTreeSet<Option<u64>>>::new();
-    for it in record.entries("irregularities") {
-        if let Some(irregularity) = it.text("type") {
-            irregularities.entry(irregularity).or_default().insert(it.number("line"));
+    for entry in record.entries("irregularities") {
+        if let Some(kind) = entry.text("type") {
+            irregularities.entry(kind).or_default().insert(entry.number("line"));
         }
     }
     let suspicions = record.field("selection").map(|it| it.entries("suspicions"));
@@ -168,12 +170,12 @@ fn check_suspicions(record: &JsonNode<'_>, problems: &mut Problems) {
             continue;
         };
         let line = suspicion.number("line");
-        let found = irregularities
+        let was_found = irregularities
             .get(suspected)
             .is_some_and(|lines| line.is_none() || lines.contains(&line) || lines.contains(&None));
-        if found != (verdict == "right") {
-            let is = if found { "is" } else { "is not" };
-            let hint = format!("{} {is} among the irregularities", quoted(suspected));
+        if was_found != (verdict == "right") {
+            let verb = if was_found { "is" } else { "is not" };
+            let hint = format!("{} {verb} among the irregularities", quoted(suspected));
             problems.add(suspicion.at("verdict"), Fault::Contradiction, hint);
         }
     }

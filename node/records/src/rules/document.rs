@@ -1,4 +1,4 @@
-//! Rules of documents.
+//! Validation rules for `document` records.
 
 use precinto_protocol::aeo::{DAY_MS, Date};
 

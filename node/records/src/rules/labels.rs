@@ -1,4 +1,5 @@
-//! Rules of labels: each must be in the published taxonomy that the record names.
+//! Validation rules for labels: each must be in the published table that the record's `taxonomy`
+//! refers to.
 
 use crate::{
     MAX_PROBLEMS,
@@ -11,8 +12,8 @@ use crate::{
 /// Maximum length of a label, in bytes. The schema stage already reports longer labels.
 const MAX_BYTES: usize = 64;
 
-/// Maximum size of a taxonomy that is searched for similar labels. Nobody types the labels of a
-/// larger taxonomy from memory.
+/// Similar labels are suggested only if the taxonomy has at most this many. Nobody types the labels
+/// of a larger taxonomy from memory.
 const MAX_COMPARED: usize = 1000;
 
 /// Maximum number of labels that a hint lists.
@@ -20,8 +21,8 @@ const MAX_LISTED: usize = 20;
 
 pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems: &mut Problems) {
     let Some(taxonomy) = record.field("taxonomy") else { return };
-    let named = taxonomy.text("table").zip(taxonomy.text("version"));
-    let Some((table, version)) = named else { return };
+    let table_version = taxonomy.text("table").zip(taxonomy.text("version"));
+    let Some((table, version)) = table_version else { return };
     let Some(versions) = tables.taxonomy(table) else { return };
     let Some(labels) = versions.get(version) else {
         let known = versions.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
@@ -35,8 +36,8 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
     }
     let Some(labels) = labels else { return };
     let known: Vec<&str> = labels.iter().map(String::as_str).collect();
-    let written = record.entries("annotations").filter_map(|it| Some((it.text("label")?, it)));
-    let unknown = written.filter(|(it, _)| it.len() <= MAX_BYTES && !labels.contains(*it));
+    let used_labels = record.entries("annotations").filter_map(|it| Some((it.text("label")?, it)));
+    let unknown = used_labels.filter(|(it, _)| it.len() <= MAX_BYTES && !labels.contains(*it));
     for (label, annotation) in unknown.take(MAX_PROBLEMS) {
         let advice = advice(label, &known);
         let hint = format!("{} is not a label of {table} {version}; {advice}", quoted(label));
@@ -46,9 +47,9 @@ pub(super) fn check(record: &JsonNode<'_>, tables: &TablesInForce<'_>, problems:
 
 /// Returns advice for an unknown label: similar labels, all labels, or how to download them.
 fn advice(label: &str, known: &[&str]) -> String {
-    let near = if known.len() <= MAX_COMPARED { nearest(label, known) } else { Vec::new() };
-    if !near.is_empty() {
-        format!("did you mean {}?", near.join(" or "))
+    let suggestions = if known.len() <= MAX_COMPARED { nearest(label, known) } else { Vec::new() };
+    if !suggestions.is_empty() {
+        format!("did you mean {}?", suggestions.join(" or "))
     } else if known.len() <= MAX_LISTED {
         format!("valid labels: {}", known.join(", "))
     } else {

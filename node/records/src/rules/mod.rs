@@ -48,7 +48,7 @@ pub(crate) fn check(
     }
 }
 
-/// Checks a declaration: its identifiers, its HS codes and the numbers of its lines.
+/// Checks a declaration's identifiers and HS codes, and that its line numbers are unique.
 pub(crate) fn check_declaration(
     declaration: &JsonNode<'_>,
     tables: &TablesInForce<'_>,
@@ -58,16 +58,16 @@ pub(crate) fn check_declaration(
     check_unique(declaration.entries("lines"), "line", problems);
 }
 
-/// Checks the event time (the field named by `happened`) and the entry time. Neither may be in the
+/// Checks the event time, which is in `event_field`, and the entry time. Neither may be in the
 /// future, the event must not be before 1990, and the entry must not be before the event.
-fn check_times(record: &JsonNode<'_>, happened: &str, now_ms: u64, problems: &mut Problems) {
-    check_past(record, happened, now_ms, problems);
-    let month = record.text(happened).and_then(|time| time.get(..7)?.parse::<Month>().ok());
+fn check_times(record: &JsonNode<'_>, event_field: &str, now_ms: u64, problems: &mut Problems) {
+    check_past(record, event_field, now_ms, problems);
+    let month = record.text(event_field).and_then(|time| time.get(..7)?.parse::<Month>().ok());
     if month.is_some_and(|month| month < Month::FIRST) {
-        problems.add(record.at(happened), Fault::OutOfRange, "is before 1990");
+        problems.add(record.at(event_field), Fault::OutOfRange, "is before 1990");
     }
     check_past(record, "entered", now_ms, problems);
-    check_order(record.field("entered"), (happened, record.text(happened)), problems);
+    check_order(record.field("entered"), (event_field, record.text(event_field)), problems);
 }
 
 /// Checks that a time is not in the future.

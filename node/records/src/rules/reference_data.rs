@@ -1,5 +1,5 @@
-//! Rules of reference data: its numbers must be usable in computations, and its fields must be
-//! consistent.
+//! Validation rules for reference data: its numbers must be usable in computations, and its fields
+//! must be consistent.
 
 use super::{annotations, check_times, check_unique, labels};
 use crate::{
@@ -33,8 +33,8 @@ pub(super) fn check(
     labels::check(record, tables, problems);
 }
 
-/// Checks the weight and the consistency of `goods`. Found goods can be listed only if the contents
-/// were inspected or arranged, and a concealment needs an irregularity.
+/// Checks the weight and the consistency of `goods`. `found` must be empty if the contents are
+/// known only from the declaration, and `concealment` requires an irregularity.
 fn check_goods(goods: &JsonNode<'_>, problems: &mut Problems) {
     check_positive(goods, "weight", problems);
     let found = goods.field("found").filter(|it| it.value.get(0).is_some());

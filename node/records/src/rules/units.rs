@@ -1,7 +1,8 @@
-//! Unit symbols that are written in place of codes of UN/ECE Recommendation 20.
+//! Warns about unit symbols, such as `KG`, that are used instead of the codes of UN/ECE
+//! Recommendation 20.
 //!
-//! Stored records and existing applications use such symbols, so only a published table `units`
-//! refuses them.
+//! Stored records and existing applications use such symbols, so they are refused only once a
+//! `units` table is published.
 
 use crate::{Fault, Problem, Record, json_node::JsonNode};
 
@@ -27,10 +28,12 @@ impl Record {
 
 fn collect(node: JsonNode<'_>, warnings: &mut Vec<Problem>) {
     if let (Some(_), Some(unit)) = (node.text("amount"), node.text("unit"))
-        && let Some((_, meant)) = SYMBOLS.iter().find(|(symbols, _)| symbols.contains(&unit))
+        && let Some((_, intended_code)) =
+            SYMBOLS.iter().find(|(symbols, _)| symbols.contains(&unit))
     {
-        let hint =
-            format!("the unit {unit} is stored as written; you probably mean the code {meant}");
+        let hint = format!(
+            "the unit {unit} is stored as written; you probably mean the code {intended_code}"
+        );
         if warnings.iter().all(|it| it.hint != hint) {
             warnings.push(Problem { pointer: node.at("unit"), code: Fault::UnknownCode, hint });
         }

@@ -1,10 +1,12 @@
 //! The keys that link operators for a withholding. Two operators are linked if they share a key.
 //!
-//! An operator's keys are its own tag, the tags of its aliases, and the tags of all spellings of
-//! its identifiers. The spellings of a branch include its head office, so a company and its
-//! branches are linked in both directions. An identifier counts if it was ever published, or if it
-//! is in the operator's record and no other firm claims it. A question can also
-//! [teach](Spellings::learn) the spellings of a tag. Names never link.
+//! A key is a lookup tag. An operator's keys are its own tag, the tags of its aliases, and the tags
+//! of all *spellings* (equivalent forms) of its identifiers. The spellings of a branch include its
+//! head office, so a company and its branches are linked in both directions.
+//!
+//! An identifier counts if it was ever published, or if it is in the operator's record and no other
+//! firm claims it. The node also learns spellings from queried identifiers; see
+//! [`Spellings::learn`]. Operators are never linked by name.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -26,8 +28,8 @@ use crate::{Checker, Links, links::read, register::Entry};
 #[derive(Clone, Copy)]
 pub(super) struct Link {
     pub(super) to: Hash,
-    /// The ledger time since which the link is known. A private record counts from the grant of its
-    /// authorization.
+    /// The ledger time at which the link became known. For a link from a private record, this is
+    /// when the authorization was granted.
     pub(super) known_ms: u64,
     /// The tag of the identifier that makes the link.
     pub(super) identifier: Option<Hash>,
@@ -43,7 +45,8 @@ impl Link {
 #[derive(Clone, Copy)]
 struct Key {
     link: Link,
-    /// The ledger time at which an alias was retired.
+    /// The ledger time at which the key's alias was retired, or `u64::MAX` if the key still
+    /// applies.
     until_ms: u64,
     /// Whether the key is the operator's own identifier, as a tax number or as a TIN.
     is_own: bool,
@@ -52,37 +55,44 @@ struct Key {
 /// Returns the tags of an identifier's spellings, starting with the identifier's own tag. Each tag
 /// has a flag, which is false if the tag belongs to the head office of a branch.
 fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash, bool)> {
-    let same = 1 + usize::from(equivalent_identifier(identifier.0, &identifier.1).is_some());
-    checker.tags_of(identifier).into_iter().enumerate().map(|(at, it)| (it, at < same)).collect()
+    let equivalent_count =
+        1 + usize::from(equivalent_identifier(identifier.0, &identifier.1).is_some());
+    checker
+        .tags_of(identifier)
+        .into_iter()
+        .enumerate()
+        .map(|(index, it)| (it, index < equivalent_count))
+        .collect()
 }
 
-/// An index from a tag to the authorizations with an identifier that can be spelt as that tag.
-/// Entries are never removed, so the results are only candidates.
+/// Maps the tag of each spelling to the authorizations that have the identifier. Entries are never
+/// removed, so the results are only candidates.
 #[derive(Default)]
 pub(super) struct Spellings {
     /// For each entry of the register, a digest of the identifiers that are indexed.
     indexed: Vec<u64>,
-    /// Pairs of the first bytes of a spelling's tag and the position of an entry in the register.
+    /// The index. Each pair holds the first eight bytes of a spelling's tag, then the position of
+    /// an entry in the register.
     entries: BTreeSet<(u64, usize)>,
-    /// The pairs of tags that queries have shown to be spellings of one identifier, in both orders,
-    /// each with the flag of [`spellings`].
+    /// Spellings learned from queries. Maps a tag to the other tags of the same identifier, in both
+    /// directions. The flag is false for a link between a branch and its head office.
     taught: BTreeMap<Hash, BTreeMap<Hash, bool>>,
 }
 
 fn prefix(tag: &Hash) -> u64 {
-    u64::from_be_bytes(std::array::from_fn(|at| tag.0[at]))
+    u64::from_be_bytes(std::array::from_fn(|index| tag.0[index]))
 }
 
 impl Spellings {
     /// Stores the tags of the spellings of a queried identifier, and returns whether any is new.
     /// The identifier's tag must be on the ledger, which bounds the memory that queries can use.
     pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
-        let all = spellings(checker, identifier);
-        let asked = all[0].0;
+        let tags = spellings(checker, identifier);
+        let queried_tag = tags[0].0;
         let mut is_new = false;
-        for (tag, is_same) in &all[1..] {
-            is_new |= self.taught.entry(asked).or_default().insert(*tag, *is_same).is_none();
-            self.taught.entry(*tag).or_default().insert(asked, *is_same);
+        for (tag, is_same) in &tags[1..] {
+            is_new |= self.taught.entry(queried_tag).or_default().insert(*tag, *is_same).is_none();
+            self.taught.entry(*tag).or_default().insert(queried_tag, *is_same);
         }
         is_new
     }
@@ -91,25 +101,30 @@ impl Spellings {
     pub(super) fn follow(&mut self, checker: &Checker<'_>) {
         let register = checker.register;
         self.indexed.resize(register.entries.len(), 0);
-        for (at, entry) in register.entries.iter().enumerate() {
+        for (index, entry) in register.entries.iter().enumerate() {
             let operator = entry.present.authorization.operator;
             let identifiers = || {
                 let aliases = register.declared_for(operator).flat_map(|it| &it.identifier);
-                entry.published().map(|it| it.0).chain(aliases).chain(recorded(checker, entry))
+                entry
+                    .published()
+                    .map(|it| it.0)
+                    .chain(aliases)
+                    .chain(private_identifiers(checker, entry))
             };
             let mut digest = DefaultHasher::new();
             entry.name_key.hash(&mut digest);
             identifiers().for_each(|it| (&it.scheme, &it.value).hash(&mut digest));
-            if std::mem::replace(&mut self.indexed[at], digest.finish()) != digest.finish() {
+            if std::mem::replace(&mut self.indexed[index], digest.finish()) != digest.finish() {
                 let tags = identifiers().filter_map(read).flat_map(|it| checker.tags_of(&it));
-                self.entries.extend(tags.filter(|it| *it != operator).map(|it| (prefix(&it), at)));
+                self.entries
+                    .extend(tags.filter(|it| *it != operator).map(|it| (prefix(&it), index)));
             }
         }
     }
 }
 
 /// Returns the identifiers in an authorization's private record.
-fn recorded<'a>(checker: &Checker<'a>, entry: &Entry) -> &'a [PublicIdentifier] {
+fn private_identifiers<'a>(checker: &Checker<'a>, entry: &Entry) -> &'a [PublicIdentifier] {
     let (member, number) = entry.key();
     checker.names.and_then(|it| it.details(member, number)).map_or(&[], |it| &it.identifiers)
 }
@@ -138,13 +153,13 @@ impl<'a> Keys<'a> {
         self.all(operator).iter().filter(|it| it.until_ms > since_ms).map(|it| it.link).collect()
     }
 
-    /// Returns the operators that have had a key at any time after `since_ms`.
+    /// Returns the operators that have had `key` at any time after `since_ms`.
     pub(super) fn holders(&mut self, key: Hash, since_ms: u64) -> Vec<Link> {
         let register = self.checker.register;
-        let spelling = self.spellings.entries.range((prefix(&key), 0)..=(prefix(&key), usize::MAX));
-        let spelling = spelling.filter_map(|it| register.entries.get(it.1));
+        let indexed = self.spellings.entries.range((prefix(&key), 0)..=(prefix(&key), usize::MAX));
+        let indexed = indexed.filter_map(|it| register.entries.get(it.1));
         let mut candidates = BTreeSet::from_iter(register.meanings(&key).chain([key]));
-        candidates.extend(spelling.map(|it| it.present.authorization.operator));
+        candidates.extend(indexed.map(|it| it.present.authorization.operator));
         let mut holders = Vec::new();
         for operator in candidates {
             let keys = self.of(operator, since_ms).into_iter();
@@ -162,13 +177,13 @@ impl<'a> Keys<'a> {
     /// Returns the tags of an operator's own identifier, as a tax number and as a TIN.
     pub(super) fn same_identifier(&mut self, operator: Hash) -> BTreeSet<Hash> {
         let taught = self.spellings.taught.get(&operator).into_iter().flatten();
-        let mut same = BTreeSet::from_iter(taught.filter(|it| *it.1).map(|it| *it.0));
+        let mut tags = BTreeSet::from_iter(taught.filter(|it| *it.1).map(|it| *it.0));
         for holder in self.holders(operator, 0) {
             let keys = self.all(holder.to);
-            let own = Vec::from_iter(keys.iter().filter(|it| it.is_own).map(|it| it.link.to));
-            same.extend(own.iter().filter(|_| own.contains(&operator)));
+            let own_tags = Vec::from_iter(keys.iter().filter(|it| it.is_own).map(|it| it.link.to));
+            tags.extend(own_tags.iter().filter(|_| own_tags.contains(&operator)));
         }
-        same
+        tags
     }
 
     fn all(&mut self, operator: Hash) -> Rc<[Key]> {
@@ -193,23 +208,23 @@ impl<'a> Keys<'a> {
                 is_own: *is_same && identifier == Some(operator),
             }));
         };
-        let spelt = |it| read(it).map(|it| spellings(self.checker, &it));
+        let spelling_tags = |public| read(public).map(|it| spellings(self.checker, &it));
         add(&[(operator, true)], 0, u64::MAX);
         for entry in entries() {
             for (identifier, recorded_ms) in entry.published() {
-                add(&spelt(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
+                add(&spelling_tags(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
             }
-            let listed = recorded(self.checker, entry).iter().filter_map(read);
+            let listed = private_identifiers(self.checker, entry).iter().filter_map(read);
             for identifier in listed.filter(|it| self.checker.is_of(it, operator, &self.links)) {
                 add(&spellings(self.checker, &identifier), entry.first_recorded_ms(), u64::MAX);
             }
         }
         for alias in register.declared_for(operator) {
-            let published = alias.identifier.as_ref().and_then(spelt).unwrap_or_default();
+            let published = alias.identifier.as_ref().and_then(spelling_tags).unwrap_or_default();
             let tags = [&[(alias.alias, true)], &published[..]].concat();
             let periods = alias.periods.iter();
-            // An alias that another member declared as a receiver applies only at that member's
-            // border.
+            // Skip aliases that another member declared in receiver mode: they apply only at that
+            // member's border.
             for period in
                 periods.filter(|it| it.mode != AliasMode::Receiver || alias.member == self.party)
             {

@@ -1,4 +1,4 @@
-//! The calls that make the ledger agree with a party's implied periods.
+//! Computes the contract calls that record a party's implied withholding periods on the ledger.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -22,66 +22,71 @@ struct Correction {
     until_ms: u64,
 }
 
-/// Returns the next call for each operator whose log differs from its implied periods. A call names
-/// the length of the log, so an operator's further calls must wait for the outcome of this one.
+/// Returns the next call for each operator whose log differs from its implied periods. Each call
+/// includes the expected length of the log, so only one call per operator can be pending.
 pub(super) fn calls(
-    all: &Withholdings,
+    withholdings: &Withholdings,
     register: &Register,
     party: &str,
 ) -> Vec<ExtendWithholding> {
-    let own_logs = all.logs().filter(|log| log[0].decision.party == party);
-    let unrecorded = all.implied().filter_map(|period| unrecorded(all, period));
-    let overdue = own_logs.filter_map(|log| overdue_lifting(all, log));
+    let party_logs = withholdings.logs().filter(|log| log[0].decision.party == party);
+    let unrecorded = withholdings.implied().filter_map(|period| unrecorded(withholdings, period));
+    let overdue = party_logs.filter_map(|log| overdue_lifting(withholdings, log));
     let mut corrections = Vec::from_iter(unrecorded.chain(overdue));
-    // Open periods come first, so that an operator is never eligible between two of its calls.
+    // Record open periods first, so that an operator does not become eligible between two calls.
     corrections.sort_by_key(|it| (Reverse(it.until_ms), it.since_ms, it.source));
-    let mut first = BTreeMap::new();
+    let mut first_by_operator = BTreeMap::new();
     for correction in corrections {
-        first.entry(correction.operator).or_insert(correction);
+        first_by_operator.entry(correction.operator).or_insert(correction);
     }
     let call = |Correction { operator, source, since_ms, until_ms }| {
         let mra = arrangement(register, party, &operator)?.into();
-        let follows = all.log(&operator, party).len().try_into().ok()?;
+        let follows = withholdings.log(&operator, party).len().try_into().ok()?;
         let ended = (until_ms < u64::MAX).then_some(EndedPeriod { since_ms, until_ms });
         Some(ExtendWithholding { operator, source, mra, follows, ended })
     };
-    first.into_values().filter_map(call).collect()
+    first_by_operator.into_values().filter_map(call).collect()
 }
 
 /// Returns an implied period if its operator's log lacks it.
-fn unrecorded(all: &Withholdings, period: &[RecordedWithholding]) -> Option<Correction> {
+fn unrecorded(withholdings: &Withholdings, period: &[RecordedWithholding]) -> Option<Correction> {
     let start = &period[0].decision;
     let operator = start.operator;
     let source = start.source().filter(|source| *source != operator)?;
     let since_ms = start.effective_ms;
-    let until_ms = end_ms(period).min(decided_end_ms(all.log(&source, &start.party), since_ms)?);
-    let log = all.log(&operator, &start.party);
+    let until_ms =
+        end_ms(period).min(decided_end_ms(withholdings.log(&source, &start.party), since_ms)?);
+    let log = withholdings.log(&operator, &start.party);
     let is_recorded = if until_ms == u64::MAX {
-        // Another withholding does not suffice, because its backdated lifting would leave a gap.
-        let mut open = log.iter().rev().map(|it| &it.decision).take_while(|it| it.is_withheld);
-        open.any(|it| it.source() == Some(source) && it.effective_ms == since_ms)
+        // Require an open extension from this source. A different withholding is not enough,
+        // because lifting it retroactively would leave a gap.
+        let mut open_decisions =
+            log.iter().rev().map(|it| &it.decision).take_while(|it| it.is_withheld);
+        open_decisions.any(|it| it.source() == Some(source) && it.effective_ms == since_ms)
     } else {
         let changes = log.iter().map(|it| it.decision.effective_ms).chain([since_ms]);
-        let mut within = changes.filter(|time_ms| (since_ms..until_ms).contains(time_ms));
-        within.all(|time_ms| withholding_at(log, time_ms).is_some())
+        let mut times_in_period = changes.filter(|time_ms| (since_ms..until_ms).contains(time_ms));
+        times_in_period.all(|time_ms| withholding_at(log, time_ms).is_some())
     };
     (!is_recorded).then_some(Correction { operator, source, since_ms, until_ms })
 }
 
-/// Returns the right period for an extension in `log` that outlasts its source. The contract lifts
-/// only a limited number of extensions together with their source.
-fn overdue_lifting(all: &Withholdings, log: &[RecordedWithholding]) -> Option<Correction> {
+/// Finds an extension in `log` that lasts longer than its source withholding, and returns the
+/// corrected period. This can happen because the contract lifts only a limited number of extensions
+/// together with their source.
+fn overdue_lifting(withholdings: &Withholdings, log: &[RecordedWithholding]) -> Option<Correction> {
     log.iter().enumerate().find_map(|(index, entry)| {
         let start = &entry.decision;
         let source = start.source().filter(|_| start.is_withheld)?;
         let since_ms = start.effective_ms;
-        let until_ms = decided_end_ms(all.log(&source, &start.party), since_ms)?;
+        let until_ms = decided_end_ms(withholdings.log(&source, &start.party), since_ms)?;
         let is_overdue = end_ms(&log[index..]) > until_ms.max(since_ms);
         is_overdue.then_some(Correction { operator: start.operator, source, since_ms, until_ms })
     })
 }
 
-/// Returns the end of the supervisor's last withholding in `log` that took effect at `since_ms`.
+/// Finds the last withholding in `log` that a supervisor decided with effect from `since_ms`, and
+/// returns its end.
 fn decided_end_ms(log: &[RecordedWithholding], since_ms: u64) -> Option<u64> {
     let index =
         log.iter().rposition(|it| is_decided(it) && it.decision.effective_ms == since_ms)?;

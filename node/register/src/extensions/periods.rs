@@ -1,4 +1,4 @@
-//! A party's log of one operator as periods of withholding.
+//! Converts a party's log of decisions about one operator into periods of withholding.
 
 use precinto_protocol::{
     aeo::withholding::{RecordedWithholding, Withholding, Withholdings},
@@ -11,27 +11,30 @@ pub(super) struct Period<'a> {
     /// The liftings that end the period, in the order of their recording. Each has an earlier
     /// effective time than the previous one.
     liftings: Vec<&'a RecordedWithholding>,
-    /// The operator on which a supervisor decided.
+    /// The operator whose benefits a supervisor originally withheld.
     pub(super) source: Hash,
-    /// The recorded time of that decision.
+    /// The time at which the ledger recorded the supervisor's decision.
     pub(super) decided_ms: u64,
 }
 
-/// Whether an entry is a supervisor's own withholding.
+/// Whether an entry is a withholding that a supervisor decided, as opposed to an automatic
+/// extension.
 pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
     entry.decision.is_withheld && !entry.decision.is_automatic()
 }
 
-/// Returns the original of the entry at position `at`, if that entry is a repetition. After a
+/// Returns the original of the entry at position `index`, if that entry is a repetition. After a
 /// lifting or an extension, the contract repeats the operator's other withholdings, and such a
 /// repetition is not a new decision.
-fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholding> {
-    let follows_directly = |at: usize| at > 0 && log[at - 1].recorded_ms == log[at].recorded_ms;
-    if !follows_directly(at) {
+fn repeated_original(log: &[RecordedWithholding], index: usize) -> Option<&RecordedWithholding> {
+    let recorded_with_previous =
+        |index: usize| index > 0 && log[index - 1].recorded_ms == log[index].recorded_ms;
+    if !recorded_with_previous(index) {
         return None;
     }
-    let equal = (0..at).filter(|it| log[*it].decision == log[at].decision);
-    let original = equal.clone().rfind(|it| !follows_directly(*it)).or(equal.min());
+    let equal_indexes = (0..index).filter(|it| log[*it].decision == log[index].decision);
+    let original =
+        equal_indexes.clone().rfind(|it| !recorded_with_previous(*it)).or(equal_indexes.min());
     original.map(|it| &log[it])
 }
 
@@ -40,14 +43,14 @@ fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholdi
 pub fn without_repetitions(
     log: &[RecordedWithholding],
 ) -> impl DoubleEndedIterator<Item = &RecordedWithholding> {
-    (0..log.len()).filter(|at| repeated(log, *at).is_none()).map(|at| &log[at])
+    (0..log.len()).filter(|index| repeated_original(log, *index).is_none()).map(|index| &log[index])
 }
 
-/// Returns the recorded time of the supervisor's decision from which `start` stems. An extension
-/// can be recorded after later decisions on its source, so a decision with its effective time is
-/// preferred.
-fn decided_ms(of_source: &[RecordedWithholding], start: &RecordedWithholding) -> u64 {
-    let decisions = without_repetitions(of_source).filter(|it| is_decided(it));
+/// Returns the recorded time of the supervisor's decision that caused `start`. Prefers a decision
+/// with the same effective time as `start`, because newer decisions about the source may have been
+/// recorded before the extension was.
+fn decided_ms(source_log: &[RecordedWithholding], start: &RecordedWithholding) -> u64 {
+    let decisions = without_repetitions(source_log).filter(|it| is_decided(it));
     let earlier = decisions.filter(|it| it.recorded_ms <= start.recorded_ms);
     let decision = earlier.max_by_key(|it| it.decision.effective_ms == start.decision.effective_ms);
     decision.map_or(0, |it| it.recorded_ms)
@@ -62,35 +65,38 @@ pub(super) fn withholding_at(
     deciding.filter(|it| it.decision.is_withheld)
 }
 
-/// Returns the effective time at which the liftings among some entries end a period.
+/// Returns the earliest effective time of a lifting in `entries`, or `u64::MAX` if there is none.
 pub(super) fn end_ms<'a>(entries: impl IntoIterator<Item = &'a RecordedWithholding>) -> u64 {
     let liftings = entries.into_iter().filter(|it| !it.decision.is_withheld);
     liftings.map(|it| it.decision.effective_ms).min().unwrap_or(u64::MAX)
 }
 
 impl<'a> Period<'a> {
-    /// Returns the periods of one of the logs in `all`.
-    pub(super) fn of_log(log: &'a [RecordedWithholding], all: &'a Withholdings) -> Vec<Period<'a>> {
+    /// Returns the periods of one of the logs in `withholdings`.
+    pub(super) fn of_log(
+        log: &'a [RecordedWithholding],
+        withholdings: &'a Withholdings,
+    ) -> Vec<Period<'a>> {
         let mut periods = Vec::new();
-        for (at, start) in log.iter().enumerate().filter(|it| it.1.decision.is_withheld) {
+        for (index, start) in log.iter().enumerate().filter(|it| it.1.decision.is_withheld) {
             let source = start.decision.source().unwrap_or(start.decision.operator);
-            let of_source = all.log(&source, &start.decision.party);
-            let mut later = Vec::from_iter(&log[at + 1..]);
-            // An extension implies nothing beyond the end of its source, whatever the operator's
-            // own log says.
+            let source_log = withholdings.log(&source, &start.decision.party);
+            let mut later_entries = Vec::from_iter(&log[index + 1..]);
+            // Also apply the source's liftings: an extension ends with its source, even if the
+            // operator's own log does not show that yet.
             if start.decision.is_automatic() {
-                let decisions = without_repetitions(of_source);
-                let since = decisions.filter(|it| it.recorded_ms >= start.recorded_ms);
-                later.extend(since.filter(|it| !it.decision.is_automatic()));
-                later.sort_by_key(|it| it.recorded_ms);
+                let decisions = without_repetitions(source_log);
+                let later_decisions = decisions.filter(|it| it.recorded_ms >= start.recorded_ms);
+                later_entries.extend(later_decisions.filter(|it| !it.decision.is_automatic()));
+                later_entries.sort_by_key(|it| it.recorded_ms);
             }
             let mut liftings = Vec::new();
-            for entry in later.into_iter().filter(|it| !it.decision.is_withheld) {
+            for entry in later_entries.into_iter().filter(|it| !it.decision.is_withheld) {
                 if entry.decision.effective_ms < end_ms(liftings.last().copied()) {
                     liftings.push(entry);
                 }
             }
-            let decided_ms = decided_ms(of_source, repeated(log, at).unwrap_or(start));
+            let decided_ms = decided_ms(source_log, repeated_original(log, index).unwrap_or(start));
             periods.push(Period { start, liftings, source, decided_ms });
         }
         periods
@@ -115,9 +121,9 @@ impl<'a> Period<'a> {
             && end_ms(implied) >= self.end_ms()
     }
 
-    /// Returns the period that this one implies for an operator whose link is known since
-    /// `known_ms`. The result is empty if the operator was never withheld, because the period had
-    /// been lifted from its start by then.
+    /// Returns the period that this one implies for an operator whose link became known at
+    /// `known_ms`. The result is empty if the entire period had already been lifted retroactively
+    /// by then.
     pub(super) fn implied(
         &self,
         operator: Hash,
@@ -125,15 +131,15 @@ impl<'a> Period<'a> {
         releases: &[&RecordedWithholding],
     ) -> Vec<RecordedWithholding> {
         let liftings = self.liftings.iter().copied().chain(releases.iter().copied());
-        let known = liftings.clone().filter(|it| it.recorded_ms <= known_ms);
-        if end_ms(known) <= self.start.decision.effective_ms {
+        let known_liftings = liftings.clone().filter(|it| it.recorded_ms <= known_ms);
+        if end_ms(known_liftings) <= self.start.decision.effective_ms {
             return Vec::new();
         }
-        let copy = |it: &RecordedWithholding| {
-            let of_source = Withholding { operator: self.source, ..it.decision.clone() };
+        let copy = |entry: &RecordedWithholding| {
+            let source_decision = Withholding { operator: self.source, ..entry.decision.clone() };
             RecordedWithholding {
-                recorded_ms: it.recorded_ms.max(known_ms),
-                decision: of_source.extended_to(operator),
+                recorded_ms: entry.recorded_ms.max(known_ms),
+                decision: source_decision.extended_to(operator),
                 is_implied: true,
             }
         };

@@ -1,11 +1,12 @@
-//! The search for the operators that one period of withholding reaches.
+//! Finds the operators to which one period of withholding extends.
 //!
-//! The search follows shared [keys](super::keys), and the successors of annulled authorizations. It
-//! never goes back from a successor, because the annulled identifier may be a stranger's. A
-//! recorded extension is a link too, so the link outlasts the private record that revealed it.
+//! The search moves between operators that share a key (see [`super::keys`]), and from an annulled
+//! authorization to its successors. It never goes back from a successor, because the annulled
+//! identifier may belong to an unrelated firm. A recorded extension is a link too, so the link
+//! outlasts the private record that revealed it.
 //!
-//! A release ends the period for an operator, for its identifier in other spellings, and for all
-//! that only these link.
+//! A *release* ends the period for one linked operator. It also applies to other spellings of that
+//! operator's identifier, and to all operators that are linked only through them.
 
 use std::{
     cmp::Reverse,
@@ -42,8 +43,8 @@ enum Node {
     Key(Hash),
 }
 
-/// A path to a node of the graph. Paths are ordered so that the greatest one withholds the longest.
-/// Among equal periods, the greatest path is the one that was known first.
+/// A path to a node of the graph. A path compares greater if its withholding ends later or, in a
+/// tie, if it became known earlier.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Path {
     /// The earliest effective time of a release on the path.
@@ -55,12 +56,12 @@ struct Path {
     released: Option<Hash>,
 }
 
-/// The link that a recorded extension states.
-struct Recorded {
+/// A link between two operators that comes from a recorded extension.
+struct RecordedLink {
     link: Link,
     source: Hash,
-    /// The ledger time at which the extension was lifted. Backdating a lifting does not deny the
-    /// link.
+    /// The ledger time at which the extension was lifted. The link counts until then, even if the
+    /// lifting was backdated.
     until_ms: u64,
 }
 
@@ -68,10 +69,10 @@ struct Recorded {
 pub(super) struct Search<'a> {
     register: &'a Register,
     keys: Keys<'a>,
-    /// The releases from each source.
+    /// The releases, grouped by the operator that was originally withheld.
     releases: BTreeMap<Hash, Vec<&'a RecordedWithholding>>,
-    /// The links that recorded extensions state, in both directions, by operator.
-    recorded: BTreeMap<Hash, Vec<Recorded>>,
+    /// The links from recorded extensions, indexed by the operators at both ends.
+    recorded: BTreeMap<Hash, Vec<RecordedLink>>,
 }
 
 impl<'a> Search<'a> {
@@ -79,24 +80,24 @@ impl<'a> Search<'a> {
         register: &'a Register,
         keys: Keys<'a>,
         periods: &[Period<'a>],
-        all: &'a Withholdings,
+        withholdings: &'a Withholdings,
     ) -> Search<'a> {
         let mut search =
             Search { register, keys, releases: BTreeMap::new(), recorded: BTreeMap::new() };
         for period in periods.iter().filter(|it| it.start.decision.is_automatic()) {
             let Period { start, source, .. } = *period;
             let operator = start.decision.operator;
-            let mut releases = all.releases(&operator, &start.decision.party);
+            let mut releases = withholdings.releases(&operator, &start.decision.party);
             if let Some((_, release)) = releases.find(|it| std::ptr::eq(it.0, start)) {
                 search.releases.entry(source).or_default().push(release);
-            // The repetition of an ended period states no link: its operator may have been
-            // released.
+            // Add no link for an entry that only repeats an ended period, because its operator may
+            // have been released.
             } else if period.lifted_ms() > start.recorded_ms
                 && register.held_by(&source).all(|it| it.status != AeoStatus::Annulled)
             {
                 for (from, to) in [(operator, source), (source, operator)] {
                     let link = Link::direct(to, start.recorded_ms);
-                    let recorded = Recorded { link, source, until_ms: period.lifted_ms() };
+                    let recorded = RecordedLink { link, source, until_ms: period.lifted_ms() };
                     search.recorded.entry(from).or_default().push(recorded);
                 }
             }
@@ -108,7 +109,7 @@ impl<'a> Search<'a> {
     pub(super) fn reached(&mut self, period: &Period<'_>) -> Vec<Reached<'a>> {
         let start = &period.start.decision;
         let released = self.released(period);
-        let follow = |path: Path, node: fn(Hash) -> Node, link: Link| {
+        let extend_path = |path: Path, node: fn(Hash) -> Node, link: Link| {
             let known_ms = Reverse(path.known_ms.0.max(link.known_ms));
             let mut next = Path { node: node(link.to), known_ms, ..path };
             let entered = (next.node == Node::Operator(link.to)).then_some(link.to);
@@ -122,10 +123,10 @@ impl<'a> Search<'a> {
         };
         let node = Node::Operator(start.operator);
         let first = Path { until_ms: u64::MAX, known_ms: Reverse(0), node, released: None };
-        let mut open = BinaryHeap::from([first]);
+        let mut frontier = BinaryHeap::from([first]);
         let mut seen = BTreeSet::new();
         let mut reached = Vec::new();
-        while let Some(path) = open.pop() {
+        while let Some(path) = frontier.pop() {
             if !seen.insert(path.node) {
                 continue;
             }
@@ -142,8 +143,8 @@ impl<'a> Search<'a> {
                     (self.keys.of(operator, start.effective_ms), self.neighbours(operator, period))
                 }
             };
-            open.extend(keys.into_iter().map(|it| follow(path, Node::Key, it)));
-            open.extend(operators.into_iter().map(|it| follow(path, Node::Operator, it)));
+            frontier.extend(keys.into_iter().map(|it| extend_path(path, Node::Key, it)));
+            frontier.extend(operators.into_iter().map(|it| extend_path(path, Node::Operator, it)));
         }
         reached
     }
@@ -156,16 +157,17 @@ impl<'a> Search<'a> {
             released.entry(release.decision.operator).or_default().push(release);
         }
         for (operator, releases) in released.clone() {
-            let same = self.keys.same_identifier(operator);
-            for tag in same.iter().filter(|_| !same.contains(&period.source)) {
+            let equivalent_tags = self.keys.same_identifier(operator);
+            for tag in equivalent_tags.iter().filter(|_| !equivalent_tags.contains(&period.source))
+            {
                 released.entry(*tag).or_insert_with(|| releases.clone());
             }
         }
         released
     }
 
-    /// Returns an operator's successors, and those that an extension of another decision has joined
-    /// with it since a period began.
+    /// Returns links to an operator's successors, and the links from extensions of other sources
+    /// that had not been lifted when `period` began.
     fn neighbours(&self, operator: Hash, period: &Period<'_>) -> Vec<Link> {
         let successors = self.register.successors(&operator).into_iter();
         let recorded = self.recorded.get(&operator).into_iter().flatten().filter(|it| {

@@ -1,4 +1,4 @@
-//! The firms and containers that findings name.
+//! Links findings to the firms and containers that they mention.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +25,7 @@ const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
 /// The roles in which a firm is responsible for the goods.
 const TRADERS: [&str; 2] = ["exporter", "importer"];
 
-/// An authorization whose holder a finding names.
+/// An authorization whose holder is mentioned in a finding.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct NamedAuthorization {
     /// The issuer.
@@ -38,7 +38,7 @@ pub struct NamedAuthorization {
     pub role: String,
 }
 
-/// A finding with the operators that it names.
+/// A finding, with the operators that it mentions.
 #[derive(Debug)]
 pub struct LinkedFinding {
     /// The finding.
@@ -50,12 +50,12 @@ pub struct LinkedFinding {
 }
 
 impl LinkedFinding {
-    /// Returns the tags of all firms that the finding names.
+    /// Returns the lookup tags of all firms in the finding.
     pub(super) fn tags(&self) -> impl Iterator<Item = &Hash> {
         self.firms.iter().flatten()
     }
 
-    /// Whether the finding names a firm with one of the tags.
+    /// Whether any firm in the finding has one of `tags`.
     pub fn names_any(&self, tags: &BTreeSet<Hash>) -> bool {
         self.tags().any(|it| tags.contains(it))
     }
@@ -81,7 +81,7 @@ impl LinkedFinding {
 }
 
 impl Shipment {
-    /// Whether any operator of the shipment belongs to the firm of an operator.
+    /// Whether any operator in the shipment belongs to the same firm as `operator`.
     pub fn names(&self, operator: Hash, checker: &Checker<'_>, party: &str) -> bool {
         let firm = checker.firm_of(operator, party).tags;
         let mut named = self.operators.iter().map(|it| checker.firm(it.1, &it.2, party).tags);
@@ -89,7 +89,7 @@ impl Shipment {
     }
 }
 
-/// A revision with the operators that its earlier findings name.
+/// A revision, with the operators mentioned in its earlier findings.
 #[derive(Debug)]
 pub(super) struct LinkedRevision {
     pub(super) revision: Arc<Revision>,
@@ -110,11 +110,11 @@ pub struct FindingMatch {
 pub struct FindingLinks {
     pub(super) all: BTreeMap<FindingKey, LinkedFinding>,
     pub(super) revised: BTreeMap<FindingKey, LinkedRevision>,
-    /// The partners' [general](LinkedFinding::is_general) findings, by the time of their recording.
+    /// The partners' findings that satisfy [`LinkedFinding::is_general`], ordered by recorded time.
     pub(super) general: BTreeSet<(u64, FindingKey)>,
-    /// The member's own serious findings that name a partner's authorization, by the time of their
-    /// recording.
-    own: BTreeSet<(u64, FindingKey)>,
+    /// The member's own serious findings about operators that a partner has authorized, ordered by
+    /// recorded time.
+    own_serious: BTreeSet<(u64, FindingKey)>,
     pub(super) by_firm: BTreeSet<(Hash, FindingKey)>,
     by_container: BTreeSet<(String, FindingKey)>,
     /// The changes of the partners' findings and revisions.
@@ -131,8 +131,10 @@ impl FindingLinks {
     pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
         let identities =
             (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
-        let is_same = std::mem::replace(&mut self.identities, identities) == identities;
-        for (_, key) in findings.journal.after(if is_same { self.followed } else { 0 }) {
+        let identities_unchanged =
+            std::mem::replace(&mut self.identities, identities) == identities;
+        for (_, key) in findings.journal.after(if identities_unchanged { self.followed } else { 0 })
+        {
             self.remove(key);
             let linked = findings.all.get(key).map(|it| link(it, checker, party));
             let revised = findings.revisions.get(key).map(|revision| {
@@ -140,8 +142,9 @@ impl FindingLinks {
                     revision.earlier.iter().map(|it| link(&it.0, checker, party)).collect();
                 LinkedRevision { revision: revision.clone(), earlier }
             });
-            let is_listed = key.0 != party && (linked.is_some() || revised.is_some());
-            self.journal.set(key.clone(), is_listed.then(|| fingerprint(&(&linked, &revised))));
+            let is_partner_result = key.0 != party && (linked.is_some() || revised.is_some());
+            self.journal
+                .set(key.clone(), is_partner_result.then(|| fingerprint(&(&linked, &revised))));
             self.revised.extend(revised.map(|it| (key.clone(), it)));
             linked.into_iter().for_each(|it| self.insert(it, party));
         }
@@ -157,7 +160,7 @@ impl FindingLinks {
             self.general.insert((*recorded_ms, key.clone()));
         }
         if key.0 == party && *is_serious && linked.named.iter().any(|it| it.member != party) {
-            self.own.insert((*recorded_ms, key.clone()));
+            self.own_serious.insert((*recorded_ms, key.clone()));
         }
         self.all.insert(key.clone(), linked);
     }
@@ -166,7 +169,7 @@ impl FindingLinks {
         self.revised.remove(key);
         let Some(linked) = self.all.remove(key) else { return };
         self.general.remove(&(linked.finding.recorded_ms, key.clone()));
-        self.own.remove(&(linked.finding.recorded_ms, key.clone()));
+        self.own_serious.remove(&(linked.finding.recorded_ms, key.clone()));
         for tag in linked.tags() {
             self.by_firm.remove(&(*tag, key.clone()));
         }
@@ -175,7 +178,7 @@ impl FindingLinks {
         }
     }
 
-    /// Returns the number of the last change.
+    /// Returns the sequence number of the last change.
     pub fn newest(&self) -> u64 {
         self.journal.newest()
     }
@@ -188,17 +191,18 @@ impl FindingLinks {
     /// Whether a result's replaced findings are erased: an agreement shared at least one for
     /// alerts, but the node has none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
-        let is_unread = |it: &LinkedRevision| it.earlier.iter().all(|it| !it.finding.is_read);
+        let is_unread =
+            |revised: &LinkedRevision| revised.earlier.iter().all(|it| !it.finding.is_read);
         self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
     }
 
-    /// Returns the partners' results that changed after the sequence number `number`, each with its
-    /// current finding, if any.
+    /// Returns the partners' results that changed after `sequence`, each with its current finding,
+    /// if any.
     pub fn after(
         &self,
-        number: u64,
+        sequence: u64,
     ) -> impl Iterator<Item = (u64, &FindingKey, Option<&LinkedFinding>)> {
-        self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
+        self.journal.after(sequence).map(|(sequence, key)| (sequence, key, self.all.get(key)))
     }
 
     /// Returns the member's recent serious findings that await a decision on withholding, the
@@ -207,22 +211,24 @@ impl FindingLinks {
     pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<NamedAuthorization>)> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
-        let is_open = |named: &NamedAuthorization, finding: &Finding| {
-            let last = view.removals.withholdings().deciding(&named.operator, view.party, view.now);
-            let found =
+        let awaits_decision = |named: &NamedAuthorization, finding: &Finding| {
+            let last_decision =
+                view.removals.withholdings().deciding(&named.operator, view.party, view.now);
+            let authorizations =
                 Vec::from_iter(view.register.authorization(&named.member, &named.number, view.now));
-            let verdict = inquiry.verdict(&found, view.register.mras(), view.removals);
+            let verdict = inquiry.verdict(&authorizations, view.register.mras(), view.removals);
             TRADERS.contains(&named.role.as_str())
-                && last.is_none_or(|it| it.recorded_ms < finding.recorded_ms)
+                && last_decision.is_none_or(|it| it.recorded_ms < finding.recorded_ms)
                 && verdict.is_some_and(|it| it.is_due())
         };
-        let recent = self.own.iter().rev().take_while(|it| it.0 >= from_ms);
-        let open = recent.filter_map(|(_, key)| {
+        let recent = self.own_serious.iter().rev().take_while(|it| it.0 >= from_ms);
+        let pending = recent.filter_map(|(_, key)| {
             let LinkedFinding { finding, named, .. } = &self.all[key];
-            let named = Vec::from_iter(named.iter().filter(|it| is_open(it, finding)).cloned());
+            let named =
+                Vec::from_iter(named.iter().filter(|it| awaits_decision(it, finding)).cloned());
             (!named.is_empty()).then(|| (finding.clone(), named))
         });
-        open.collect()
+        pending.collect()
     }
 
     /// Returns the recent serious findings whose exporter or importer has one of the tags.
@@ -232,15 +238,16 @@ impl FindingLinks {
         self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
-    /// Adds to `firm` the identifiers under which findings name it. Findings may be the only source
-    /// of an unpublished identifier.
+    /// Extends `firm` with the identifiers that findings use for it. Findings may be the only
+    /// source of an unpublished identifier.
     pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
-        let names =
-            |it: &&LinkedFinding| it.named.iter().any(|it| firm.tags.contains(&it.operator));
+        let mentions_firm = |linked: &&LinkedFinding| {
+            linked.named.iter().any(|it| firm.tags.contains(&it.operator))
+        };
         let operators =
-            self.all.values().filter(names).flat_map(|it| &it.finding.shipment.operators);
-        let own = operators.filter(|it| firm.has(it.1, &it.2, checker.tag));
-        let identifiers: BTreeSet<_> = own.map(|it| (it.1, it.2.clone())).collect();
+            self.all.values().filter(mentions_firm).flat_map(|it| &it.finding.shipment.operators);
+        let firm_operators = operators.filter(|it| firm.has(it.1, &it.2, checker.tag));
+        let identifiers: BTreeSet<_> = firm_operators.map(|it| (it.1, it.2.clone())).collect();
         identifiers.iter().for_each(|it| firm.add(it, checker.tag));
     }
 
@@ -253,8 +260,8 @@ impl FindingLinks {
         findings.filter(|it| it.controlled_ms >= from_ms).collect()
     }
 
-    /// Returns the recent serious findings on a declaration's firms or containers: first those of
-    /// the same goods, then the newest.
+    /// Returns the recent serious findings about a declaration's firms or containers. Findings with
+    /// the same HS subheading come first. Within each group, the newest comes first.
     pub fn matching(
         &self,
         declared: &Shipment,
@@ -262,7 +269,7 @@ impl FindingLinks {
         party: &str,
         now: AsOf,
     ) -> Vec<FindingMatch> {
-        let mut found = BTreeMap::<&FindingKey, FindingMatch>::new();
+        let mut matches = BTreeMap::<&FindingKey, FindingMatch>::new();
         let traders = declared.operators.iter().filter_map(|(role, scheme, identifier)| {
             let role = TRADERS.into_iter().find(|it| it == role)?;
             Some((
@@ -276,17 +283,19 @@ impl FindingLinks {
             .map(|it| ("container", self.since(indexed_keys(&self.by_container, it), from_ms)));
         for (part, findings) in traders.chain(containers) {
             for finding in findings {
-                let new = || FindingMatch { finding: finding.clone(), matched: BTreeSet::new() };
-                let matched = &mut found.entry(&finding.key).or_insert_with(new).matched;
-                let has_goods = !finding.shipment.subheadings.is_disjoint(&declared.subheadings);
-                matched.extend([part].into_iter().chain(has_goods.then_some("subheading")));
+                let new_match =
+                    || FindingMatch { finding: finding.clone(), matched: BTreeSet::new() };
+                let matched = &mut matches.entry(&finding.key).or_insert_with(new_match).matched;
+                let has_same_goods =
+                    !finding.shipment.subheadings.is_disjoint(&declared.subheadings);
+                matched.extend([part].into_iter().chain(has_same_goods.then_some("subheading")));
             }
         }
-        let mut found = Vec::from_iter(found.into_values());
-        found.sort_by_key(|it| {
+        let mut matches = Vec::from_iter(matches.into_values());
+        matches.sort_by_key(|it| {
             std::cmp::Reverse((it.matched.contains("subheading"), it.finding.controlled_ms))
         });
-        found
+        matches
     }
 }
 
@@ -305,14 +314,14 @@ fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> LinkedFin
     let mut firms = Vec::new();
     for (role, scheme, identifier) in &finding.shipment.operators {
         let tags = checker.firm(*scheme, identifier, party).tags;
-        named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(|it| {
-            NamedAuthorization {
-                member: it.member.clone(),
-                number: it.number.clone(),
-                operator: it.operator,
+        named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(
+            |authorization| NamedAuthorization {
+                member: authorization.member.clone(),
+                number: authorization.number.clone(),
+                operator: authorization.operator,
                 role: role.clone(),
-            }
-        }));
+            },
+        ));
         firms.push(Vec::from_iter(tags));
     }
     LinkedFinding { finding: finding.clone(), named, firms }

@@ -1,8 +1,9 @@
 //! An account's notifications about partners' results: new findings, corrections and withdrawals.
 //!
 //! A finding is announced if it is serious, if one of the member's results prompted it, or if it
-//! names one of the member's AEOs or a watched firm. A correction or withdrawal is announced to the
-//! same accounts, even if they never saw the finding, and to every account that was shown it.
+//! mentions one of the member's AEOs or a watched firm. A correction or withdrawal is announced
+//! under the same conditions, even to accounts that never saw the finding. It is also announced to
+//! every account that did see the finding.
 
 use std::{
     cmp::Reverse,
@@ -34,8 +35,8 @@ pub struct Audience {
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
     pub notified: BTreeSet<FindingKey>,
-    /// The member's measures. They are loaded from the register on first use, because few notices
-    /// need them.
+    /// The member's decisions against operators. They are loaded from the register on first use,
+    /// because few notices need them.
     pub measures: OnceLock<Vec<Measure>>,
 }
 
@@ -55,9 +56,9 @@ pub enum ResultChange {
     New,
     /// A correction replaced the finding with another.
     Corrected,
-    /// A correction names other firms than before.
+    /// The corrected result no longer mentions a firm that it mentioned before.
     Moved,
-    /// A correction has no irregularity.
+    /// The corrected result has no irregularity.
     Cleared,
     /// The owner withdrew the result.
     Withdrawn,
@@ -70,18 +71,19 @@ impl ResultChange {
     }
 }
 
-/// A reason why a result concerns the member more than others do.
+/// A reason why a result is especially relevant to the member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Concern {
-    /// The route names the member's country.
+    /// The route includes the member's country.
     Route,
-    /// The result names a firm that the member has authorized.
+    /// The result mentions a firm that the member has authorized.
     OwnAeo,
-    /// The result names a firm that the account watches.
+    /// The result mentions a firm that the account watches.
     Watched,
     /// A result of the member prompted the control.
     Answer,
-    /// The member has suspended a firm that a replaced finding names, or withholds its benefits.
+    /// A replaced finding mentions a firm that the member has since suspended, or whose benefits it
+    /// withholds.
     Measure,
 }
 
@@ -95,17 +97,18 @@ impl Concern {
     }
 }
 
-/// An authorization whose holder a result names, or named before a correction.
+/// An authorization whose holder is mentioned in a result, either now or before a correction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
     /// The authorization and the holder's role.
     pub named: NamedAuthorization,
-    /// Whether only replaced findings name the holder.
+    /// Whether the holder appears only in replaced findings.
     pub is_former: bool,
-    /// The time at which the member recorded a suspension, revocation or annulment, if it followed
-    /// a replaced finding and is still in force.
+    /// The time at which the member recorded a suspension, revocation or annulment. Set only if
+    /// that decision came after a finding that has since been replaced, and is still in force.
     pub suspended_ms: Option<u64>,
-    /// The time at which the member recorded a withholding, under the same conditions.
+    /// The time at which the member recorded a withholding. Set under the same conditions as
+    /// `suspended_ms`.
     pub withheld_ms: Option<u64>,
 }
 
@@ -115,8 +118,8 @@ impl From<NamedAuthorization> for Holder {
     }
 }
 
-/// A decision of the member against an authorization that is still in force: a suspension, a
-/// revocation, an annulment or a withholding.
+/// A suspension, revocation, annulment or withholding that the member decided and that is still in
+/// force.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Measure {
     /// Time at which the member recorded the decision.
@@ -156,7 +159,7 @@ impl Notice<'_> {
     /// Returns the kind of change that the notice reports.
     pub fn change(&self) -> ResultChange {
         let is_gone =
-            |firm: &Vec<Hash>, now: &LinkedFinding| !now.tags().any(|it| firm.contains(it));
+            |firm: &Vec<Hash>, current: &LinkedFinding| !current.tags().any(|it| firm.contains(it));
         let mut firms = self.earlier.iter().flat_map(|it| &it.firms);
         if self.earlier.is_empty() {
             ResultChange::New
@@ -164,10 +167,9 @@ impl Notice<'_> {
             ResultChange::Withdrawn
         } else if self.newest.categories.is_empty() {
             ResultChange::Cleared
-        } else if self
-            .standing
-            .is_some_and(|now| !now.firms.is_empty() && firms.any(|it| is_gone(it, now)))
-        {
+        } else if self.standing.is_some_and(|current| {
+            !current.firms.is_empty() && firms.any(|it| is_gone(it, current))
+        }) {
             ResultChange::Moved
         } else {
             ResultChange::Corrected
@@ -177,12 +179,13 @@ impl Notice<'_> {
     /// Returns the first replaced finding that the node can read, or else the first replaced
     /// finding.
     pub fn before(&self) -> Option<&Arc<Finding>> {
-        let read = self.earlier.iter().find(|it| it.finding.is_read);
-        read.or(self.earlier.first()).map(|it| &it.finding)
+        let readable = self.earlier.iter().find(|it| it.finding.is_read);
+        readable.or(self.earlier.first()).map(|it| &it.finding)
     }
 
-    /// Returns the measures that may be based on a replaced finding. Empty unless the node cannot
-    /// read that finding's firms, and so cannot link measures to it.
+    /// Returns the measures that may be based on a replaced finding whose firms this node cannot
+    /// read. The list is empty if all firms are readable, because [`Notice::holders`] then reports
+    /// the measures.
     pub fn unlinked<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
         let hides_firms = self.earlier.iter().any(|it| it.finding.hides_firms);
         let revision = self.revision.filter(|_| hides_firms);
@@ -193,14 +196,20 @@ impl Notice<'_> {
         self.standing.into_iter().chain(self.earlier)
     }
 
-    /// Returns the authorizations that the result names or named, each once for each role.
+    /// Returns the authorizations of the firms in the current and replaced findings, with one item
+    /// for each role.
     pub fn holders(&self, view: &View<'_>) -> Vec<Holder> {
-        let is_among = |it: &NamedAuthorization, all: &[LinkedFinding]| {
-            all.iter().flat_map(|of| &of.named).any(|other| other.operator == it.operator)
+        let is_among = |authorization: &NamedAuthorization, findings: &[LinkedFinding]| {
+            findings
+                .iter()
+                .flat_map(|finding| &finding.named)
+                .any(|other| other.operator == authorization.operator)
         };
-        let now = self.standing.map_or(&[][..], std::slice::from_ref);
-        let former = self.earlier.iter().flat_map(|it| &it.named).filter(|it| !is_among(it, now));
-        let all = now.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
+        let current = self.standing.map_or(&[][..], std::slice::from_ref);
+        let former =
+            self.earlier.iter().flat_map(|it| &it.named).filter(|it| !is_among(it, current));
+        let authorizations =
+            current.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
         let knows_firms = self.standing.is_some()
             || matches!(self.change(), ResultChange::Cleared | ResultChange::Withdrawn);
         let holder = |named: &NamedAuthorization| {
@@ -209,12 +218,12 @@ impl Notice<'_> {
             let is_later = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
             Holder {
                 named: named.clone(),
-                is_former: knows_firms && !is_among(named, now),
+                is_former: knows_firms && !is_among(named, current),
                 suspended_ms: view.suspended_ms(&named.member, &named.number).filter(is_later),
                 withheld_ms: view.withheld_ms(&named.operator).filter(is_later),
             }
         };
-        all.map(holder).collect()
+        authorizations.map(holder).collect()
     }
 
     /// Returns the reasons for which the result comes first in an account's list.
@@ -225,10 +234,10 @@ impl Notice<'_> {
                 let mut countries = self.findings().flat_map(|it| &it.finding.route);
                 countries.any(|it| it == audience.country.as_bytes())
             }
-            // The issuer may have revoked the authorization because of a finding that has since
-            // been replaced.
+            // For replaced findings, include ended authorizations too: the member may have revoked
+            // one because of that finding.
             Concern::OwnAeo => {
-                self.standing.is_some_and(|it| it.named.iter().any(|it| view.monitors(it)))
+                self.standing.is_some_and(|linked| linked.named.iter().any(|it| view.monitors(it)))
                     || self
                         .earlier
                         .iter()
@@ -258,8 +267,8 @@ impl View<'_> {
     /// Returns the time at which the member recorded the last status of its authorization, if that
     /// status is a sanction.
     fn suspended_ms(&self, member: &str, number: &str) -> Option<u64> {
-        let at = self.register.position(member, number)?;
-        self.sanctioned_ms(&self.register.entries[at])
+        let position = self.register.position(member, number)?;
+        self.sanctioned_ms(&self.register.entries[position])
     }
 
     fn sanctioned_ms(&self, entry: &Entry) -> Option<u64> {
@@ -291,8 +300,9 @@ impl View<'_> {
 }
 
 impl FindingLinks {
-    /// Returns an account's notices: first those that have or may have a [`Concern`], then replaced
-    /// findings, serious ones, and the newest.
+    /// Returns an account's notices in order of priority. Notices that have or may have a
+    /// [`Concern`] come first. Ties are broken in favour of replaced findings, then serious
+    /// findings, then newer ones.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
@@ -303,14 +313,19 @@ impl FindingLinks {
         let unrevised =
             general.chain(BTreeSet::from_iter(watched)).filter(|it| !self.revised.contains_key(it));
         let keys = unrevised.chain(self.revised.keys());
-        let mut open: Vec<_> = keys.filter_map(|it| self.notice(it, view, audience)).collect();
-        open.sort_by_cached_key(|it| {
-            let is_serious = it.findings().any(|it| it.finding.is_serious);
-            let is_near = it.concerns(view, audience).next().is_some()
-                || !it.unlinked(view, audience).is_empty();
-            Reverse((is_near, !it.earlier.is_empty(), is_serious, it.newest.recorded_ms))
+        let mut pending: Vec<_> = keys.filter_map(|it| self.notice(it, view, audience)).collect();
+        pending.sort_by_cached_key(|notice| {
+            let is_serious = notice.findings().any(|it| it.finding.is_serious);
+            let is_relevant = notice.concerns(view, audience).next().is_some()
+                || !notice.unlinked(view, audience).is_empty();
+            Reverse((
+                is_relevant,
+                !notice.earlier.is_empty(),
+                is_serious,
+                notice.newest.recorded_ms,
+            ))
         });
-        open
+        pending
     }
 
     /// Returns an account's notice of one result, if it has one.
@@ -328,30 +343,33 @@ impl FindingLinks {
         // An officer may have acted on an erased finding without getting a notice. If the member
         // took any measure while the finding was current, all accounts are notified of its
         // replacement.
-        let may_have_measure = |it: &Revision| {
-            let last_ms = it.earlier.last().map(|it| it.1);
-            let first = audience.measures_since(it.first_ms, view).first();
-            first.is_some_and(|it| Some(it.recorded_ms) <= last_ms)
+        let may_have_measure = |revision: &Revision| {
+            let last_ms = revision.earlier.last().map(|it| it.1);
+            let first_measure = audience.measures_since(revision.first_ms, view).first();
+            first_measure.is_some_and(|it| Some(it.recorded_ms) <= last_ms)
         };
         let was_notified = dismissed.is_some()
             || audience.notified.contains(key)
             || (self.is_erased(key) && revision.is_some_and(may_have_measure));
-        let earlier = revised.map_or(&[][..], |it| {
-            let known =
-                it.revision.earlier.partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissed);
-            &it.earlier[known..]
+        let earlier = revised.map_or(&[][..], |linked| {
+            let dismissed_count = linked
+                .revision
+                .earlier
+                .partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissed);
+            &linked.earlier[dismissed_count..]
         });
-        // A version that the member never could read was announced to nobody.
+        // Ignore replaced findings that the member could never read, because they were never
+        // announced.
         let is_known = was_notified || earlier.iter().any(|it| it.finding.is_read);
         let earlier = if is_known { earlier } else { &[] };
         let notice = Notice { newest, standing, earlier, revision };
-        let is_open = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
+        let is_pending = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
             && dismissed < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
         let is_announced = || {
             (was_notified && !earlier.is_empty())
                 || notice.findings().any(|it| it.finding.is_serious)
                 || notice.concerns(view, audience).any(|it| it != Concern::Route)
         };
-        (is_open && is_announced()).then_some(notice)
+        (is_pending && is_announced()).then_some(notice)
     }
 }

@@ -1,4 +1,4 @@
-//! Whether a document mentions a person or a firm in any of its fields.
+//! Finds mentions of a person or a firm in any field of a document.
 
 use std::sync::Arc;
 
@@ -74,16 +74,16 @@ impl Mention {
         let identifiers = firms.iter().flat_map(|it| &it.identifiers);
         self.identifiers.extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(folded));
         let joined = |firms: &[Firm]| {
-            let mut all = Firm::default();
-            all.tags.extend(firms.iter().flat_map(|it| &it.tags));
-            all
+            let mut merged = Firm::default();
+            merged.tags.extend(firms.iter().flat_map(|it| &it.tags));
+            merged
         };
         self.firms = Some(Firms { requested: joined(firms), namesakes: joined(namesakes), tag });
         self
     }
 
     /// Whether the text at a pointer is an identifier of one of the firms.
-    fn is_of_firm(&self, document: &Value, pointer: &str, text: &str) -> bool {
+    fn identifies_firm(&self, document: &Value, pointer: &str, text: &str) -> bool {
         let check = || {
             let Firms { requested, tag, .. } =
                 self.firms.as_ref().filter(|it| !it.requested.tags.is_empty())?;
@@ -94,10 +94,10 @@ impl Mention {
         check() == Some(true)
     }
 
-    /// Whether a document is the `aeo` record of a namesake.
-    fn is_of_namesake(&self, document: &Value) -> bool {
+    /// Whether a document is the `aeo` record of a different firm with the same name.
+    fn is_namesake_record(&self, document: &Value) -> bool {
         let Some(Firms { namesakes, tag, .. }) = &self.firms else { return false };
-        let is_theirs = |scheme: Option<Scheme>, text: &Value| {
+        let is_namesake = |scheme: Option<Scheme>, text: &Value| {
             let identifier = scheme
                 .zip(text.as_str())
                 .and_then(|it| Some((it.0, it.0.normalize_stored(it.1).ok()?)));
@@ -105,22 +105,25 @@ impl Mention {
         };
         let mut listed = document["identifiers"].as_array().into_iter().flatten();
         document["names"].is_array()
-            && (is_theirs(Some(Scheme::Aeo), &document["number"])
-                || listed.any(|it| {
-                    is_theirs(it["scheme"].as_str().and_then(|it| it.parse().ok()), &it["value"])
+            && (is_namesake(Some(Scheme::Aeo), &document["number"])
+                || listed.any(|entry| {
+                    is_namesake(
+                        entry["scheme"].as_str().and_then(|it| it.parse().ok()),
+                        &entry["value"],
+                    )
                 }))
     }
 
-    /// Returns the JSON pointers of the fields that match; none if the document does not mention
-    /// the query.
+    /// Returns the JSON pointers of the matching fields. The list is empty if the document does not
+    /// match the query.
     pub fn places(&self, document: &Value) -> Vec<String> {
-        let mut of_words = Vec::new();
+        let mut word_matches = Vec::new();
         let mut places = Vec::new();
-        let counts_words = !self.is_of_namesake(document);
+        let may_match_name = !self.is_namesake_record(document);
         let phrase = self.words.concat();
         let mut found = vec![false; self.words.len()];
         each_text(document, &mut String::new(), &mut |pointer, text| {
-            let is_of_firm = self.is_of_firm(document, pointer, text);
+            let identifies_firm = self.identifies_firm(document, pointer, text);
             let text = fold(text);
             let mut has_any = false;
             for (word, is_found) in self.words.iter().zip(&mut found) {
@@ -128,23 +131,23 @@ impl Mention {
                 *is_found |= is_here;
                 has_any |= is_here;
             }
-            if is_of_firm
+            if identifies_firm
                 || self.identifiers.iter().any(|it| has_identifier(&text, it))
-                || (counts_words && has_phrase(&text, &phrase))
+                || (may_match_name && has_phrase(&text, &phrase))
             {
                 places.push(pointer.to_owned());
             } else if has_any {
-                of_words.push(pointer.to_owned());
+                word_matches.push(pointer.to_owned());
             }
         });
-        if counts_words && found.iter().all(|it| *it) {
-            places.extend(of_words);
+        if may_match_name && found.iter().all(|it| *it) {
+            places.extend(word_matches);
         }
         places
     }
 }
 
-/// Returns an identifier and its equivalent as [`has_identifier`] compares them.
+/// Returns an identifier and its equivalent TIN or tax number, normalized for [`has_identifier`].
 fn folded(identifier: &(Scheme, String)) -> Vec<String> {
     let equivalent = equivalent_identifier(identifier.0, &identifier.1);
     [identifier].into_iter().chain(&equivalent).map(|it| fold(&it.1).replace(' ', "")).collect()
@@ -157,7 +160,8 @@ fn has_word(text: &str, word: &str) -> bool {
     }
 }
 
-/// Whether consecutive words of a folded text spell a phrase, as `sba 1234` spells `sba1234`.
+/// Whether consecutive words of a normalized text form `phrase` when joined. For example,
+/// `sba 1234` matches `sba1234`.
 fn has_phrase(text: &str, phrase: &str) -> bool {
     let spells = |start: usize| {
         let mut rest = Some(phrase);
@@ -170,22 +174,24 @@ fn has_phrase(text: &str, phrase: &str) -> bool {
         && [0].into_iter().chain(text.match_indices(' ').map(|it| it.0 + 1)).any(spells)
 }
 
-/// Whether a folded text has an identifier, with any punctuation, and not as a part of a longer
-/// number.
+/// Whether a normalized text contains an identifier, ignoring punctuation. A match inside a longer
+/// number does not count.
 fn has_identifier(text: &str, identifier: &str) -> bool {
     let joined = text.replace(' ', "");
     if identifier.len() < MIN_IDENTIFIER_CHARS || !joined.contains(identifier) {
         return joined == identifier;
     }
-    let is_break = |at: usize| {
+    let is_boundary = |index: usize| {
         let mut ends = text.split(' ').scan(0, |end, word| {
             *end += word.len();
             Some(*end)
         });
-        let is_digit = |at: usize| joined.as_bytes().get(at).is_some_and(u8::is_ascii_digit);
-        at == 0 || !(is_digit(at - 1) && is_digit(at)) || ends.any(|it| it == at)
+        let is_digit = |index: usize| joined.as_bytes().get(index).is_some_and(u8::is_ascii_digit);
+        index == 0 || !(is_digit(index - 1) && is_digit(index)) || ends.any(|it| it == index)
     };
-    joined.match_indices(identifier).any(|(at, it)| is_break(at) && is_break(at + it.len()))
+    joined
+        .match_indices(identifier)
+        .any(|(index, it)| is_boundary(index) && is_boundary(index + it.len()))
 }
 
 fn each_text(value: &Value, pointer: &mut String, visit: &mut impl FnMut(&str, &str)) {
@@ -197,7 +203,9 @@ fn each_text(value: &Value, pointer: &mut String, visit: &mut impl FnMut(&str, &
     };
     match value {
         Value::Object(fields) => fields.iter().for_each(|(name, it)| enter(name, it)),
-        Value::Array(all) => all.iter().enumerate().for_each(|(at, it)| enter(&at.to_string(), it)),
+        Value::Array(items) => {
+            items.iter().enumerate().for_each(|(index, it)| enter(&index.to_string(), it))
+        }
         Value::String(text) => visit(pointer, text),
         _ => {}
     }

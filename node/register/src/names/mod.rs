@@ -35,7 +35,7 @@ const MAX_COUNTED_ENTRIES: usize = 2_000;
 /// too common to be useful.
 const MAX_CANDIDATES: usize = 200;
 
-/// Length, in bytes, of the prefix of a query's first word that is also looked up. It finds names
+/// The first word of a query is also looked up by a prefix of this many bytes. This finds names
 /// that differ later in that word.
 const STEM_BYTES: usize = 4;
 
@@ -83,7 +83,7 @@ impl OperatorDetails {
     }
 }
 
-/// Returns the legal and trading names of an `aeo` document, each with whether it is a legal name.
+/// Returns the legal and trading names of an `aeo` document. The flag is `true` for a legal name.
 fn current_names(document: &Value) -> impl Iterator<Item = (&str, bool)> {
     let names = document["names"].as_array().into_iter().flatten();
     let current = names.filter(|it| it["kind"] == "legal" || it["kind"] == "trading");
@@ -117,7 +117,7 @@ impl Name {
         let words = self.spelling.folded.split(' ').chain(self.spelling.core.split(' '));
         words.flat_map(|word| {
             let starts = word.char_indices().filter(|it| it.0 == 0 || is_searched_within(it.1));
-            starts.map(|(at, _)| word_prefix(&word[at..], 0))
+            starts.map(|(offset, _)| word_prefix(&word[offset..], 0))
         })
     }
 }
@@ -127,12 +127,12 @@ impl Name {
 pub struct NameIndex {
     /// The names, by slot.
     names: Vec<Option<Name>>,
-    /// The sketch of each slot's name. A scan for typing errors reads only this.
+    /// A compact summary of each slot's name. The search for misspelt names scans these first.
     sketches: Vec<Sketch>,
     /// The [`sort_prefix`] of each record's primary name, by [`authorization_key`]. A key is
     /// removed if it collides with another.
     prefixes: HashMap<u64, u128>,
-    free: Vec<u32>,
+    free_slots: Vec<u32>,
     /// See [`Name::word_prefixes`].
     words: BTreeSet<(u64, u32)>,
     /// See [`Name::keys`].
@@ -141,7 +141,7 @@ pub struct NameIndex {
 }
 
 impl NameIndex {
-    /// Returns a number that changes with the index.
+    /// Returns a counter that increases whenever the index changes.
     pub(crate) fn revision(&self) -> u64 {
         self.revision
     }
@@ -164,7 +164,7 @@ impl NameIndex {
             let spelling = Spelling::of(name);
             let record = record.clone();
             let name = Name { spelling, is_legal, is_first: slots.is_empty(), record };
-            let slot = self.free.pop().unwrap_or_else(|| {
+            let slot = self.free_slots.pop().unwrap_or_else(|| {
                 self.names.push(None);
                 self.sketches.push(Sketch::default());
                 self.names.len() as u32 - 1
@@ -202,18 +202,18 @@ impl NameIndex {
             }
             self.prefixes.remove(&authorization_key(&name.record.member, &name.record.number));
             self.sketches[slot as usize] = Sketch::default();
-            self.free.push(slot);
+            self.free_slots.push(slot);
         }
     }
 
     /// Returns the details of an authorization.
     pub fn details(&self, member: &str, number: &str) -> Option<&OperatorDetails> {
-        self.first_name(member, number).map(|it| &*it.record)
+        self.primary_name(member, number).map(|it| &*it.record)
     }
 
     /// Returns the text by which an authorization's name is sorted.
     pub(crate) fn sort_key(&self, member: &str, number: &str) -> Option<&str> {
-        self.first_name(member, number).map(|it| &*it.spelling.folded)
+        self.primary_name(member, number).map(|it| &*it.spelling.folded)
     }
 
     /// Returns the [`sort_prefix`] of an authorization's name, with far fewer memory reads than
@@ -222,12 +222,13 @@ impl NameIndex {
         self.prefixes.get(&authorization_key).copied()
     }
 
-    fn first_name(&self, member: &str, number: &str) -> Option<&Name> {
+    fn primary_name(&self, member: &str, number: &str) -> Option<&Name> {
         self.lookup((member, number))
             .find(|it| it.record.member == member && it.record.number == number)
     }
 
-    /// Whether a text can be taken for a legal or trading name of a record.
+    /// Whether `query` is close enough to one of the record's legal or trading names to confirm a
+    /// match.
     pub(crate) fn confirms(&self, query: &NameQuery, record: &OperatorDetails) -> bool {
         let member = &record.member;
         let number = &record.number;
@@ -237,12 +238,13 @@ impl NameIndex {
 
     /// Returns the records that list an identifier.
     pub(crate) fn with_identifier(&self, scheme: Scheme, value: &str) -> Vec<&OperatorDetails> {
-        let has = |it: &PublicIdentifier| it.scheme == scheme.name() && it.value == value;
+        let is_match = |it: &PublicIdentifier| it.scheme == scheme.name() && it.value == value;
         let records = self.lookup((scheme.name(), value)).map(|it| &*it.record);
-        records.filter(|it| it.identifiers.iter().any(has)).collect()
+        records.filter(|it| it.identifiers.iter().any(is_match)).collect()
     }
 
-    /// Returns the records whose name has the typed words and no others, whatever its legal form.
+    /// Returns the records whose name has exactly the query's words, ignoring the legal form, such
+    /// as `S.A.`.
     pub(crate) fn with_core(
         &self,
         query: &NameQuery,
@@ -265,8 +267,9 @@ impl NameIndex {
         let Spelling { folded, core, .. } = &query.spelling;
         let spellings =
             [core, folded].into_iter().take(if folded.starts_with(&**core) { 1 } else { 2 });
-        let rarest = spellings.filter_map(move |it| {
-            it.split_whitespace()
+        let rarest = spellings.filter_map(move |spelling| {
+            spelling
+                .split_whitespace()
                 .take(MAX_WORDS)
                 .min_by_key(|word| entries(word).take(MAX_COUNTED_ENTRIES).count())
         });
@@ -274,11 +277,12 @@ impl NameIndex {
             let name = self.names[*slot as usize].as_ref()?;
             Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
         });
-        let typed = Sketch::of(&query.spelling.letters());
-        let errors = query.typing_errors() as u32;
+        let query_sketch = Sketch::of(&query.spelling.letters());
+        let max_errors = query.typing_errors() as u32;
         let sketches = self.sketches.iter().enumerate();
-        let misspelt =
-            sketches.filter(move |it| typed.may_be_within(it.1, errors)).filter_map(|(slot, _)| {
+        let misspelt = sketches
+            .filter(move |it| query_sketch.may_be_within(it.1, max_errors))
+            .filter_map(|(slot, _)| {
                 let name = self.names[slot].as_ref()?;
                 let is_misspelt = || query.is_misspelt(&name.spelling).then_some(Grade::Similar);
                 Some((
@@ -295,7 +299,8 @@ impl NameIndex {
             .filter(move |(it, _)| seen.insert((&it.member, it.id)))
     }
 
-    /// Returns the entries of the words that begin like `word`.
+    /// Returns the index entries for words that start with `word`. Only the first eight bytes are
+    /// compared.
     fn with_prefix(&self, word: &str) -> impl Iterator<Item = &(u64, u32)> + use<'_> {
         self.words.range((word_prefix(word, 0), 0)..=(word_prefix(word, u8::MAX), u32::MAX))
     }
@@ -313,8 +318,8 @@ impl NameIndex {
                 slots.extend(self.with_prefix(word).map(|it| it.1));
             }
         }
-        // A name that has only frequent words is found only if the query begins with the whole
-        // name.
+        // Also look up the query's leading words as a complete name. This finds names that consist
+        // only of common words, which the loop above skips.
         for count in 1..=words.len() {
             slots.extend(
                 self.keys
