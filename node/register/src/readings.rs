@@ -30,8 +30,8 @@ pub struct Flaw {
 /// All readings of a text.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Readings {
-    /// The normalized identifiers, in groups that name one company: a tax number, and the same with
-    /// its country as a TIN.
+    /// The normalized identifiers. Each group holds equivalent identifiers of one company, such as
+    /// a national tax number and its TIN form with the country prefix.
     pub identifiers: Vec<Vec<(Scheme, String)>>,
     /// The normalized authorization number.
     pub number: Option<String>,
@@ -57,9 +57,10 @@ impl Readings {
         let named = text.split_once([' ', ':']).and_then(|(scheme, rest)| {
             Some((vec![scheme.to_ascii_lowercase().parse().ok()?], rest.trim()))
         });
-        // A company's name may begin with the name of a scheme.
+        // Require a digit after the scheme's name, because a company's name may begin with the same
+        // word.
         let named = named.filter(|it| it.1.contains(|it: char| it.is_ascii_digit()));
-        match labelled(text).or(named) {
+        match split_labels(text).or(named) {
             Some((schemes, rest)) => {
                 schemes.iter().for_each(|it| readings.add(*it, rest, true));
                 readings.classify(&schemes, rest, true);
@@ -68,16 +69,19 @@ impl Readings {
             None => {
                 readings.root = root(text);
                 readings.completed = completed_nit(text);
-                // A text that begins with a plus sign is more likely a telephone number.
+                // Try no national scheme if the text begins with a plus sign: it is probably a
+                // telephone number.
                 let is_local = |it: &Scheme| {
-                    !text.starts_with('+') && countries.iter().any(|country| is_of(*it, country))
+                    !text.starts_with('+')
+                        && countries.iter().any(|country| is_tax_register_of(*it, country))
                 };
                 readings.classify(
                     &Scheme::ALL.iter().copied().filter(is_local).collect::<Vec<_>>(),
                     text,
                     false,
                 );
-                // The scheme `mx-rfc` is the only one whose identifiers begin with letters.
+                // Strip the prefix `MX` here. An RFC begins with letters, so `split_labels` cannot
+                // see where the prefix ends.
                 if let Some(("MX" | "mx", rest)) = text.split_at_checked(2) {
                     readings.add(Scheme::MxRfc, rest, true);
                 }
@@ -91,7 +95,7 @@ impl Readings {
         let text = &with_ascii_digits(text);
         let number = normalize_number(text).filter(|_| scheme == Scheme::Aeo);
         let mut readings = Readings { number, ..Readings::default() };
-        let unlabelled = labelled(text).filter(|it| it.0.contains(&scheme)).map(|it| it.1);
+        let unlabelled = split_labels(text).filter(|it| it.0.contains(&scheme)).map(|it| it.1);
         let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
         readings.add(scheme, text, true);
         readings.classify(&[scheme], text, true);
@@ -99,8 +103,8 @@ impl Readings {
         readings
     }
 
-    fn add(&mut self, scheme: Scheme, text: &str, is_stated: bool) {
-        let Ok(value) = normalize_or_complete(scheme, text, is_stated) else { return };
+    fn add(&mut self, scheme: Scheme, text: &str, is_scheme_stated: bool) {
+        let Ok(value) = normalize_or_complete(scheme, text, is_scheme_stated) else { return };
         // If a TIN holds a NIT without its check digit, do not equate it with the shorter, complete
         // NIT that has the same digits.
         let digits = || text.trim_start_matches(|it: char| !it.is_ascii_digit());
@@ -113,18 +117,19 @@ impl Readings {
     }
 
     /// Finds the likely identifier, or else the flaw, among `schemes`.
-    fn classify(&mut self, schemes: &[Scheme], text: &str, is_stated: bool) {
+    fn classify(&mut self, schemes: &[Scheme], text: &str, is_scheme_stated: bool) {
         let digits = text.chars().filter(|it| it.is_alphanumeric()).count();
         let mut valid = Vec::new();
         let mut mistyped = Vec::new();
         let mut damaged = None;
-        // Without a label, a short number is not taken for a CNPJ or a NIT that lost its zeros.
-        let is_padded = |it: Scheme| (it == Scheme::BrCnpj && digits < 14) || digits < 7;
-        for &scheme in schemes.iter().filter(|it| is_stated || !is_padded(**it)) {
-            match normalize_or_complete(scheme, text, is_stated) {
+        // Without a label, do not assume that a short number is a CNPJ or NIT that lost its leading
+        // zeros.
+        let needs_padding = |it: Scheme| (it == Scheme::BrCnpj && digits < 14) || digits < 7;
+        for &scheme in schemes.iter().filter(|it| is_scheme_stated || !needs_padding(**it)) {
+            match normalize_or_complete(scheme, text, is_scheme_stated) {
                 Ok(value) => valid.push((scheme, value)),
                 Err(IdentifierError::CheckDigit { .. }) => mistyped.push(scheme),
-                Err(error) if is_stated => {
+                Err(error) if is_scheme_stated => {
                     damaged = damaged.or(Some((vec![scheme], error.to_string())))
                 }
                 Err(_) => {}
@@ -157,11 +162,11 @@ impl Readings {
 }
 
 fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
-    let is_other = |it: char| !it.is_alphanumeric() && !" &-./".contains(it);
-    scheme.normalize_lenient(text).or_else(|error| match text.contains(is_other) {
-        // Other punctuation becomes a dot, because the grouping shows whether an identifier is
-        // complete.
-        true => scheme.normalize_lenient(&text.replace(is_other, ".")),
+    let is_other_punctuation = |it: char| !it.is_alphanumeric() && !" &-./".contains(it);
+    scheme.normalize_lenient(text).or_else(|error| match text.contains(is_other_punctuation) {
+        // Replace other punctuation with dots instead of removing it, because the grouping of the
+        // digits shows whether an identifier is complete.
+        true => scheme.normalize_lenient(&text.replace(is_other_punctuation, ".")),
         false => Err(error),
     })
 }
@@ -171,9 +176,9 @@ fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
 fn normalize_or_complete(
     scheme: Scheme,
     text: &str,
-    is_stated: bool,
+    is_scheme_stated: bool,
 ) -> Result<String, IdentifierError> {
-    let is_nit = is_stated && scheme == Scheme::CoNit;
+    let is_nit = is_scheme_stated && scheme == Scheme::CoNit;
     normalize(scheme, text)
         .or_else(|error| is_nit.then(|| completed_nit(text)).flatten().ok_or(error))
 }
@@ -191,8 +196,8 @@ fn completed_nit(text: &str) -> Option<String> {
     is_body.then(|| (0..10).find_map(complete))?
 }
 
-/// Returns the CNPJ of the head office, if a text is the root of a CNPJ, with or without the
-/// establishment.
+/// If `text` is the root of a CNPJ, optionally followed by a branch number, returns the complete
+/// CNPJ of the head office.
 fn root(text: &str) -> Option<String> {
     let (root, branch) = text.split_once('/').unwrap_or((text, "0001"));
     let root = root.replace('.', "").to_ascii_uppercase();
@@ -213,13 +218,14 @@ pub(crate) fn is_label(word: &str) -> bool {
 }
 
 /// Whether a scheme is a national tax register of a country.
-fn is_of(scheme: Scheme, country: &str) -> bool {
+fn is_tax_register_of(scheme: Scheme, country: &str) -> bool {
     let national = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid);
     national.is_some_and(|it| it.0.eq_ignore_ascii_case(country))
 }
 
-/// Returns the schemes that the labels before an identifier allow, and the identifier.
-fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
+/// Splits leading labels, such as `UY RUT`, from an identifier. Returns the schemes that match the
+/// labels, and the rest of the text.
+fn split_labels(text: &str) -> Option<(Vec<Scheme>, &str)> {
     let mut schemes = Scheme::ALL.to_vec();
     let mut rest = text;
     let mut is_labelled = false;
@@ -228,10 +234,10 @@ fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
         let end = start.find(|it: char| !it.is_alphabetic() && it != '.').unwrap_or(start.len());
         let word = start[..end].replace('.', "").to_lowercase();
         // `aeo` is not treated as a label, because authorization numbers begin with it.
-        let fits =
+        let matches_label =
             |it: &Scheme| *it != Scheme::Aeo && it.name().split('-').any(|part| part == word);
-        if schemes.iter().any(fits) {
-            schemes.retain(fits);
+        if schemes.iter().any(matches_label) {
+            schemes.retain(matches_label);
         } else if !(is_labelled && NUMBER_WORDS.contains(&&*word)) {
             break;
         }
@@ -241,17 +247,17 @@ fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
     let rest = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
     // `UY-OEA-0029` (a number) and `Ruc Hermanos` (a name) begin like labels, so check that an
     // identifier follows.
-    let has_letters = schemes.iter().any(|it| {
+    let allows_letters = schemes.iter().any(|it| {
         matches!(it, Scheme::Eori | Scheme::Tin | Scheme::UsMid | Scheme::MxRfc | Scheme::BrCnpj)
     });
     let letters = rest.chars().filter(|it| it.is_alphabetic()).count();
     let digits = rest.chars().filter(char::is_ascii_digit).count();
     let is_identifier = (digits >= 5 && letters <= 1)
-        || (has_letters && digits > 0 && schemes.iter().any(|it| normalize(*it, rest).is_ok()));
+        || (allows_letters && digits > 0 && schemes.iter().any(|it| normalize(*it, rest).is_ok()));
     (is_labelled && is_identifier).then_some((schemes, rest))
 }
 
-/// Replaces Arabic-Indic, Persian and full-width digits, and trims the text.
+/// Converts Arabic-Indic, Persian and full-width digits to ASCII digits, and trims the text.
 fn with_ascii_digits(text: &str) -> String {
     let digit = |it: char| {
         let zero = [0x660, 0x6f0, 0xff10]

@@ -27,7 +27,7 @@ pub(crate) struct Entry {
     versions: Box<[Authorization]>,
     /// The status at the register's time.
     pub(crate) present: StandingAuthorization,
-    /// The effective and recorded times for which `present` holds.
+    /// `present` is valid if both the effective time and the recorded time are in this range.
     stable_ms: Range<u64>,
     /// See [`authorization_key`].
     pub(crate) name_key: u64,
@@ -122,21 +122,21 @@ fn stand(
     standing_in(moments, |index| &versions[index], as_of)
 }
 
-fn bare(number: &str) -> String {
+fn without_hyphens(number: &str) -> String {
     number.replace('-', "")
 }
 
 /// Returns the original number of a successor: `T-1` for `T-1-R2`. An issuer grants a successor
 /// after annulling the original.
 fn predecessor(number: &str) -> Option<&str> {
-    let (first, count) = number.rsplit_once("-R")?;
-    count.parse::<u8>().is_ok().then_some(first)
+    let (original_number, count) = number.rsplit_once("-R")?;
+    count.parse::<u8>().is_ok().then_some(original_number)
 }
 
 /// Whether `new` is a successor from the same issuer with the same original number as `old`.
 pub(crate) fn succeeds(new: &Authorization, old: &Authorization) -> bool {
-    let first = predecessor(&old.number).unwrap_or(&old.number);
-    new.member == old.member && predecessor(&new.number) == Some(first)
+    let original_number = predecessor(&old.number).unwrap_or(&old.number);
+    new.member == old.member && predecessor(&new.number) == Some(original_number)
 }
 
 /// The last block that a [`Register`] includes.
@@ -154,8 +154,8 @@ pub struct Register {
     pub(crate) entries: Vec<Entry>,
     by_operator: HashMap<Hash, Vec<usize>>,
     by_number: HashMap<String, Vec<usize>>,
-    /// The entries by their number without hyphens, as the scheme `aeo` spells it. A successor is
-    /// also listed under the number of its predecessor.
+    /// Indexes the entries by authorization number without hyphens, the form that the scheme `aeo`
+    /// uses. A successor is also indexed under its predecessor's number.
     by_bare_number: HashMap<String, Vec<usize>>,
     /// The aliases that were ever declared for each operator.
     aliases_of: HashMap<Hash, BTreeSet<Hash>>,
@@ -180,20 +180,24 @@ pub struct Register {
 }
 
 impl Register {
-    /// Adds an authorization, or replaces its history. [`Register::advance`] must follow.
+    /// Adds an authorization, or replaces its history. Call [`Register::advance`] afterwards.
     pub fn set_history(&mut self, history: Vec<Recorded>) {
         let moments: Vec<_> = history.iter().map(Moment::of).collect();
-        // A `Vec` would keep spare capacity, which would take most of the register's memory.
+        // Use a boxed slice: the spare capacity of a `Vec` would take most of the register's
+        // memory.
         let versions: Box<[_]> =
             history.into_iter().map(|it| it.transition.authorization).collect();
         let Some(grant) = versions.first() else { return };
         let present = grant.clone().stand(0);
-        let at = self.position(&grant.member, &grant.number);
-        if at.is_none() {
+        let index = self.position(&grant.member, &grant.number);
+        if index.is_none() {
             self.by_operator.entry(grant.operator).or_default().push(self.entries.len());
             self.by_number.entry(grant.number.clone()).or_default().push(self.entries.len());
             for number in [&*grant.number].into_iter().chain(predecessor(&grant.number)) {
-                self.by_bare_number.entry(bare(number)).or_default().push(self.entries.len());
+                self.by_bare_number
+                    .entry(without_hyphens(number))
+                    .or_default()
+                    .push(self.entries.len());
             }
         }
         let name_key = authorization_key(&grant.member, &grant.number);
@@ -201,9 +205,9 @@ impl Register {
             Entry { moments, versions, present, name_key, stable_ms: 0..0, changed_ms: None };
         let identity = |it: &Entry| (it.is_annulled(), it.newest().terms.identifier.clone());
         self.identities +=
-            u64::from(at.is_none_or(|at| identity(&self.entries[at]) != identity(&entry)));
-        match at {
-            Some(at) => self.entries[at] = entry,
+            u64::from(index.is_none_or(|index| identity(&self.entries[index]) != identity(&entry)));
+        match index {
+            Some(index) => self.entries[index] = entry,
             None => self.entries.push(entry),
         }
         self.next_status_change_ms = 0;
@@ -224,8 +228,8 @@ impl Register {
     /// Adds or replaces an arrangement.
     pub fn set_mra(&mut self, mra: Mra) {
         match self.mras.binary_search_by(|it| it.id.cmp(&mra.id)) {
-            Ok(at) => self.mras[at] = mra,
-            Err(at) => self.mras.insert(at, mra),
+            Ok(index) => self.mras[index] = mra,
+            Err(index) => self.mras.insert(index, mra),
         }
     }
 
@@ -276,8 +280,8 @@ impl Register {
         self.entries.iter().filter(|it| !has_name(it)).count()
     }
 
-    /// Returns the authorizations of one issuer with their present status, each with its number of
-    /// versions.
+    /// Returns one pair for each authorization that `member` issued: its present status and its
+    /// version count.
     pub fn issued_by(&self, member: &str) -> impl Iterator<Item = (&StandingAuthorization, usize)> {
         self.entries
             .iter()
@@ -285,7 +289,7 @@ impl Register {
             .map(|it| (&it.present, it.moments.len()))
     }
 
-    /// Returns all arrangements, by id.
+    /// Returns all arrangements, sorted by id.
     pub fn mras(&self) -> &[Mra] {
         &self.mras
     }
@@ -295,7 +299,7 @@ impl Register {
         self.by_operator.contains_key(operator)
     }
 
-    /// Returns an arrangement with another member that `party` has accepted.
+    /// Returns an arrangement between `party` and `partner`, if `party` has accepted one.
     pub fn arrangement_with(&self, party: &str, partner: &MemberId) -> Option<&Mra> {
         let is_shared = |mra: &&Mra| {
             mra.terms.parties.contains(partner)
@@ -335,19 +339,21 @@ impl Register {
         [&*authorization.number]
             .into_iter()
             .chain(predecessor(&authorization.number).filter(is_annulled))
-            .map(bare)
+            .map(without_hyphens)
     }
 
-    /// Returns the holders of the successors of an operator's annulled authorizations. Each comes
-    /// with the ledger time by which both the annulment and the successor were recorded.
+    /// Finds the authorizations that replaced this operator's annulled ones. For each replacement,
+    /// returns its holder and the later of two ledger times: that of the annulment and that of the
+    /// new grant.
     pub(crate) fn successors(&self, operator: &Hash) -> Vec<(Hash, u64)> {
         let mut found = Vec::new();
         for old in self.entries_of(operator) {
             let annulled = old.versions.iter().find(|it| it.status == AeoStatus::Annulled);
             let Some(annulled) = annulled else { continue };
-            let first = bare(predecessor(&annulled.number).unwrap_or(&annulled.number));
-            let numbered = self.by_bare_number.get(&first).into_iter().flatten();
-            for new in numbered.map(|at| &self.entries[*at]) {
+            let original_number =
+                without_hyphens(predecessor(&annulled.number).unwrap_or(&annulled.number));
+            let candidates = self.by_bare_number.get(&original_number).into_iter().flatten();
+            for new in candidates.map(|index| &self.entries[*index]) {
                 let granted_ms = new.first_recorded_ms();
                 if succeeds(new.newest(), annulled) && granted_ms >= old.first_recorded_ms() {
                     found.push((new.newest().operator, granted_ms.max(annulled.recorded_ms)));
@@ -357,8 +363,8 @@ impl Register {
         found
     }
 
-    /// Returns the operators that have `bare_number` among their
-    /// [`bare_numbers`](Self::bare_numbers).
+    /// Returns the operators that hold an authorization with this number. The number is compared
+    /// with the output of [`Self::bare_numbers`].
     pub(crate) fn holders_of(&self, bare_number: &str) -> Vec<Hash> {
         let entries = self.by_bare_number.get(bare_number).into_iter().flatten();
         let entries = entries.map(|at| &self.entries[*at]).filter(|it| !it.is_annulled());
@@ -366,15 +372,22 @@ impl Register {
         entries.map(Entry::newest).filter(has_number).map(|it| it.operator).collect()
     }
 
-    /// Returns the tags through which `viewer` [reaches](Register::reach) an authorization: the
-    /// operator's tag, then the tags of its aliases.
-    pub fn tags_of(&self, it: &Authorization, viewer: &str, recorded_ms: u64) -> Vec<Hash> {
-        let leads =
-            |alias: &Alias| alias.reaches(it.operator, &it.member, Some(viewer), recorded_ms);
-        let aliases = self.aliases_of.get(&it.operator).into_iter().flatten().copied();
-        let aliases =
-            aliases.filter(|tag| *tag != it.operator && self.declarations(tag).any(leads));
-        [it.operator].into_iter().chain(aliases).collect()
+    /// Returns the tags under which `viewer` can look up an authorization: the operator's tag, then
+    /// the tags of its aliases. See [`Register::reach`].
+    pub fn tags_of(
+        &self,
+        authorization: &Authorization,
+        viewer: &str,
+        recorded_ms: u64,
+    ) -> Vec<Hash> {
+        let resolves_to_operator = |alias: &Alias| {
+            alias.reaches(authorization.operator, &authorization.member, Some(viewer), recorded_ms)
+        };
+        let aliases = self.aliases_of.get(&authorization.operator).into_iter().flatten().copied();
+        let aliases = aliases.filter(|tag| {
+            *tag != authorization.operator && self.declarations(tag).any(resolves_to_operator)
+        });
+        [authorization.operator].into_iter().chain(aliases).collect()
     }
 
     /// Returns the authorizations of an operator.
@@ -440,8 +453,8 @@ impl Register {
         self.aliases.get(tag).into_iter().flat_map(BTreeMap::values)
     }
 
-    fn standing(&self, at: usize, as_of: AsOf) -> Option<StandingAuthorization> {
-        self.entries[at].at(as_of).map(Cow::into_owned)
+    fn standing(&self, index: usize, as_of: AsOf) -> Option<StandingAuthorization> {
+        self.entries[index].at(as_of).map(Cow::into_owned)
     }
 
     pub(crate) fn position(&self, member: &str, number: &str) -> Option<usize> {

@@ -19,25 +19,25 @@ pub(crate) struct Calendar {
 }
 
 impl Calendar {
-    /// Returns the time of event `number` out of `count`. The events are spread evenly over the
-    /// days in the order of their numbers, each at a random time during local working hours.
+    /// Returns the time of the event with index `number`, out of `count` events. The events are
+    /// spread evenly over the days, in index order. Each gets a random time during local working
+    /// hours.
     pub(crate) fn event(&self, number: u64, count: u64, rng: &mut Rng) -> u64 {
         let days = u128::from(self.until.0 - self.from.0);
-        let passed = (days * u128::from(number) / u128::from(count)) as u32;
-        let local = Date(self.from.0 + passed).start_ms() / 1_000;
-        let worked = local + rng.between(7 * HOUR, 18 * HOUR - 1);
-        worked.saturating_add_signed(-self.utc_offset_hours * HOUR as i64)
+        let elapsed_days = (days * u128::from(number) / u128::from(count)) as u32;
+        let day_start = Date(self.from.0 + elapsed_days).start_ms() / 1_000;
+        let local_time = day_start + rng.between(7 * HOUR, 18 * HOUR - 1);
+        local_time.saturating_add_signed(-self.utc_offset_hours * HOUR as i64)
     }
 
-    /// Returns the time of the control of goods declared at `declared`: within hours, or some days
-    /// later.
-    pub(crate) fn controlled(&self, declared: u64, rng: &mut Rng) -> u64 {
-        let waited = if rng.chance(700) {
+    /// Draws the time at which goods are controlled: a few hours or days after `declared_at`.
+    pub(crate) fn controlled(&self, declared_at: u64, rng: &mut Rng) -> u64 {
+        let delay = if rng.chance(700) {
             rng.between(20 * MINUTE, 5 * HOUR)
         } else {
             DAY * rng.between(1, 4) + rng.below(3 * HOUR)
         };
-        self.until_end(declared + waited)
+        self.clamp_to_period(declared_at + delay)
     }
 
     /// Returns the time at which an event is entered: mostly within an hour, sometimes within 10
@@ -48,12 +48,12 @@ impl Calendar {
             75..95 => rng.between(HOUR, 10 * HOUR),
             _ => rng.between(DAY, 30 * DAY),
         };
-        self.until_end(moment + delay)
+        self.clamp_to_period(moment + delay)
     }
 
     /// Returns a time 3 to 60 days after `moment`, but within the period.
     pub(crate) fn weeks_after(&self, moment: u64, rng: &mut Rng) -> u64 {
-        self.until_end(moment + rng.between(3 * DAY, 60 * DAY))
+        self.clamp_to_period(moment + rng.between(3 * DAY, 60 * DAY))
     }
 
     /// Returns the first day of the second half of the period.
@@ -77,7 +77,7 @@ impl Calendar {
     }
 
     /// Limits a moment to the last second of the period, so that nothing is entered later.
-    fn until_end(&self, moment: u64) -> u64 {
+    fn clamp_to_period(&self, moment: u64) -> u64 {
         moment.min(self.until.start_ms() / 1_000 - 1)
     }
 }

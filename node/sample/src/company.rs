@@ -103,24 +103,24 @@ const BENEFITS: [&str; 4] =
 pub(crate) fn companies(sample: &Sample, additional: usize) -> Vec<Company> {
     let (scheme, template) = sample.country.register;
     let operators = sample.world.operators(sample.country);
-    let listed = operators.iter().filter(|it| it.aeo.is_some()).enumerate();
-    let mut all: Vec<Company> = listed
+    let authorized_operators = operators.iter().filter(|it| it.aeo.is_some()).enumerate();
+    let mut companies: Vec<Company> = authorized_operators
         .map(|(index, it)| company(sample, index, it.identifier.clone(), None, it.is_broker))
         .collect();
-    for index in all.len()..all.len() + additional {
+    for index in companies.len()..companies.len() + additional {
         let mut rng = sample.rng("company-identifier", index as u64);
         let is_free = |it: &str| {
             let taken = operators.iter().map(|it| &it.identifier);
-            !taken.chain(all.iter().map(|it| &it.identifier)).any(|taken| taken == it)
+            !taken.chain(companies.iter().map(|it| &it.identifier)).any(|taken| taken == it)
         };
         let identifier =
             generate(&mut rng, template, |it| scheme.normalize(it).is_ok() && is_free(it));
         // The prefix 98 avoids collisions with the shared operators, whose D-U-N-S numbers start
         // with 99.
         let duns = generate(&mut rng, "98#######", |it| Scheme::Duns.normalize(it).is_ok());
-        all.push(company(sample, index, identifier, Some(duns), false));
+        companies.push(company(sample, index, identifier, Some(duns), false));
     }
-    all
+    companies
 }
 
 fn company(
@@ -134,7 +134,8 @@ fn company(
     let scheme = sample.country.register.0.name();
     let (words, legal_forms, cities) = locale(country);
     let mut rng = sample.rng("company", index as u64);
-    // A repeated brand gets the next trade, so that names are unique.
+    // When the brands run out, reuse each with the next line of business, so that names stay
+    // unique.
     let round = index / words.brands.len();
     let position = index % words.brands.len();
     let first_brand = sample.rng("first-brand", 0).below(words.brands.len() as u64) as usize;

@@ -49,10 +49,10 @@ impl<'w> Consignment<'w> {
         let pattern = pattern::drawn(rng.below(1_000), member, late);
         let from = pattern.and_then(|it| Country::of(it.from)).unwrap_or_else(|| {
             let exported = rng.chance(300);
-            if exported { member } else { another(&[member], rng) }
+            if exported { member } else { draw_other_country(&[member], rng) }
         });
-        let passes = from.code == member.code || pattern.is_none() && rng.chance(70);
-        let to = if passes { another(&[member, from], rng) } else { member };
+        let leaves_country = from.code == member.code || pattern.is_none() && rng.chance(70);
+        let to = if leaves_country { draw_other_country(&[member, from], rng) } else { member };
         let goods = Goods::of(pattern.map_or_else(|| *rng.pick(from.exports), |it| it.hs));
         let exporter = match pattern.and_then(|it| it.exporter) {
             Some(number) => world.operator(from, number),
@@ -61,22 +61,24 @@ impl<'w> Consignment<'w> {
         let importer = world.any_operator(to, rng);
         let declarant = world.any_broker(member, rng);
         let trusted = exporter.aeo.is_some() || importer.aeo.is_some();
-        let ordinary = if trusted { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
-        let rate = offender::rate(world, member, importer, declarant).unwrap_or(ordinary);
+        let ordinary_rate = if trusted { ORDINARY_RATE / 3 } else { ORDINARY_RATE };
+        let rate = offender::rate(world, member, importer, declarant).unwrap_or(ordinary_rate);
         let irregular = rng.chance(pattern.map_or(rate, |it| it.rate));
-        let usual = pattern.map(|it| it.irregularity);
-        let mut any = || usual.unwrap_or_else(|| Irregularity::any(goods.class, rng));
-        let possible = any();
-        let other = any();
+        let pattern_irregularity = pattern.map(|it| it.irregularity);
+        let mut draw_irregularity =
+            || pattern_irregularity.unwrap_or_else(|| Irregularity::any(goods.class, rng));
+        let possible = draw_irregularity();
+        let other = draw_irregularity();
         let irregularity = irregular.then_some(possible);
-        let price = match (pattern, irregularity.and_then(Irregularity::field)) {
+        let price_percent = match (pattern, irregularity.and_then(Irregularity::field)) {
             (None, Some(Field::Value)) => 65,
             (None, _) => 100,
             (Some(pattern), _) => pattern.price,
         };
         let kilograms = goods.kilograms * rng.between(40, 120) / 100;
-        // Officers notice some signs of an irregularity that no declared field shows.
-        let seen = if irregular { 80 } else { 0 };
+        // Raise the risk score of an irregular consignment: officers notice signs that the declared
+        // fields do not show.
+        let visible_signs_score = if irregular { 80 } else { 0 };
         Consignment {
             direction: direction(member, from, to),
             from,
@@ -89,18 +91,18 @@ impl<'w> Consignment<'w> {
             container: world.any_container(rng),
             goods,
             kilograms,
-            cents: kilograms * goods.cents * price * rng.between(70, 130) / 10_000,
+            cents: kilograms * goods.cents * price_percent * rng.between(70, 130) / 10_000,
             irregularity,
             suspected: if irregular && rng.chance(600) { possible } else { other },
-            suspicion: pattern.map_or(0, |it| it.suspicion) + seen + rng.below(250),
+            suspicion: pattern.map_or(0, |it| it.suspicion) + visible_signs_score + rng.below(250),
         }
     }
 }
 
 /// Draws a country that is not in `excluded`, weighted by trade.
-fn another(excluded: &[&Country], rng: &mut Rng) -> &'static Country {
-    let other = |it: &Country| excluded.iter().all(|country| country.code != it.code);
-    rng.pick_weighted(COUNTRIES, |it| if other(it) { it.weight } else { 0 })
+fn draw_other_country(excluded: &[&Country], rng: &mut Rng) -> &'static Country {
+    let is_allowed = |it: &Country| excluded.iter().all(|country| country.code != it.code);
+    rng.pick_weighted(COUNTRIES, |it| if is_allowed(it) { it.weight } else { 0 })
 }
 
 fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
@@ -114,8 +116,8 @@ fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
 /// Draws the country of transit, if any. Some consignments are transshipped in Panama, more often
 /// if they cross an ocean.
 fn route(from: &Country, to: &Country, rng: &mut Rng) -> Option<&'static str> {
-    let far = from.offices.is_empty() != to.offices.is_empty();
-    rng.chance(if far { 300 } else { 60 }).then_some("PA")
+    let crosses_ocean = from.offices.is_empty() != to.offices.is_empty();
+    rng.chance(if crosses_ocean { 300 } else { 60 }).then_some("PA")
 }
 
 fn office(member: &'static Country, goods: &Goods, rng: &mut Rng) -> &'static Office {

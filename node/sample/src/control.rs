@@ -76,8 +76,8 @@ const CHECKS: [(Check, u64); 5] = [
 /// Number of candidate declarations from which a targeted control selects the most suspicious.
 const CANDIDATES: u64 = 3;
 
-/// Maximum number of declarations that a tip covers.
-const TIPPED: usize = 10;
+/// A control that acts on a tip-off searches at most this many declarations for an irregular one.
+const MAX_TIP_DECLARATIONS: usize = 10;
 
 impl<'w> Control<'w> {
     /// Generates the control with this number.
@@ -86,7 +86,7 @@ impl<'w> Control<'w> {
         let (reason, _) = *rng.pick_weighted(&REASONS, |(_, weight)| *weight);
         let declaration = select(sample, number, reason, &mut rng);
         let check = match rng.pick_weighted(&CHECKS, |(_, weight)| *weight).0 {
-            // Without a suspicion, there is nothing to dismiss.
+            // Check the documents instead: without a suspicion, there is nothing to dismiss.
             Check::Nothing if !reason.suspects() => Check::Documents,
             check => sample.check(&declaration, check),
         };
@@ -107,8 +107,8 @@ impl<'w> Control<'w> {
         }
     }
 
-    /// Returns the inspection that follows a scan. Its number and the number of its declaration
-    /// come after all others in the sample.
+    /// Returns the inspection that follows a scan. The control and its declaration get indexes
+    /// beyond those of the sample's ordinary controls and declarations.
     pub(crate) fn after_scan(
         sample: &Sample,
         scan: u64,
@@ -180,19 +180,27 @@ impl Check {
 /// range.
 fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, rng: &mut Rng) -> Declaration<'w> {
     let Options { declarations, control_results, .. } = sample.options;
-    let first = |control: u64| {
+    let range_start = |control: u64| {
         (u128::from(control) * u128::from(declarations) / u128::from(control_results)) as u64
     };
-    let last = first(number + 1) - 1;
-    let mut draw = || Declaration::draw(sample, rng.between(first(number), last));
+    let range_end = range_start(number + 1) - 1;
+    let mut draw = || Declaration::draw(sample, rng.between(range_start(number), range_end));
     let targeting = if reason.suspects() { sample.targeting(number) } else { Targeting::Blind };
     let candidates = if targeting == Targeting::Blind { 1 } else { CANDIDATES };
-    let worse = |worst: Declaration<'w>, next: Declaration<'w>| {
-        if next.consignment.suspicion > worst.consignment.suspicion { next } else { worst }
+    let more_suspicious = |most_suspicious: Declaration<'w>, next: Declaration<'w>| {
+        if next.consignment.suspicion > most_suspicious.consignment.suspicion {
+            next
+        } else {
+            most_suspicious
+        }
     };
-    let taken = draw();
-    let worst = (1..candidates).map(|_| draw()).fold(taken, worse);
-    let tipped = (first(number)..=last).take(if targeting == Targeting::Tip { TIPPED } else { 0 });
+    let first_candidate = draw();
+    let most_suspicious = (1..candidates).map(|_| draw()).fold(first_candidate, more_suspicious);
+    let tipped = (range_start(number)..=range_end).take(if targeting == Targeting::Tip {
+        MAX_TIP_DECLARATIONS
+    } else {
+        0
+    });
     let mut tipped = tipped.map(|number| Declaration::draw(sample, number));
-    tipped.find(|it| it.consignment.irregularity.is_some()).unwrap_or(worst)
+    tipped.find(|it| it.consignment.irregularity.is_some()).unwrap_or(most_suspicious)
 }

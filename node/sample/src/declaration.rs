@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// Declarations per thousand that get 2 to 4 lines.
-const SEVERAL_LINES: u64 = 200;
+const MULTI_LINE_PER_MILLE: u64 = 200;
 
 /// A consignment as it is declared to the administration.
 #[derive(Debug, Clone)]
@@ -73,20 +73,20 @@ impl<'w> Declaration<'w> {
 /// of a line reveals the main line.
 fn items(consignment: &Consignment<'_>, rng: &mut Rng) -> (Vec<Item>, u32) {
     let Consignment { goods, kilograms, cents, from, office, .. } = *consignment;
-    let wanted = if rng.chance(SEVERAL_LINES) { rng.between(1, 3) } else { 0 };
+    let extra_line_count = if rng.chance(MULTI_LINE_PER_MILLE) { rng.between(1, 3) } else { 0 };
     let exports = from.exports.iter().map(|hs| Goods::of(hs));
-    let mut others: Vec<_> =
+    let mut other_goods: Vec<_> =
         exports.filter(|it| *it != goods && (office.1 != AIR || it.is_air_freight())).collect();
-    let count = 1 + wanted.min(others.len() as u64);
-    let additional = |_| {
-        let goods = others.swap_remove(rng.below(others.len() as u64) as usize);
+    let count = 1 + extra_line_count.min(other_goods.len() as u64);
+    let draw_extra_line = |_| {
+        let goods = other_goods.swap_remove(rng.below(other_goods.len() as u64) as usize);
         let kilograms = goods.kilograms * rng.between(40, 120) / 100;
         Item { goods, kilograms, cents: kilograms * goods.cents * rng.between(70, 130) / 100 }
     };
-    let mut items: Vec<Item> = (1..count).map(additional).collect();
+    let mut items: Vec<Item> = (1..count).map(draw_extra_line).collect();
     let position = rng.below(count) as usize;
     items.insert(position, Item { goods, kilograms, cents });
-    // The lines share one load.
+    // Scale each line down, so that all lines together are the size of one consignment.
     for item in &mut items {
         item.kilograms /= count;
         item.cents /= count;

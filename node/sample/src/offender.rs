@@ -5,14 +5,16 @@ use serde::Serialize;
 
 use crate::world::{Operator, World, countries::Country};
 
-/// Operator numbers of the offending importers: traders of medium size, none an AEO.
+/// Indexes of the offending importers among their country's operators. All are medium-sized, and
+/// none is an AEO.
 const IMPORTERS: [u64; 6] = [12, 21, 34, 45, 58, 76];
-/// Irregular consignments per thousand of these importers.
+/// Out of 1,000 consignments of these importers, this many are irregular.
 const IMPORTER_RATE: u64 = 150;
 
-/// Operator number of the offending declarant: a broker that is not an AEO.
+/// Index of the offending declarant among its country's operators. It is a broker and not an AEO.
 const DECLARANT: u64 = 390;
-/// Irregular consignments per thousand of this declarant, who also serves honest traders.
+/// Out of 1,000 consignments of this declarant, this many are irregular. The rate is lower because
+/// the declarant also serves honest traders.
 const DECLARANT_RATE: u64 = 50;
 
 /// A planted repeat offender, as the manifest of a sample lists it.
@@ -22,12 +24,12 @@ pub struct RepeatOffender {
     pub role: &'static str,
     /// Identifier in the register of the member's country.
     pub identifier: String,
-    /// Irregular consignments per thousand in which the operator has this role.
+    /// Out of 1,000 consignments in which the operator has this role, this many are irregular.
     pub irregular_per_mille: u64,
 }
 
 /// Returns role, operator and rate of each offender, the highest rate first.
-fn all<'w>(
+fn offenders<'w>(
     world: &'w World,
     member: &Country,
 ) -> impl Iterator<Item = (&'static str, &'w Operator, u64)> + use<'w> {
@@ -36,26 +38,24 @@ fn all<'w>(
     importers.into_iter().chain([("declarant", world.operator(member, DECLARANT), DECLARANT_RATE)])
 }
 
-/// Returns the irregular consignments per thousand if the importer or the declarant is a repeat
-/// offender.
+/// If the importer or the declarant is a repeat offender, returns that offender's irregularity
+/// rate, per thousand.
 pub(crate) fn rate(
     world: &World,
     member: &Country,
     importer: &Operator,
     declarant: &Operator,
 ) -> Option<u64> {
-    // Compared by address: the registers of two countries may hold the same identifier.
+    // Compare pointers, not identifiers: two countries may issue the same identifier.
     let takes_part =
         |operator| [importer, declarant].into_iter().any(|it| std::ptr::eq(it, operator));
-    all(world, member).find_map(|(_, operator, rate)| takes_part(operator).then_some(rate))
+    offenders(world, member).find_map(|(_, operator, rate)| takes_part(operator).then_some(rate))
 }
 
 /// Lists the repeat offenders of a member.
 pub(crate) fn listed(world: &World, member: &Country) -> Vec<RepeatOffender> {
-    let listed = all(world, member).map(|(role, operator, irregular_per_mille)| RepeatOffender {
-        role,
-        identifier: operator.identifier.clone(),
-        irregular_per_mille,
+    let listed = offenders(world, member).map(|(role, operator, irregular_per_mille)| {
+        RepeatOffender { role, identifier: operator.identifier.clone(), irregular_per_mille }
     });
     listed.collect()
 }

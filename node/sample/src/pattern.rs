@@ -16,30 +16,30 @@ use crate::{
 pub(crate) struct Pattern {
     name: &'static str,
     /// The only country whose administration sees the pattern; `None` if all members see it.
-    only: Option<&'static str>,
+    only_country: Option<&'static str>,
     /// Whether the pattern occurs only in the second half of the period.
-    new: bool,
+    starts_late: bool,
     pub(crate) from: &'static str,
     pub(crate) via: Option<&'static str>,
     pub(crate) hs: &'static str,
-    /// Number of the exporter, if it is always the same.
+    /// Index of the exporter among its country's operators, if the pattern has a fixed exporter.
     pub(crate) exporter: Option<u64>,
     /// Declared price as a percentage of the usual price.
     pub(crate) price: u64,
     pub(crate) irregularity: &'static Irregularity,
     /// Consignments per thousand that belong to the pattern.
     share: u64,
-    /// Irregular consignments per thousand of the pattern.
+    /// Out of 1,000 consignments that match the pattern, this many are irregular.
     pub(crate) rate: u64,
     /// Amount that the pattern adds to a consignment's risk score, in thousandths.
     pub(crate) suspicion: u64,
 }
 
 /// Default values for patterns. Every pattern overrides the empty strings.
-const PLAIN: Pattern = Pattern {
+const DEFAULTS: Pattern = Pattern {
     name: "",
-    only: None,
-    new: false,
+    only_country: None,
+    starts_late: false,
     from: "",
     via: None,
     hs: "",
@@ -60,7 +60,7 @@ const PATTERNS: &[Pattern] = &[
         hs: "080390",
         exporter: Some(3),
         irregularity: COCAINE_IN_REEFER,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "cheap-smartphones",
@@ -69,16 +69,16 @@ const PATTERNS: &[Pattern] = &[
         price: 45,
         rate: 500,
         suspicion: 200,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "solar-modules-of-another-origin",
-        new: true,
+        starts_late: true,
         from: "VN",
         hs: "854143",
         irregularity: WRONG_ORIGIN,
         suspicion: 0,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "innocent-coffee",
@@ -87,62 +87,62 @@ const PATTERNS: &[Pattern] = &[
         irregularity: COCAINE_AMONG_CARTONS,
         rate: ORDINARY_RATE,
         suspicion: 300,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "forged-shoes",
-        only: Some("BR"),
+        only_country: Some("BR"),
         from: "CN",
         hs: "640411",
         exporter: Some(5),
         irregularity: COUNTERFEITS,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "pistols-with-car-parts",
-        only: Some("CL"),
+        only_country: Some("CL"),
         from: "US",
         hs: "870899",
         exporter: Some(9),
         irregularity: FIREARMS,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "wine-without-certificate",
-        only: Some("PE"),
+        only_country: Some("PE"),
         from: "ES",
         hs: "220421",
         irregularity: MISSING_CERTIFICATE,
-        ..PLAIN
+        ..DEFAULTS
     },
     Pattern {
         name: "cigarettes-with-boards",
-        only: Some("UY"),
+        only_country: Some("UY"),
         from: "PY",
         hs: "440711",
         exporter: Some(2),
         irregularity: CIGARETTES,
-        ..PLAIN
+        ..DEFAULTS
     },
 ];
 
-/// Irregular consignments per thousand of those without a pattern.
+/// Out of 1,000 consignments that match no pattern, this many are irregular.
 pub(crate) const ORDINARY_RATE: u64 = 12;
 
 /// Returns the pattern that a random `ticket` from 0 to 999 selects for `member`. Most tickets
 /// select none. `late` is true in the second half of the period.
 pub(crate) fn drawn(mut ticket: u64, member: &Country, late: bool) -> Option<&'static Pattern> {
     let pattern = PATTERNS.iter().filter(|it| it.concerns(member)).find(|it| {
-        let mine = ticket < it.share;
+        let is_selected = ticket < it.share;
         ticket = ticket.wrapping_sub(it.share);
-        mine
+        is_selected
     });
-    pattern.filter(|it| late || !it.new)
+    pattern.filter(|it| late || !it.starts_late)
 }
 
 impl Pattern {
     fn concerns(&self, member: &Country) -> bool {
-        self.only.is_none_or(|only| only == member.code)
+        self.only_country.is_none_or(|only_country| only_country == member.code)
     }
 }
 
@@ -168,7 +168,7 @@ pub struct PlantedPattern {
     pub price_percent: u64,
     /// Type of irregularity.
     pub irregularity: &'static str,
-    /// Irregular consignments per thousand of the pattern.
+    /// Out of 1,000 consignments that match the pattern, this many are irregular.
     pub irregular_per_mille: u64,
 }
 
@@ -177,8 +177,8 @@ pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> V
     let patterns = PATTERNS.iter().filter(|it| it.concerns(member));
     let planted = |it: &Pattern| PlantedPattern {
         name: it.name,
-        shared: it.only.is_none(),
-        since: if it.new { calendar.middle() } else { calendar.from }.to_string(),
+        shared: it.only_country.is_none(),
+        since: if it.starts_late { calendar.middle() } else { calendar.from }.to_string(),
         departure: it.from,
         via: it.via,
         hs: it.hs,

@@ -8,8 +8,8 @@ pub(crate) struct Rng(u64);
 impl Rng {
     /// Creates the generator for one item of a sample. Each item has its own, so that it can be
     /// generated without the items before it.
-    pub(crate) fn of(seed: u64, what: &str, number: u64) -> Rng {
-        let parts = what.bytes().map(u64::from).chain([number]);
+    pub(crate) fn of(seed: u64, item_kind: &str, index: u64) -> Rng {
+        let parts = item_kind.bytes().map(u64::from).chain([index]);
         Rng(parts.fold(seed, |state, part| mix(state ^ part)))
     }
 
@@ -46,10 +46,10 @@ impl Rng {
         items: &'a [T],
         weight: impl Fn(&T) -> u64,
     ) -> &'a T {
-        let mut left = self.below(items.iter().map(&weight).sum());
-        let chosen = items.iter().find(|item| match left.checked_sub(weight(item)) {
+        let mut remaining_weight = self.below(items.iter().map(&weight).sum());
+        let chosen = items.iter().find(|item| match remaining_weight.checked_sub(weight(item)) {
             Some(rest) => {
-                left = rest;
+                remaining_weight = rest;
                 false
             }
             None => true,

@@ -81,8 +81,8 @@ impl Sample {
         })
     }
 
-    /// Returns the sample with exactly these shapes of real data. The same declarations stay
-    /// irregular.
+    /// Sets the distortions that the sample applies to imitate real data (see [`Shape`]). They do
+    /// not change which declarations are irregular.
     #[must_use]
     pub fn with_shapes(self, shapes: &[Shape]) -> Sample {
         Sample { shapes: Shape::ALL.into_iter().filter(|it| shapes.contains(it)).collect(), ..self }
@@ -95,9 +95,9 @@ impl Sample {
         (0..).zip(authorized).map(|(number, it)| document::authorization(self, number, it))
     }
 
-    /// Returns the holders of [`Sample::authorizations`] in the same order, followed by
-    /// `additional` companies that have the next authorization numbers and appear in no
-    /// declaration.
+    /// Returns the company that holds each authorization, in the order of
+    /// [`Sample::authorizations`]. Then appends `additional` more companies, which get the next
+    /// authorization numbers and appear in no declaration.
     pub fn companies(&self, additional: usize) -> Vec<Company> {
         company::companies(self, additional)
     }
@@ -125,8 +125,8 @@ impl Sample {
         self.controls().map(|control| document::control_result(self, &control))
     }
 
-    /// Returns later versions of some [`Sample::control_results`], with the same references. File
-    /// them after the originals.
+    /// Returns corrected versions of some control results, with the same references. Submit them
+    /// after the originals from [`Sample::control_results`].
     pub fn corrections(&self) -> impl Iterator<Item = String> + '_ {
         let corrected = self.controls().filter_map(|control| control.corrected(self));
         corrected.map(|control| document::control_result(self, &control))
@@ -137,9 +137,9 @@ impl Sample {
         (0..self.options.images).map(|number| xray::scan(self, number, None))
     }
 
-    /// Returns the scans of the demo network. Any 24 in a row include every review state, a
-    /// polygon, a scan with two views and a 16-bit image. The frequent threat depends on the
-    /// member.
+    /// Returns the scans of the demo network. Any 24 consecutive scans include every review state,
+    /// a polygon, a scan with two views and a 16-bit image. The most common hidden object differs
+    /// between members.
     pub fn demo_scans(&self) -> impl Iterator<Item = Scan> + '_ {
         let scan = |number| xray::scan(self, number, Some(xray::plan(self.country.code, number)));
         (0..self.options.images).map(scan)
@@ -165,8 +165,8 @@ impl Sample {
     }
 
     /// Returns the seeded RNG for one item of this member's sample.
-    pub(crate) fn rng(&self, what: &str, number: u64) -> Rng {
-        Rng::of(self.options.seed, &format!("{}/{what}", self.options.member), number)
+    pub(crate) fn rng(&self, item_kind: &str, number: u64) -> Rng {
+        Rng::of(self.options.seed, &format!("{}/{item_kind}", self.options.member), number)
     }
 
     /// Returns the administration's own reference for a record. It marks the record as synthetic
@@ -183,7 +183,7 @@ impl Sample {
     /// Returns the pseudonym of person `number` in a `group` of the member's staff, such as
     /// officers or annotators.
     pub(crate) fn pseudonym(&self, group: &str, number: u64) -> String {
-        let mut name = self.rng(group, number);
-        format!("{:016x}{:016x}", name.bits(), name.bits())
+        let mut rng = self.rng(group, number);
+        format!("{:016x}{:016x}", rng.bits(), rng.bits())
     }
 }

@@ -17,13 +17,13 @@ pub enum Shape {
     UnequalHitRates,
     /// Each member states amounts in its own currency.
     NationalCurrencies,
-    /// A third of the goods get mostly checks of documents.
+    /// For a third of the goods, most controls check only the documents.
     DocumentaryChecks,
     /// Some declarations and their results lack optional fields.
     AbsentFields,
-    /// All results are entered after the last day, as by an import.
+    /// All results are entered after the period ends, as if they were imported in bulk.
     LateEntry,
-    /// The administration of Uruguay omits the lines of results without a finding.
+    /// Uruguay's control results include goods lines only if there is a finding.
     DetailsWithFindings,
 }
 
@@ -51,16 +51,17 @@ impl Shape {
     }
 }
 
-/// Number of targeted controls per thousand that are based on a tip, at the members that get tips.
-const TIPS: u64 = 333;
+/// At members that receive tip-offs, this many of 1,000 targeted controls act on one.
+const TIPS_PER_MILLE: u64 = 333;
 
-/// Inspections and scans per thousand that a check of documents replaces, for the affected goods.
-const DOCUMENTARY: u64 = 800;
+/// For the affected goods, this many of 1,000 inspections and scans are replaced by a document
+/// check.
+const DOCUMENTARY_PER_MILLE: u64 = 800;
 
-/// Declarations per thousand that lack one given field.
-const ABSENT: u64 = 50;
+/// Each optional field is missing from this many of 1,000 declarations.
+const ABSENT_PER_MILLE: u64 = 50;
 
-/// A currency: its ISO 4217 code, and the hundredths of its unit that one US dollar buys.
+/// A currency's ISO 4217 code and its exchange rate: the price of one US dollar, multiplied by 100.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Currency(pub(crate) &'static str, pub(crate) u64);
 
@@ -90,7 +91,7 @@ pub(crate) enum Targeting {
     Blind,
     /// By the suspicion of the risk system.
     Suspicion,
-    /// By a tip on an irregular consignment, which no declared field reveals.
+    /// By a tip-off about an irregularity that the declared fields do not reveal.
     Tip,
 }
 
@@ -133,7 +134,7 @@ impl Sample {
         match self.country.code {
             _ if !self.has(Shape::UnequalHitRates) => Targeting::Suspicion,
             "BO" | "CL" | "GT" | "PY" | "UY" => Targeting::Blind,
-            "BR" | "CO" | "MX" if self.rng("tip", control).chance(TIPS) => Targeting::Tip,
+            "BR" | "CO" | "MX" if self.rng("tip", control).chance(TIPS_PER_MILLE) => Targeting::Tip,
             _ => Targeting::Suspicion,
         }
     }
@@ -145,7 +146,7 @@ impl Sample {
         let is_replaced = self.has(Shape::DocumentaryChecks)
             && matches!(plain, Check::Goods | Check::Images)
             && affected.any(|it| it == declaration.consignment.goods)
-            && self.rng("documentary", declaration.number).chance(DOCUMENTARY);
+            && self.rng("documentary", declaration.number).chance(DOCUMENTARY_PER_MILLE);
         if is_replaced { Check::Documents } else { plain }
     }
 
@@ -153,7 +154,7 @@ impl Sample {
     /// result.
     pub(crate) fn states(&self, declaration: &Declaration<'_>, field: OptionalField) -> bool {
         let rng = || self.rng("absent", (declaration.number << 4) | field as u64);
-        !(self.has(Shape::AbsentFields) && rng().chance(ABSENT))
+        !(self.has(Shape::AbsentFields) && rng().chance(ABSENT_PER_MILLE))
     }
 
     /// Returns a result's time of entry. `plain` is the time that it would have without shapes.
@@ -162,7 +163,8 @@ impl Sample {
         if self.has(Shape::LateEntry) { self.options.until.start_ms() / 1_000 } else { plain }
     }
 
-    /// Returns whether the member's results without a finding have lines.
+    /// Returns whether this member includes goods lines even in control results that have no
+    /// finding.
     pub(crate) fn details_clean_results(&self) -> bool {
         !(self.has(Shape::DetailsWithFindings) && self.country.code == "UY")
     }

@@ -10,7 +10,7 @@ use crate::sample::Sample;
 pub struct TradeDocument {
     /// Kind of document.
     pub kind: DocumentKind,
-    /// The issuer's number, which is also usable as a file name.
+    /// The document number that the issuer assigned. It is safe to use as a file name.
     pub number: String,
     /// First day of validity.
     pub issued: Date,
@@ -34,7 +34,7 @@ const DOCUMENTS: [(DocumentKind, &str, &str, u32, Option<u32>); 6] = [
     (DocumentKind::Other, "Export licence", "LIC", 4, Some(90)),
 ];
 
-/// Items of the ATA carnet, with their pieces.
+/// The description and piece count of each item on the ATA carnet.
 const EQUIPMENT: [(&str, u32); 2] = [("Film cameras", 2), ("Studio lights", 6)];
 
 /// See [`Sample::documents`].

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::{Options, PlantedPattern, RepeatOffender, Sample, SampleError, Scan};
 
-/// Summary of a sample's directory, which also contains it as `manifest.json`.
+/// Summary of a sample's files. It is stored next to them as `manifest.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Manifest {
     /// Seed of the sample.
@@ -45,8 +45,9 @@ pub struct Manifest {
     pub repeat_offenders: Vec<RepeatOffender>,
 }
 
-/// Generates a sample and writes it to a directory, which is created if necessary. Writes the files
-/// that [`Manifest`] names, `images`, and `manifest.json`. The same options produce the same bytes.
+/// Generates a sample and writes it to a directory, which is created if necessary. The output
+/// consists of the files described in [`Manifest`], the `images` directory, and `manifest.json`.
+/// The same options produce the same bytes.
 ///
 /// # Errors
 /// Any error of [`Sample::new`]. Also fails if the directory is not empty, or cannot be written to.
@@ -54,25 +55,25 @@ pub fn write(options: Options, folder: &Path) -> Result<Manifest, SampleError> {
     write_sample(&Sample::new(options)?, folder)
 }
 
-/// Writes a prepared sample as [`write()`] does, and its [`Sample::exchange_rates`], if any, as
-/// `exchange-rates.csv`.
+/// Like [`write()`], but takes a prepared sample. If the sample has exchange rates, also writes
+/// them to `exchange-rates.csv`.
 ///
 /// # Errors
-/// If the folder is not empty, or cannot be written to.
+/// If the directory is not empty, or cannot be written to.
 pub fn write_sample(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
     write_with(sample, sample.scans(), folder)
 }
 
-/// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`], and their control results
-/// in `confirmations.jsonl`.
+/// Like [`write()`], but takes the scans from [`Sample::demo_scans`]. Also writes the control
+/// results of those scans to `confirmations.jsonl`.
 ///
 /// # Errors
-/// If the folder is not empty, or cannot be written to.
+/// If the directory is not empty, or cannot be written to.
 pub fn write_demo(sample: &Sample, folder: &Path) -> Result<Manifest, SampleError> {
     let mut confirmations = Vec::new();
     let scans = sample.demo_scans().inspect(|it| confirmations.extend(it.confirmation.clone()));
     let manifest = write_with(sample, scans, folder)?;
-    lines(folder, "confirmations", confirmations.into_iter().map(Ok))
+    write_json_lines(folder, "confirmations", confirmations.into_iter().map(Ok))
         .map_err(|error| SampleError::Files { folder: folder.into(), error })?;
     Ok(manifest)
 }
@@ -82,15 +83,19 @@ fn write_with(
     scans: impl Iterator<Item = Scan>,
     folder: &Path,
 ) -> Result<Manifest, SampleError> {
-    let failed = |error| SampleError::Files { folder: folder.into(), error };
-    fs::create_dir_all(folder).map_err(failed)?;
-    if fs::read_dir(folder).map_err(failed)?.next().is_some() {
+    let file_error = |error| SampleError::Files { folder: folder.into(), error };
+    fs::create_dir_all(folder).map_err(file_error)?;
+    if fs::read_dir(folder).map_err(file_error)?.next().is_some() {
         return Err(SampleError::NotEmpty(folder.into()));
     }
-    fill(sample, scans, folder).map_err(failed)
+    write_files(sample, scans, folder).map_err(file_error)
 }
 
-fn fill(sample: &Sample, scans: impl Iterator<Item = Scan>, folder: &Path) -> io::Result<Manifest> {
+fn write_files(
+    sample: &Sample,
+    scans: impl Iterator<Item = Scan>,
+    folder: &Path,
+) -> io::Result<Manifest> {
     let images = folder.join("images");
     fs::create_dir(&images)?;
     let scans = scans.map(|scan| {
@@ -109,12 +114,16 @@ fn fill(sample: &Sample, scans: impl Iterator<Item = Scan>, folder: &Path) -> io
         from: options.from.to_string(),
         until: options.until.to_string(),
         shapes: sample.shapes.iter().map(|it| it.name()).collect(),
-        operators: lines(folder, "operators", sample.authorizations().map(Ok))?,
-        declarations: lines(folder, "declarations", sample.declarations().map(Ok))?,
-        irregular: lines(folder, "truth", sample.truth().map(Ok))?,
-        control_results: lines(folder, "control-results", sample.control_results().map(Ok))?,
-        corrections: lines(folder, "corrections", sample.corrections().map(Ok))?,
-        images: lines(folder, "reference-data", scans)?,
+        operators: write_json_lines(folder, "operators", sample.authorizations().map(Ok))?,
+        declarations: write_json_lines(folder, "declarations", sample.declarations().map(Ok))?,
+        irregular: write_json_lines(folder, "truth", sample.truth().map(Ok))?,
+        control_results: write_json_lines(
+            folder,
+            "control-results",
+            sample.control_results().map(Ok),
+        )?,
+        corrections: write_json_lines(folder, "corrections", sample.corrections().map(Ok))?,
+        images: write_json_lines(folder, "reference-data", scans)?,
         planted: sample.planted(),
         repeat_offenders: sample.repeat_offenders(),
     };
@@ -124,7 +133,7 @@ fn fill(sample: &Sample, scans: impl Iterator<Item = Scan>, folder: &Path) -> io
 }
 
 /// Writes documents, one on each line, and counts them.
-fn lines(
+fn write_json_lines(
     folder: &Path,
     name: &str,
     mut documents: impl Iterator<Item = io::Result<String>>,

@@ -16,21 +16,21 @@ use crate::{
     table_cache::{ReadContents, ReadCorrelation, ReadExchangeRates},
 };
 
-/// The first argument with which the binary must call [`serve`].
+/// If this is the first command-line argument, the binary must call [`serve`].
 pub const ARGUMENT: &str = "internal-decoder";
 
 /// Reads the tables that users upload.
 pub(crate) static UPLOADS: Decoder = Decoder::new(&[ARGUMENT], 2);
 
-static IMAGES: Decoder = Decoder::new(&[ARGUMENT], 2);
+static IMAGE_DECODER: Decoder = Decoder::new(&[ARGUMENT], 2);
 
-/// Held while a published table is read. Filing a record waits for these tables, so they do not
-/// queue behind uploads.
-static PUBLISHED: Mutex<()> = Mutex::new(());
+/// Ensures that only one published table is read at a time. These reads bypass the queue of
+/// [`UPLOADS`], because new records cannot be validated until they finish.
+static PUBLISHED_TABLE_LOCK: Mutex<()> = Mutex::new(());
 
 /// Limits for reading a table. The codes of UN/LOCODE, the largest public list, take less than 1
 /// MiB.
-const TABLE: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 4 };
+const TABLE_LIMITS: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 4 };
 
 /// Runs one job as a decoder process, and exits.
 pub fn serve() -> ! {
@@ -72,7 +72,7 @@ pub(crate) async fn render(
 ) -> Result<Vec<u8>, NodeError> {
     let job = Render { width: size.width, deep: size.deep, bit_depth };
     let read = |child: &mut Child| Ok((child.message::<Option<String>>()?, child.bytes()?));
-    match IMAGES.run(job, file, read).await {
+    match IMAGE_DECODER.run(job, file, read).await {
         Ok((None, png)) => Ok(png),
         Ok((Some(refusal), _)) => Err(NodeError::new(codes::NO_PREVIEW, refusal)),
         Err(failure @ Failure::Unavailable(_)) => Err(unavailable(&failure)),
@@ -85,7 +85,7 @@ pub(crate) async fn render(
 struct Describe(Vec<u8>);
 
 impl Job for Describe {
-    const LIMITS: Limits = TABLE;
+    const LIMITS: Limits = TABLE_LIMITS;
 
     fn run(self, file: &[u8], output: &mut Output) {
         let publish = minicbor::decode(&self.0).expect("the node encoded the publication");
@@ -113,7 +113,7 @@ struct LoadCodes(List, String, Option<Layout>);
 /// The content of [`tables::LoadedCodes`], in a form that is cheap to retain.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Codes {
-    /// The codes, separated by spaces, which no code contains.
+    /// The codes, separated by spaces. A code never contains a space.
     codes: String,
     pub(crate) descriptions: BTreeMap<String, String>,
     pub(crate) edition: Option<String>,
@@ -127,7 +127,7 @@ impl Codes {
 }
 
 impl Job for LoadCodes {
-    const LIMITS: Limits = TABLE;
+    const LIMITS: Limits = TABLE_LIMITS;
 
     fn run(self, file: &[u8], output: &mut Output) {
         let codes = tables::load(file, self.0, &self.1, self.2.as_ref()).map(|it| Codes {
@@ -148,7 +148,7 @@ pub(crate) fn load_codes(
     label: &str,
     layout: Option<Layout>,
 ) -> Result<Result<Codes, String>, Failure> {
-    let _guard = PUBLISHED.lock();
+    let _guard = PUBLISHED_TABLE_LOCK.lock();
     Child::start(&[ARGUMENT], &LoadCodes(list, label.into(), layout), file)?.message()
 }
 

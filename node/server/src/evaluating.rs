@@ -1,5 +1,5 @@
-//! The child process in which a node evaluates risk models. The process needs as much memory as the
-//! rates do, and gets its input from the node.
+//! The child process in which a node evaluates risk models. The node supplies all input. Memory use
+//! depends on the size of the models' rate tables.
 
 use std::{
     sync::{

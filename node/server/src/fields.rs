@@ -35,7 +35,7 @@ impl fmt::Display for Problems {
     }
 }
 
-/// A reader for one table. `finish` reports every field that was not read as unknown.
+/// A reader for one table. If a field is never read, `finish` reports it as unknown.
 pub struct Fields<'a> {
     table: Table,
     location: String,
@@ -98,15 +98,15 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Reads a required integer that is at least `least`.
-    pub fn number(&mut self, field: &str, least: u64) -> Option<u64> {
+    /// Reads a required integer that is at least `min`.
+    pub fn number(&mut self, field: &str, min: u64) -> Option<u64> {
         let value = self.take(field)?;
         match value.as_integer().and_then(|n| u64::try_from(n).ok()) {
-            Some(number) if number >= least => Some(number),
+            Some(number) if number >= min => Some(number),
             _ => {
                 self.problem(
                     field,
-                    format_args!("expected a number of at least {least}, found {value}"),
+                    format_args!("expected a number of at least {min}, found {value}"),
                 );
                 None
             }
@@ -178,8 +178,8 @@ impl<'a> Fields<'a> {
     pub fn finish(mut self) {
         for name in self.names() {
             match closest(&name, &self.known_names).map(str::to_owned) {
-                Some(meant) => {
-                    self.problem(&name, format_args!("unknown field; did you mean `{meant}`?"))
+                Some(suggestion) => {
+                    self.problem(&name, format_args!("unknown field; did you mean `{suggestion}`?"))
                 }
                 None => self.problem(&name, "unknown field"),
             }
@@ -194,7 +194,8 @@ const MAX_EDIT_DISTANCE: usize = 2;
 fn closest<'a>(name: &str, known: &'a [String]) -> Option<&'a str> {
     let distances = known.iter().map(|known| (strsim::levenshtein(name, known), known.as_str()));
     let (distance, known) = distances.min()?;
-    // Short names are all close to each other.
+    // Allow a smaller distance for short names, because any two short names are only a few edits
+    // apart.
     (distance <= MAX_EDIT_DISTANCE.min(known.len() / 2)).then_some(known)
 }
 
@@ -246,10 +247,10 @@ pub(crate) mod damage {
         prop::collection::vec((any::<prop::sample::Index>(), mutation), 1..6).prop_map(
             move |mutations| {
                 let mut lines = lines.clone();
-                for (at, mutation) in mutations {
+                for (position, mutation) in mutations {
                     if !lines.is_empty() {
-                        let at = at.index(lines.len());
-                        apply(&mut lines, at, mutation);
+                        let position = position.index(lines.len());
+                        apply(&mut lines, position, mutation);
                     }
                 }
                 lines.join("\n")
@@ -257,17 +258,17 @@ pub(crate) mod damage {
         )
     }
 
-    fn apply(lines: &mut Vec<String>, at: usize, mutation: Mutation) {
+    fn apply(lines: &mut Vec<String>, index: usize, mutation: Mutation) {
         match mutation {
-            Mutation::Remove => drop(lines.remove(at)),
-            Mutation::Repeat => lines.insert(at, lines[at].clone()),
+            Mutation::Remove => drop(lines.remove(index)),
+            Mutation::Repeat => lines.insert(index, lines[index].clone()),
             Mutation::Value(value) => {
-                let name = lines[at].split('=').next().unwrap_or_default();
-                lines[at] = format!("{name}= {value}");
+                let name = lines[index].split('=').next().unwrap_or_default();
+                lines[index] = format!("{name}= {value}");
             }
-            Mutation::Cut(from) => lines[at] = lines[at].chars().skip(from).collect(),
+            Mutation::Cut(from) => lines[index] = lines[index].chars().skip(from).collect(),
             Mutation::Move(to) => {
-                let line = lines.remove(at);
+                let line = lines.remove(index);
                 lines.insert(to.min(lines.len()), line);
             }
         }

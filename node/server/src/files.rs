@@ -7,7 +7,7 @@ use std::{
     path::Path,
 };
 
-/// Largest genesis, configuration, key, trust file or similar small file, in bytes.
+/// Size limit in bytes for small files, such as genesis, configuration, key and trust files.
 const MAX_SMALL_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Reads a file of at most `limit` bytes. A larger file is refused without being read. A pipe or
@@ -41,15 +41,15 @@ pub fn read_small_text(path: &Path) -> io::Result<String> {
 
 /// Returns the free space of the file system that contains `directory`, in bytes.
 pub fn free_in(directory: &Path) -> io::Result<u64> {
-    let found = rustix::fs::statvfs(directory)?;
-    Ok(found.f_bavail.saturating_mul(found.f_frsize))
+    let stats = rustix::fs::statvfs(directory)?;
+    Ok(stats.f_bavail.saturating_mul(stats.f_frsize))
 }
 
-/// Syncs a finished file, or a directory with all its content, and renames it durably to
-/// `destination`.
-pub fn publish(unfinished: &Path, destination: &Path) -> io::Result<()> {
-    sync(unfinished)?;
-    fs::rename(unfinished, destination)?;
+/// Syncs `temporary` to disk, recursively if it is a directory. Then renames it to `destination`
+/// and syncs the parent directory.
+pub fn publish(temporary: &Path, destination: &Path) -> io::Result<()> {
+    sync(temporary)?;
+    fs::rename(temporary, destination)?;
     sync_parent(destination)
 }
 

@@ -1,5 +1,5 @@
-//! The additional channels that a node has served and not left. They are recorded in `main`'s data
-//! directory, so that the node detects the loss of a channel's directory.
+//! Tracks the additional channels that the node has joined. Each has a marker file in the data
+//! directory of `main`, so the node notices if the channel's own directory disappears.
 
 use std::{
     fs, io,
@@ -18,7 +18,7 @@ pub(crate) fn record(node: &NodeConfig, name: &str) -> io::Result<()> {
     fs::write(directory(node).join(name), "")
 }
 
-/// Removes a channel from the record, and returns whether it was recorded.
+/// Removes a channel's marker file. Returns `true` if the file existed.
 pub fn forget(node: &NodeConfig, name: &str) -> io::Result<bool> {
     let file = directory(node).join(name);
     file.try_exists()?.then(|| fs::remove_file(&file)).transpose().map(|it| it.is_some())

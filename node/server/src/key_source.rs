@@ -20,7 +20,7 @@ const PROGRAM_TIMEOUT: Duration = Duration::from_secs(30);
 /// The source of a key.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum KeySource {
-    /// A file in the node's key directory, which the node generates.
+    /// A key file that the node generates in its key directory.
     File,
     /// An environment variable of the node's process.
     Variable(String),
@@ -56,7 +56,8 @@ impl fmt::Display for KeySource {
 }
 
 impl KeySource {
-    /// Returns the key of a variable or a program; `None` for a file.
+    /// Reads the key from the environment variable, or runs the program that prints it. Returns
+    /// `None` for [`KeySource::File`].
     ///
     /// # Errors
     /// If the source supplies no key.
@@ -81,24 +82,24 @@ impl KeySource {
 }
 
 /// Runs a program, and returns its standard output.
-fn run_program(words: &[String]) -> anyhow::Result<String> {
-    let mut program = Command::new(&words[0]);
-    program.args(&words[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
-    let mut running = program.spawn()?;
-    let until = Instant::now() + PROGRAM_TIMEOUT;
+fn run_program(command_line: &[String]) -> anyhow::Result<String> {
+    let mut program = Command::new(&command_line[0]);
+    program.args(&command_line[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
+    let mut child = program.spawn()?;
+    let deadline = Instant::now() + PROGRAM_TIMEOUT;
     let status = loop {
-        if let Some(status) = running.try_wait()? {
+        if let Some(status) = child.try_wait()? {
             break status;
         }
-        if Instant::now() > until {
-            running.kill()?;
-            running.wait()?;
+        if Instant::now() > deadline {
+            child.kill()?;
+            child.wait()?;
             bail!("the program did not finish within {} seconds", PROGRAM_TIMEOUT.as_secs());
         }
         sleep(Duration::from_millis(10));
     };
     ensure!(status.success(), "the program failed with {status}");
     let mut text = String::new();
-    running.stdout.take().context("cannot read the program's output")?.read_to_string(&mut text)?;
+    child.stdout.take().context("cannot read the program's output")?.read_to_string(&mut text)?;
     Ok(text)
 }

@@ -37,12 +37,12 @@ pub fn write_new(path: &Path, secret: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Reads a secret file; refuses one that others may read.
+/// Reads a secret file. Fails if its permissions give other users access.
 pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     parse(&read_text(path)?).with_context(|| format!("invalid key file {}", path.display()))
 }
 
-/// Reads the text of a secret file; refuses one that others may read.
+/// Reads a secret file as text. Fails if its permissions give other users access.
 pub fn read_text(path: &Path) -> anyhow::Result<Zeroizing<String>> {
     let name = path.display();
     let metadata =

@@ -13,15 +13,16 @@ const FILE: &str = "last-backup";
 ///
 /// # Errors
 /// If the file cannot be written.
-pub fn record(data: &Path, time_ms: u64) -> io::Result<()> {
-    let unfinished = data.join(FILE).with_extension("new");
-    fs::write(&unfinished, time_ms.to_string())?;
-    // The command may run as root, and the node must read the file.
-    fs::set_permissions(&unfinished, fs::Permissions::from_mode(0o644))?;
-    files::publish(&unfinished, &data.join(FILE))
+pub fn record(data_dir: &Path, time_ms: u64) -> io::Result<()> {
+    let temporary = data_dir.join(FILE).with_extension("new");
+    fs::write(&temporary, time_ms.to_string())?;
+    // Make the file world-readable: the backup command may run as root, and the node as another
+    // user.
+    fs::set_permissions(&temporary, fs::Permissions::from_mode(0o644))?;
+    files::publish(&temporary, &data_dir.join(FILE))
 }
 
 /// Returns the time of the last good backup, if one is recorded.
-pub fn read(data: &Path) -> Option<u64> {
-    files::read_small_text(&data.join(FILE)).ok()?.trim().parse().ok()
+pub fn read(data_dir: &Path) -> Option<u64> {
+    files::read_small_text(&data_dir.join(FILE)).ok()?.trim().parse().ok()
 }

@@ -1,4 +1,4 @@
-//! Logging to standard error, as text or JSON. Every line that a node logs names the node and its
+//! Logging to standard error, as text or JSON. Every line includes the ids of the node and its
 //! member.
 
 use std::{fmt, str::FromStr};
@@ -20,8 +20,9 @@ const FILTER_VARIABLE: &str = "PRECINTO_LOG";
 /// The default log filter of all commands except a running node.
 const COMMAND_FILTER: &str = "warn";
 
-/// The directories that group modules by subject, each with its parent module. A log target omits
-/// them, so that an operator's filter does not depend on the directory of a module.
+/// Pairs of a parent module and a submodule that only groups other modules. The grouping module is
+/// left out of log targets, so that moving a module between groups does not break an operator's
+/// filter.
 const GROUPS: [(&str, &str); 6] = [
     ("precinto_server::node::", "health::"),
     ("precinto_server::node::", "ledger::"),
@@ -65,7 +66,7 @@ impl FromStr for LogLevel {
     }
 }
 
-/// The node and the member that every log line names.
+/// The ids that are added to every log line.
 #[derive(Debug, Clone)]
 pub struct NodeLabels {
     /// The node's id.
@@ -101,15 +102,15 @@ pub fn of_command() {
         .init();
 }
 
-fn filter(otherwise: &str) -> EnvFilter {
-    let chosen = std::env::var(FILTER_VARIABLE)
+fn filter(default_filter: &str) -> EnvFilter {
+    let env_filter = std::env::var(FILTER_VARIABLE)
         .ok()
         .and_then(|it| EnvFilter::try_new(with_groups(&it)).ok());
-    chosen.unwrap_or_else(|| EnvFilter::new(with_groups(otherwise)))
+    env_filter.unwrap_or_else(|| EnvFilter::new(with_groups(default_filter)))
 }
 
-/// Extends a filter to the real module paths: adds a copy of each directive for every directory of
-/// [`GROUPS`] that may contain the module.
+/// Makes a filter match the real module paths. For example, a directive for `node::raft` is
+/// repeated for `node::ledger::raft`, and for the other [`GROUPS`] under `node`.
 fn with_groups(filter: &str) -> String {
     let mut directives = vec![filter.to_owned()];
     for (parent, group) in GROUPS {
@@ -119,7 +120,7 @@ fn with_groups(filter: &str) -> String {
     directives.join(",")
 }
 
-/// Removes the directory from the target of a formatted line.
+/// Removes the grouping module (see [`GROUPS`]) from the target in a formatted log line.
 fn without_group(line: String, module: &str) -> String {
     let target = GROUPS.iter().find_map(|(parent, group)| {
         Some(format!("{parent}{}", module.strip_prefix(parent)?.strip_prefix(group)?))

@@ -34,16 +34,16 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// Reads the manifest of `contract`, `<contract>.toml` beside its module in `modules`.
+    /// Reads the manifest `<contract>.toml` from the directory `modules`.
     ///
     /// # Errors
     /// All validation errors of the manifest, each prefixed with the file's name.
     pub fn read(contract: &str, modules: &Path) -> Result<Manifest, Vec<String>> {
         let file = modules.join(format!("{contract}.toml"));
-        let place = file.display();
+        let path = file.display();
         let text = std::fs::read_to_string(&file).map_err(|error| {
             vec![format!(
-                "{place}: {error}; check the contract's name, or build it with `make contracts` and pass its \
+                "{path}: {error}; check the contract's name, or build it with `make contracts` and pass its \
                  directory with --contracts"
             )]
         })?;
@@ -56,7 +56,7 @@ impl Manifest {
                 None
             }
         };
-        let problems = problems.into_iter().map(|problem| format!("{place}: {problem}")).collect();
+        let problems = problems.into_iter().map(|problem| format!("{path}: {problem}")).collect();
         manifest.ok_or(problems)
     }
 
@@ -78,8 +78,8 @@ impl Manifest {
             };
             let mut fields = Fields::new(table, format!("methods.{name}"), problems);
             let policy = fields.parsed("policy");
-            let does = fields.text("does");
-            if does.is_some_and(|line| line.trim().is_empty()) {
+            let description = fields.text("does");
+            if description.is_some_and(|line| line.trim().is_empty()) {
                 fields.problem("does", "expected a one-line description of the method");
             }
             fields.finish();

@@ -97,8 +97,8 @@ impl NetworkConfig {
         let contracts = fields.table("contracts");
         let parameters = fields.table("parameters");
         fields.finish();
-        let members = each(members, "members", problems, member);
-        let nodes = each(nodes, "nodes", problems, node);
+        let members = parse_tables(members, "members", problems, member);
+        let nodes = parse_tables(nodes, "nodes", problems, node);
         let contracts = contracts?
             .into_iter()
             .filter_map(|(name, value)| contract(name, value, modules, problems))
@@ -113,7 +113,7 @@ impl NetworkConfig {
     }
 }
 
-fn each<T>(
+fn parse_tables<T>(
     tables: Vec<Table>,
     location: &str,
     problems: &mut Vec<String>,
@@ -161,9 +161,9 @@ fn node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
     Some(NodeEntry { id: id?, member: member?, role: role?, addresses, p2p: p2p?, api: api? })
 }
 
-/// Returns the default listen address of a node that peers dial at `address`: that address if it is
-/// an IP address, loopback for `localhost`, and all interfaces for another name. Returns `None`
-/// unless `address` is `host:port`.
+/// Derives a node's default listen address from the `address` that its peers dial. An IP address is
+/// used as it is, `localhost` becomes the loopback address, and any other host name becomes
+/// `0.0.0.0`. Returns `None` unless `address` is `host:port`.
 pub fn default_listen(address: &str) -> Option<SocketAddr> {
     if let Ok(socket) = address.parse() {
         return Some(socket);
@@ -186,8 +186,10 @@ fn contract(
         return None;
     };
     let manifest = Manifest::read(&name, modules)
-        .map_err(|found| {
-            problems.extend(found.iter().map(|problem| format!("contracts.{name}: {problem}")));
+        .map_err(|manifest_problems| {
+            problems.extend(
+                manifest_problems.iter().map(|problem| format!("contracts.{name}: {problem}")),
+            );
         })
         .ok()?;
     let mut policies = manifest.policies;

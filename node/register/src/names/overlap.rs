@@ -6,7 +6,7 @@ use super::spelling::{Spelling, written_out};
 /// Maximum number of leading words that are compared. Later words are usually an address.
 pub(super) const MAX_WORDS: usize = 16;
 
-/// Minimum length of a word in which a typing error is tolerated.
+/// A typing error is tolerated only in words of at least this length.
 const MIN_TYPO_LENGTH: usize = 5;
 
 /// Minimum length of a word that may be an abbreviation of another.
@@ -16,7 +16,7 @@ const MIN_ABBREVIATION_LENGTH: usize = 3;
 const CONNECTORS: [&str; 13] =
     ["and", "co", "da", "de", "del", "do", "e", "et", "la", "of", "the", "ve", "y"];
 
-fn is_misspelt(typed: &str, word: &str) -> bool {
+fn matches_within_one_typo(typed: &str, word: &str) -> bool {
     typed == word
         || (typed.len().min(word.len()) >= MIN_TYPO_LENGTH
             && typed.len().abs_diff(word.len()) <= 1
@@ -25,18 +25,21 @@ fn is_misspelt(typed: &str, word: &str) -> bool {
 
 /// Matches the first word of `typed` with the first word of `name`, allowing for missing spaces on
 /// either side. Returns the number of words consumed from each.
-fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
-    let is_joined = |whole: &str, parts: &[&str]| {
-        let rest =
-            |count| parts.get(..count)?.iter().try_fold(whole, |rest, it| rest.strip_prefix(*it));
+fn match_first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
+    let joined_word_count = |joined_word: &str, parts: &[&str]| {
+        let rest = |count| {
+            parts.get(..count)?.iter().try_fold(joined_word, |rest, it| rest.strip_prefix(*it))
+        };
         (2..=3).find(|count| rest(*count) == Some(""))
     };
-    let one = typed.first()?;
-    let other = name.first()?;
-    let joined = is_joined(one, name)
+    let typed_word = typed.first()?;
+    let name_word = name.first()?;
+    let joined = joined_word_count(typed_word, name)
         .map(|it| (1, it))
-        .or_else(|| is_joined(other, typed).map(|it| (it, 1)));
-    joined.or_else(|| is_misspelt(written_out(one), written_out(other)).then_some((1, 1)))
+        .or_else(|| joined_word_count(name_word, typed).map(|it| (it, 1)));
+    joined.or_else(|| {
+        matches_within_one_typo(written_out(typed_word), written_out(name_word)).then_some((1, 1))
+    })
 }
 
 /// Scores the words that a text shares with a name; higher is better. Returns `None` unless one of
@@ -50,28 +53,31 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
     let typed: Vec<&str> = typed.core.split(' ').take(MAX_WORDS).collect();
     let name: Vec<&str> = name.core.split(' ').take(MAX_WORDS).collect();
     (0..typed.len()).find_map(|start| {
-        let (used, matched) = first_word(&typed[start..], &name)?;
+        let (used, matched) = match_first_word(&typed[start..], &name)?;
         let rest = &typed[start + used..];
         let words = &name[matched..];
-        let is_cut = |short: &str, long: &str| {
+        let is_abbreviation = |short: &str, long: &str| {
             short.len() >= MIN_ABBREVIATION_LENGTH && long.starts_with(short)
         };
-        let is_typed = |at: usize| {
-            (0..rest.len()).any(|from| first_word(&rest[from..], &words[at..]).is_some())
+        let appears_in_text = |index: usize| {
+            (0..rest.len()).any(|from| match_first_word(&rest[from..], &words[index..]).is_some())
                 || rest.iter().any(|it| {
-                    is_cut(it, words[at])
-                        || is_cut(words[at], it)
-                        || (at > 0 && it.ends_with(words[at]))
+                    is_abbreviation(it, words[index])
+                        || is_abbreviation(words[index], it)
+                        || (index > 0 && it.ends_with(words[index]))
                 })
         };
-        let counted = (0..words.len()).filter(|at| !CONNECTORS.contains(&words[*at]));
-        let counted: Vec<bool> = counted.map(is_typed).collect();
-        let all = counted.len();
-        let shared = counted.iter().filter(|it| **it).count();
-        let fits = match start {
-            0 => counted.first() != Some(&false) && (shared * 2 >= all || shared >= 2),
-            _ => shared == all && matched + all >= 2,
+        let word_matches = (0..words.len()).filter(|index| !CONNECTORS.contains(&words[*index]));
+        let word_matches: Vec<bool> = word_matches.map(appears_in_text).collect();
+        let word_count = word_matches.len();
+        let shared_count = word_matches.iter().filter(|it| **it).count();
+        let is_match = match start {
+            0 => {
+                word_matches.first() != Some(&false)
+                    && (shared_count * 2 >= word_count || shared_count >= 2)
+            }
+            _ => shared_count == word_count && matched + word_count >= 2,
         };
-        fits.then(|| 2 * (matched + shared) + usize::from(shared == all))
+        is_match.then(|| 2 * (matched + shared_count) + usize::from(shared_count == word_count))
     })
 }

@@ -11,7 +11,8 @@ use super::{
 /// The quality of a match, best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Grade {
-    /// The legal name, apart from case, accents, punctuation and the spelling of its legal form.
+    /// The text equals the legal name, ignoring case, accents, punctuation and the spelling of the
+    /// legal form.
     Same,
     /// Each typed word is a prefix of a word in a legal or trading name.
     Words,
@@ -20,7 +21,7 @@ pub enum Grade {
     Similar,
 }
 
-/// A typed name.
+/// A name that a user typed, normalized for searching.
 #[derive(Debug)]
 pub struct NameQuery {
     pub(super) spelling: Spelling,
@@ -28,7 +29,7 @@ pub struct NameQuery {
 }
 
 impl NameQuery {
-    /// Reads a typed name.
+    /// Normalizes the text that a user typed.
     pub fn new(text: &str) -> NameQuery {
         let spelling = Spelling::of(text);
         NameQuery { letters: spelling.letters(), spelling }
@@ -52,13 +53,13 @@ impl NameQuery {
     /// whole name followed by an address or a remark.
     pub(super) fn confirms(&self, name: &Spelling) -> bool {
         let Spelling { folded, form, .. } = &self.spelling;
-        let is_whole = |at: usize| {
-            let start = Spelling::of(&folded[..at]);
+        let name_ends_at = |offset: usize| {
+            let start = Spelling::of(&folded[..offset]);
             start.core == name.core && start.form == name.form
         };
         let has_other_form = form.is_some() && name.form.is_some() && *form != name.form;
         (!has_other_form && (self.grade_words(name, true).is_some() || self.is_misspelt(name)))
-            || folded.match_indices(' ').take(2 * MAX_WORDS).any(|it| is_whole(it.0))
+            || folded.match_indices(' ').take(2 * MAX_WORDS).any(|it| name_ends_at(it.0))
     }
 
     /// Grades the match by whole words and their prefixes, without allowing for typing errors.
@@ -98,8 +99,8 @@ impl NameQuery {
     }
 }
 
-/// Whether each word of `typed` is a prefix of a word in `name`. In the scripts of
-/// [`is_searched_within`], it may match anywhere in a word.
+/// Whether each word of `typed` is a prefix of a word in `name`. In some writing systems, a typed
+/// word may match anywhere inside a word (see [`is_searched_within`]).
 fn has_words(name: &str, typed: &str) -> bool {
     typed.split(' ').all(|word| {
         name.contains(word)

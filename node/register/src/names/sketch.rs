@@ -1,4 +1,5 @@
-//! A compact summary of a name, for quickly ruling out names that cannot be misspellings of it.
+//! A compact summary of a name. Comparing two summaries quickly rules out names that differ by more
+//! than a few typing errors.
 
 /// Maximum number of adjacent letter pairs that one typing error changes. Swapping two letters
 /// changes three.
@@ -7,10 +8,10 @@ const PAIRS_PER_ERROR: u32 = 3;
 /// Two Bloom filters of a name's letters.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Sketch {
-    /// Each letter with the number of its earlier occurrences. One typing error removes at most one
-    /// of these.
+    /// Holds one item for each occurrence of a letter: the first `a`, the second `a`, and so on.
+    /// One typing error removes at most one item.
     letters: u128,
-    /// Each pair of neighbouring letters.
+    /// Holds one item for each pair of adjacent letters.
     pairs: u128,
 }
 

@@ -49,8 +49,8 @@ const LEGAL_FORMS: &[&str] = &[
     "株式会社",
 ];
 
-/// Usual abbreviations, each with its word. A name that differs only in these is similar, and not
-/// the same.
+/// Pairs of a common abbreviation and its full word. Names that differ only by these abbreviations
+/// are graded as similar, not as the same.
 const ABBREVIATIONS: [(&str, &str); 7] = [
     ("hnos", "hermanos"),
     ("hnas", "hermanas"),
@@ -107,18 +107,20 @@ pub(super) fn written_out(word: &str) -> &str {
     ABBREVIATIONS.iter().find(|it| it.0 == word).map_or(word, |it| it.1)
 }
 
-/// Returns a folded name without the longest legal form at its end, and that form.
+/// Strips the longest matching legal form from the end of a folded name. Returns the rest of the
+/// name and the form's index in [`LEGAL_FORMS`].
 fn without_form(folded: &str) -> Option<(&str, usize)> {
     let spaces = folded.rmatch_indices(' ').take(MAX_FORM_WORDS).map(|it| it.0);
-    // Chinese and Japanese have no space before the form.
+    // Also try to split between letters, because Chinese and Japanese have no space before the
+    // legal form.
     let unspaced =
         folded.char_indices().rev().take(MAX_FORM_WORDS).filter(|it| it.0 > 0 && is_unspaced(it.1));
-    let found = spaces.chain(unspaced.map(|it| it.0)).filter_map(|at| {
-        let end = || folded[at..].chars().filter(|it| *it != ' ');
-        let is_form = |spellings: &&str| spellings.split(' ').any(|it| it.chars().eq(end()));
-        Some((folded[..at].trim_end(), LEGAL_FORMS.iter().position(is_form)?))
+    let candidates = spaces.chain(unspaced.map(|it| it.0)).filter_map(|offset| {
+        let suffix = || folded[offset..].chars().filter(|it| *it != ' ');
+        let is_form = |spellings: &&str| spellings.split(' ').any(|it| it.chars().eq(suffix()));
+        Some((folded[..offset].trim_end(), LEGAL_FORMS.iter().position(is_form)?))
     });
-    found.min_by_key(|it| it.0.len())
+    candidates.min_by_key(|it| it.0.len())
 }
 
 /// Whether a letter is of a script that has no spaces between words: Thai, Japanese or Chinese.
@@ -146,7 +148,7 @@ pub(super) fn fold(text: &str) -> String {
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize(text);
     for letter in decomposed.chars().flat_map(char::to_lowercase) {
         match letter {
-            // Accents, Arabic vowel signs and the stroke that stretches an Arabic word, and
+            // Drop accents, Arabic vowel signs, the Arabic elongation stroke (tatweel) and
             // invisible characters.
             '\u{300}'..='\u{36f}' | '\u{64b}'..='\u{65f}' | '\u{670}' | '\u{640}' => {}
             '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => {}
@@ -161,7 +163,7 @@ pub(super) fn fold(text: &str) -> String {
             'ı' => folded.push('i'),
             'ى' => folded.push('ي'),
             'ة' => folded.push('ه'),
-            // Tone and voicing marks tell Thai and Japanese words apart.
+            // Keep tone and voicing marks, because they distinguish words in Thai and Japanese.
             '\u{e47}'..='\u{e4e}' | '\u{3099}' | '\u{309a}' => folded.push(letter),
             _ if letter.is_alphanumeric() => folded.push(letter),
             _ if folded.is_empty() || folded.ends_with(' ') => {}

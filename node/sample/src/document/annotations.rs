@@ -8,7 +8,7 @@ use crate::{
     xray::{Area, Feature, Mark, Plan, Review, View},
 };
 
-/// Fixed-point unit of an overlap (IoU).
+/// The fixed-point value of a 100 % overlap, measured as intersection over union (IoU).
 const FULL_OVERLAP: u64 = 1_000_000_000_000;
 
 /// The fields of a record that annotators fill in.
@@ -65,7 +65,7 @@ struct Adjudication {
 }
 
 impl Annotations {
-    /// Returns the exact annotations of one author.
+    /// Returns annotations by a single author, whose boxes match the drawn objects exactly.
     pub(super) fn of_one(views: &[View], author: &str, review: &'static str) -> Annotations {
         let annotation = |(index, (image, mark)): (usize, (usize, &Mark))| Annotation {
             id: format!("a{}", index + 1),
@@ -92,17 +92,17 @@ impl Annotations {
         rng: &mut Rng,
     ) -> Annotations {
         let review = if plan.review == Review::Proposed { "proposed" } else { "accepted" };
-        let mut all = Annotations::of_one(views, author, review);
+        let mut single_author = Annotations::of_one(views, author, review);
         if plan.feature == Some(Feature::Polygon) {
-            let pairs = all.annotations.iter_mut().zip(marks(views));
+            let pairs = single_author.annotations.iter_mut().zip(marks(views));
             for (annotation, (_, mark)) in pairs.filter(|(_, (_, mark))| mark.object.is_some()) {
                 annotation.shape = polygon(mark);
             }
         }
         match plan.review {
             Review::Unannotated => Annotations::default(),
-            Review::Proposed | Review::Accepted => all,
-            review => all.with_second_annotator(sample, review, views, entered, rng),
+            Review::Proposed | Review::Accepted => single_author,
+            review => single_author.with_second_annotator(sample, review, views, entered, rng),
         }
     }
 
@@ -116,8 +116,8 @@ impl Annotations {
         entered: u64,
         rng: &mut Rng,
     ) -> Annotations {
-        let disputed = marks(views).position(|(_, mark)| mark.object.is_some()).unwrap_or(0);
-        let objects = self.annotations.len() as u64;
+        let disputed_index = marks(views).position(|(_, mark)| mark.object.is_some()).unwrap_or(0);
+        let object_count = self.annotations.len() as u64;
         let mut overlap = 0;
         for (index, (image, mark)) in marks(views).enumerate() {
             let area = enclose(mark.area, rng);
@@ -129,7 +129,7 @@ impl Annotations {
                 author: sample.pseudonym("annotator", 0),
                 ..*first
             };
-            let is_contested = index == disputed && review != Review::Agreed;
+            let is_contested = index == disputed_index && review != Review::Agreed;
             if is_contested {
                 second.label = mark.object.map_or(mark.label, |it| it.mistaken_for);
             }
@@ -154,7 +154,7 @@ impl Annotations {
                 self.annotations.push(second);
             }
         }
-        let value = share(overlap / objects);
+        let value = format_overlap(overlap / object_count);
         self.agreement = Some(Agreement { measure: "mean-iou", value, annotators: 2 });
         self
     }
@@ -181,7 +181,7 @@ fn pixels(area: Area) -> u64 {
 }
 
 /// Formats an overlap between 0 and 1, both excluded, with at most four decimals.
-fn share(overlap: u64) -> String {
+fn format_overlap(overlap: u64) -> String {
     let step = FULL_OVERLAP / 10_000;
     format!("0.{:04}", (overlap + step / 2) / step).trim_end_matches('0').into()
 }

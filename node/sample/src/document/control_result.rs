@@ -132,8 +132,8 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         controls: check.controls(),
         seals: if office.1 == AIR { "none-expected" } else { "intact" },
         result: control.result(),
-        // Drawn before the fields that a correction may omit, so that all versions have the same
-        // officer.
+        // Draw the author first. A correction may skip the random draws below, and all versions
+        // must have the same officer.
         author: author(sample, control, &mut rng),
         lines: (found.is_some() || sample.details_clean_results()).then(|| {
             let items = (1..).zip(&declaration.items);
@@ -170,12 +170,13 @@ fn selection(control: &Control<'_>) -> Selection {
             _ => "not-checked",
         },
     };
-    let is = |other| *reason == other;
+    let reason_is = |other| *reason == other;
     Selection {
         reason: reason.code(),
-        rule: is(Reason::RiskRule).then(|| format!("{}/{}", suspected.code, consignment.from.code)),
-        model: is(Reason::Model).then_some("sample-risk/1"),
-        score: is(Reason::Model).then(|| format!("0.{:03}", consignment.suspicion)),
+        rule: reason_is(Reason::RiskRule)
+            .then(|| format!("{}/{}", suspected.code, consignment.from.code)),
+        model: reason_is(Reason::Model).then_some("sample-risk/1"),
+        score: reason_is(Reason::Model).then(|| format!("0.{:03}", consignment.suspicion)),
         suspicions: reason.suspects().then(|| [suspicion()]),
     }
 }
@@ -183,11 +184,11 @@ fn selection(control: &Control<'_>) -> Selection {
 fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, rng: &mut Rng) -> Line {
     let declaration = &control.declaration;
     let found = control.found.filter(|_| declaration.irregular_line() == Some(number));
-    let wrong = found.and_then(Irregularity::field);
-    let right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
-    let mut checked: BTreeMap<_, _> = control.check.fields().iter().map(right).collect();
-    if let Some(field) = wrong {
-        let found = Some(truth(sample, declaration, field, rng));
+    let wrong_field = found.and_then(Irregularity::field);
+    let mark_right = |field: &Field| (field.name(), Verdict { verdict: "right", found: None });
+    let mut checked: BTreeMap<_, _> = control.check.fields().iter().map(mark_right).collect();
+    if let Some(field) = wrong_field {
+        let found = Some(correct_value(sample, declaration, field, rng));
         checked.insert(field.name(), Verdict { verdict: "wrong", found });
     }
     let DeclaredFields { hs, origin, net_mass, value } =
@@ -196,7 +197,12 @@ fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, rng: &
 }
 
 /// Returns the correct value of a misdeclared field.
-fn truth(sample: &Sample, declaration: &Declaration<'_>, field: Field, rng: &mut Rng) -> String {
+fn correct_value(
+    sample: &Sample,
+    declaration: &Declaration<'_>,
+    field: Field,
+    rng: &mut Rng,
+) -> String {
     let Item { goods, kilograms, cents: declared } = declaration.main_item();
     let from = declaration.consignment.from;
     match field {

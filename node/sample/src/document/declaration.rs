@@ -103,7 +103,7 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
         origin,
         gross_mass: (kilograms * 11 / 10).to_string(),
         net_mass,
-        // The rest of the value is freight and insurance.
+        // The price is 93 % of the customs value. The rest is freight and insurance.
         price: money(cents * 93 / 100),
         preference,
         duty_rate: percent.to_string(),

@@ -28,7 +28,7 @@ use crate::{
     },
 };
 
-/// The edition of the Harmonized System of all codes here.
+/// All HS codes in this crate are from this edition of the Harmonized System.
 pub(crate) const HS_EDITION: &str = "2022";
 
 /// Identifier of a consignment or an operator.
@@ -114,7 +114,7 @@ fn place(sample: &Sample, declaration: &Declaration<'_>) -> Option<&'static str>
     sample.states(declaration, OptionalField::Place).then_some(declaration.consignment.office.0)
 }
 
-/// The fields that a declared line and the line of its control result share.
+/// The fields of a goods line that appear in both the declaration and its control result.
 struct DeclaredFields {
     hs: &'static str,
     origin: Option<&'static str>,

@@ -4,10 +4,10 @@ use crate::rng::Rng;
 
 /// Generates an identifier from a template: `#` is any digit, `@` any letter, and `?` a check
 /// digit. A template has at most two check digits, at its end. They are found by trying each value
-/// with `fits`, so that the check digit rules are not duplicated here.
-pub(crate) fn generate(rng: &mut Rng, template: &str, fits: impl Fn(&str) -> bool) -> String {
+/// with `is_valid`, so that the check digit rules are not duplicated here.
+pub(crate) fn generate(rng: &mut Rng, template: &str, is_valid: impl Fn(&str) -> bool) -> String {
     let body = template.trim_end_matches('?');
-    let checks = template.len() - body.len();
+    let check_digits = template.len() - body.len();
     loop {
         let draw = |symbol| match symbol {
             '#' => char::from(b'0' + rng.below(10) as u8),
@@ -15,12 +15,13 @@ pub(crate) fn generate(rng: &mut Rng, template: &str, fits: impl Fn(&str) -> boo
             other => other,
         };
         let drawn: String = body.chars().map(draw).collect();
-        let endings = (0..10_u32.pow(checks as u32)).map(|end| match checks {
+        let candidates = (0..10_u32.pow(check_digits as u32)).map(|end| match check_digits {
             0 => drawn.clone(),
             _ => format!("{drawn}{end:0checks$}"),
         });
-        // Some numbers have no valid check digit. Real registers skip them too.
-        if let Some(found) = endings.into_iter().find(|identifier| fits(identifier)) {
+        // If no check digit is valid for this number, draw another. Real registers skip such
+        // numbers too.
+        if let Some(found) = candidates.into_iter().find(|identifier| is_valid(identifier)) {
             return found;
         }
     }

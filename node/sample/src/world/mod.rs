@@ -20,7 +20,8 @@ use crate::rng::Rng;
 const OPERATORS: u64 = 400;
 const BROKERS: u64 = 16;
 
-/// Number of containers. It is small, so that containers recur at the same member and at others.
+/// Number of containers. It is small, so that the same container appears repeatedly, also in
+/// different members' samples.
 const CONTAINERS: u64 = 5_000;
 
 /// One operator in this many is an AEO.
@@ -47,9 +48,9 @@ impl World {
     /// Generates the world for a seed.
     pub(crate) fn new(seed: u64) -> World {
         let container = |number| {
-            let fits = |it: &str| ConsignmentScheme::Container.normalize(it).is_ok();
+            let is_valid = |it: &str| ConsignmentScheme::Container.normalize(it).is_ok();
             let mut rng = Rng::of(seed, "container", number);
-            generate(&mut rng, "QZ@U######?", fits)
+            generate(&mut rng, "QZ@U######?", is_valid)
         };
         World {
             operators: COUNTRIES.iter().map(|country| operators(seed, country)).collect(),
@@ -57,13 +58,13 @@ impl World {
         }
     }
 
-    /// Returns all operators of a country. A lower number means a larger trader.
+    /// Returns all operators of a country, the largest traders first.
     pub(crate) fn operators(&self, country: &Country) -> &[Operator] {
         let index = COUNTRIES.iter().position(|it| it.code == country.code);
         &self.operators[index.expect("a country of the table")]
     }
 
-    /// Returns the operator with this number.
+    /// Returns the operator at index `number` of [`World::operators`].
     pub(crate) fn operator(&self, country: &Country, number: u64) -> &Operator {
         &self.operators(country)[number as usize]
     }
@@ -88,12 +89,13 @@ impl World {
 /// Generates the operators of a country, each with a unique identifier.
 fn operators(seed: u64, country: &Country) -> Vec<Operator> {
     let (scheme, template) = country.register;
-    let mut known = BTreeSet::new();
+    let mut used_identifiers = BTreeSet::new();
     let operator = |number| {
         let mut rng = Rng::of(seed, country.code, number);
-        let fits = |it: &str| scheme.normalize(it).is_ok() && !known.contains(it);
-        let identifier = generate(&mut rng, template, fits);
-        known.insert(identifier.clone());
+        let is_available =
+            |it: &str| scheme.normalize(it).is_ok() && !used_identifiers.contains(it);
+        let identifier = generate(&mut rng, template, is_available);
+        used_identifiers.insert(identifier.clone());
         let authorized = number % AEO_EVERY == AEO_EVERY - 1;
         Operator {
             identifier,

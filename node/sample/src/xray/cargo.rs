@@ -13,7 +13,7 @@ use crate::{
 pub(crate) struct Object {
     pub(crate) irregularity: &'static Irregularity,
     label: &'static str,
-    /// Label that a mistaken annotator gives the object.
+    /// The wrong label that an annotator gives this object by mistake.
     pub(crate) mistaken_for: &'static str,
     /// Corners of the object's outline.
     pub(crate) outline: &'static [(u32, u32)],
@@ -84,14 +84,14 @@ pub(super) const CARTONS: &Object = &Object {
 };
 
 /// The area of the container, and the position of its floor.
-const BOX: Area = area(20, 24, WIDTH - 40, HEIGHT - 56);
-const FLOOR: u32 = BOX.y + BOX.height;
+const CONTAINER: Area = area(20, 24, WIDTH - 40, HEIGHT - 56);
+const FLOOR: u32 = CONTAINER.y + CONTAINER.height;
 
 /// The number of pallets, and the sizes of a pallet and a carton in pixels.
 const PALLETS: u32 = 8;
-const PALLET: u32 = 68;
+const PALLET_WIDTH: u32 = 68;
 const PALLET_STEP: u32 = 74;
-const WOOD: u32 = 8;
+const PALLET_HEIGHT: u32 = 8;
 const CARTON: (u32, u32) = (17, 14);
 
 /// Draws a container with goods of a class, and hides `object`, if any, in one of the loads.
@@ -101,20 +101,25 @@ pub(crate) fn draw(
     rng: &mut Rng,
 ) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
-    draw_box(&mut canvas);
-    let hiding = rng.below(u64::from(PALLETS)) as u32;
+    draw_container(&mut canvas);
+    let hiding_pallet = rng.below(u64::from(PALLETS)) as u32;
     let mut marks = Vec::new();
     for number in 0..PALLETS {
         let layers = rng.between(7, 12) as u32;
         let height = layers * CARTON.1;
-        let load = area(BOX.x + 6 + number * PALLET_STEP, FLOOR - WOOD - height, PALLET, height);
+        let load = area(
+            CONTAINER.x + 6 + number * PALLET_STEP,
+            FLOOR - PALLET_HEIGHT - height,
+            PALLET_WIDTH,
+            height,
+        );
         draw_load(&mut canvas, load, class, rng);
         marks.push(Mark {
             label: "cargo.pallet",
-            area: Area { height: height + WOOD, ..load },
+            area: Area { height: height + PALLET_HEIGHT, ..load },
             object: None,
         });
-        if let Some(object) = object.filter(|_| number == hiding) {
+        if let Some(object) = object.filter(|_| number == hiding_pallet) {
             marks.push(hide(&mut canvas, load, object, rng));
         }
     }
@@ -125,7 +130,7 @@ pub(crate) fn draw(
 /// from the doors.
 pub(crate) fn draw_from_above(class: Class, marks: &[Mark], rng: &mut Rng) -> (Canvas, Vec<Mark>) {
     let mut canvas = Canvas::new();
-    let floor = Area { y: 56, height: 144, ..BOX };
+    let floor = Area { y: 56, height: 144, ..CONTAINER };
     canvas.put(floor, 80);
     for y in [floor.y, floor.y + floor.height - 4] {
         canvas.put(Area { y, height: 4, ..floor }, 50);
@@ -145,20 +150,20 @@ pub(crate) fn draw_from_above(class: Class, marks: &[Mark], rng: &mut Rng) -> (C
 }
 
 /// Draws the container's corrugated walls, its frame, and the chassis below.
-fn draw_box(canvas: &mut Canvas) {
-    canvas.put(BOX, 90);
-    for x in (BOX.x..BOX.x + BOX.width).step_by(8) {
-        canvas.put(Area { x, width: 3, ..BOX }, 94);
+fn draw_container(canvas: &mut Canvas) {
+    canvas.put(CONTAINER, 90);
+    for x in (CONTAINER.x..CONTAINER.x + CONTAINER.width).step_by(8) {
+        canvas.put(Area { x, width: 3, ..CONTAINER }, 94);
     }
-    canvas.put(Area { height: 4, ..BOX }, 55);
-    canvas.put(Area { width: 5, ..BOX }, 50);
-    canvas.put(Area { x: BOX.x + BOX.width - 5, width: 5, ..BOX }, 50);
-    canvas.put(Area { y: FLOOR, height: 7, ..BOX }, 35);
-    canvas.put(area(BOX.x + 40, FLOOR + 7, BOX.width - 80, 6), 25);
+    canvas.put(Area { height: 4, ..CONTAINER }, 55);
+    canvas.put(Area { width: 5, ..CONTAINER }, 50);
+    canvas.put(Area { x: CONTAINER.x + CONTAINER.width - 5, width: 5, ..CONTAINER }, 50);
+    canvas.put(Area { y: FLOOR, height: 7, ..CONTAINER }, 35);
+    canvas.put(area(CONTAINER.x + 40, FLOOR + 7, CONTAINER.width - 80, 6), 25);
 }
 
 fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
-    let light = match class {
+    let transmission_percent = match class {
         Class::Consumer => 76,
         Class::Fresh => 62,
         Class::Industrial => 54,
@@ -167,7 +172,7 @@ fn draw_cartons(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
     let (width, height) = CARTON;
     for y in (load.y..load.y + load.height).step_by(height as usize) {
         for x in (load.x..load.x + load.width).step_by(width as usize) {
-            canvas.put(area(x, y, width, height), light + rng.below(5) as u32);
+            canvas.put(area(x, y, width, height), transmission_percent + rng.below(5) as u32);
             canvas.put(area(x, y, width, 1), 85);
             canvas.put(area(x, y, 1, height), 85);
         }
@@ -180,7 +185,7 @@ fn draw_load(canvas: &mut Canvas, load: Area, class: Class, rng: &mut Rng) {
     let below = load.y + load.height;
     canvas.put(area(load.x, below, load.width, 2), 70);
     for x in [load.x, load.x + load.width / 2 - 4, load.x + load.width - 8] {
-        canvas.put(area(x, below + 2, 8, WOOD - 2), 65);
+        canvas.put(area(x, below + 2, 8, PALLET_HEIGHT - 2), 65);
     }
 }
 
@@ -189,8 +194,8 @@ fn hide(canvas: &mut Canvas, load: Area, object: &'static Object, rng: &mut Rng)
     let Object { label, width, height, .. } = *object;
     let x = load.x + rng.below(u64::from(load.width - width) + 1) as u32;
     let y = load.y + rng.below(u64::from(load.height - height) + 1) as u32;
-    for (part, light) in object.parts {
-        canvas.put(Area { x: x + part.x, y: y + part.y, ..*part }, *light);
+    for (part, transmission_percent) in object.parts {
+        canvas.put(Area { x: x + part.x, y: y + part.y, ..*part }, *transmission_percent);
     }
     Mark { label, area: area(x, y, width, height), object: Some(object) }
 }

@@ -18,7 +18,7 @@ pub(crate) enum Review {
     Mislabelled,
     /// The second annotator missed one object.
     Missed,
-    /// As `Mislabelled`, and a third person decided for the first annotator.
+    /// Like `Mislabelled`, but a third person then ruled that the first annotator was right.
     Adjudicated,
 }
 

@@ -38,7 +38,7 @@ pub struct Scan {
 
 /// One image of a scan.
 pub(crate) struct View {
-    /// The viewing direction, as records name it: `side` or `top`.
+    /// The viewing direction: `side` or `top`.
     pub(crate) name: &'static str,
     pub(crate) bit_depth: u8,
     pub(crate) sha256: String,
@@ -69,7 +69,7 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let confirmed = plan.and(object).map(|it| Consignment {
         irregularity: Some(it.irregularity),
         suspected: it.irregularity,
-        ..smuggling(sample, number)
+        ..draw_smuggling_consignment(sample, number)
     });
     let consignment = confirmed.clone().unwrap_or(consignment);
     let class = consignment.goods.class;
@@ -94,7 +94,7 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
 
 /// Generates a container consignment that really has hidden goods, so that the scan's finding
 /// agrees with the patterns that risk models learn.
-fn smuggling(sample: &Sample, number: u64) -> Consignment<'_> {
+fn draw_smuggling_consignment(sample: &Sample, number: u64) -> Consignment<'_> {
     let mut rng = sample.rng("smuggling", number);
     loop {
         let drawn = Consignment::draw(&sample.world, sample.country, false, &mut rng);

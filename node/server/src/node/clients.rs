@@ -17,15 +17,16 @@ use tokio::{
 
 use super::owner;
 
-/// Threads in addition to one per core, so that the cores stay busy while a request waits for the
-/// disk. More threads would take CPU time from the apply thread, for which every write waits.
+/// The server has one thread per core plus this many, so that the cores stay busy while a request
+/// waits for the disk. More threads would take CPU time from the apply thread, which would slow
+/// down every write.
 const SPARE_THREADS: usize = 1;
 
 /// Maximum number of threads. The engine has 32 slots for contract calls, and the apply thread must
 /// never wait for a slot.
 const MAX_THREADS: usize = 16;
 
-/// Maximum number of a request's transactions that are processed inline, which takes a few
+/// A request with at most this many transactions is processed inline, which takes a few
 /// milliseconds. A larger request moves to another thread, so that it does not delay small
 /// requests.
 const MAX_INLINE: usize = 32;

@@ -62,7 +62,7 @@ use crate::{
 /// Maximum number of additional channels. Each channel has a thread that executes blocks. These
 /// threads share the engine's slots for contract calls with clients, and must never wait for a
 /// slot.
-const MAX_ADDITIONAL: usize = 7;
+const MAX_ADDITIONAL_CHANNELS: usize = 7;
 
 /// Worker threads for the tasks of an additional channel.
 const WORKER_THREADS: usize = 2;
@@ -140,7 +140,7 @@ pub(super) struct Host {
     pub(super) siblings: Siblings,
     /// The API's certificate. Absent in an additional channel.
     pub(super) tls: Option<Tls>,
-    /// The channel `main`, in an additional channel.
+    /// Gives an additional channel access to the channel `main`. `None` in `main` itself.
     pub(super) main: Option<MainChannel>,
     /// Becomes `true` when the node stops serving clients.
     pub(super) stopping: watch::Receiver<bool>,
@@ -217,7 +217,8 @@ pub fn run(
 async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
     let files = ChannelFiles::read(dir)?;
     let node = files.config.clone();
-    // An unregistered node is refused later, with an error that explains the fix.
+    // Use an empty member id if the node is not registered. Startup fails later, with an error that
+    // explains the fix.
     let labels =
         NodeLabels { node: node.node, member: files.member().cloned().unwrap_or_default() };
     logging::init_for_node(labels, log_format.unwrap_or(node.log_format), &node.log_level);
@@ -278,8 +279,8 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     tracing::info!("stopping");
     drop(end);
     let additional = additional.await.expect("opening channels does not panic");
-    let all = additional.iter().map(|it| &it.running).chain([&main]);
-    join_all(all.map(RunningChannel::transfer_leadership)).await;
+    let all_channels = additional.iter().map(|it| &it.running).chain([&main]);
+    join_all(all_channels.map(RunningChannel::transfer_leadership)).await;
     clients.stop().await;
     join!(main.stop(), join_all(additional.into_iter().map(OpenChannel::close)));
     Ok(())
@@ -324,10 +325,10 @@ impl AdditionalChannels {
                 _ = &mut ended => return self.running,
                 _ = timer.tick() => {}
             }
-            for name in self.left() {
+            for name in self.channels_to_close() {
                 self.close(&name).await;
             }
-            for name in self.unseen() {
+            for name in self.channels_to_open() {
                 // The span has the highest level, so that no log filter removes the channel's name
                 // from a line.
                 let span = tracing::error_span!("in", channel = name);
@@ -344,22 +345,22 @@ impl AdditionalChannels {
     }
 
     /// Returns the channels that the node has not tried to open yet, including joined channels
-    /// whose directory is missing. A directory that is still being created has no valid channel
-    /// name.
-    fn unseen(&self) -> Vec<String> {
+    /// whose directory is missing. A directory that is still being created is skipped, because its
+    /// temporary name is not a valid channel name.
+    fn channels_to_open(&self) -> Vec<String> {
         let entries = fs::read_dir(&self.node.channels).into_iter().flatten();
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
         let is_new = |name: &String| {
             is_channel_name(name) && !self.seen.contains(name) && self.takes_part(name)
         };
-        let mut unseen: Vec<String> =
+        let mut new_names: Vec<String> =
             names.chain(joined::missing(&self.node)).filter(is_new).collect();
-        unseen.sort_unstable();
-        unseen
+        new_names.sort_unstable();
+        new_names
     }
 
-    /// Returns the seen channels in which the node no longer takes part.
-    fn left(&self) -> Vec<String> {
+    /// Returns the channels in `seen` that the node has since left.
+    fn channels_to_close(&self) -> Vec<String> {
         self.seen.iter().filter(|name| !self.takes_part(name)).cloned().collect()
     }
 
@@ -373,8 +374,8 @@ impl AdditionalChannels {
 
     async fn open(&mut self, name: &str) -> anyhow::Result<(Hash, Router)> {
         ensure!(
-            self.running.len() < MAX_ADDITIONAL,
-            "a node can have at most {MAX_ADDITIONAL} additional channels"
+            self.running.len() < MAX_ADDITIONAL_CHANNELS,
+            "a node can have at most {MAX_ADDITIONAL_CHANNELS} additional channels"
         );
         let directory = self.node.channels.join(name);
         ensure!(directory.exists(), joined::loss(&directory));
@@ -406,10 +407,10 @@ impl AdditionalChannels {
     async fn close(&mut self, name: &str) {
         self.apis.remove(name);
         self.seen.remove(name);
-        if let Some(at) = self.running.iter().position(|it| it.name == name) {
-            let left = self.running.remove(at);
-            left.running.transfer_leadership().await;
-            left.close().await;
+        if let Some(index) = self.running.iter().position(|it| it.name == name) {
+            let closing = self.running.remove(index);
+            closing.running.transfer_leadership().await;
+            closing.close().await;
         }
         tracing::info!(channel = name, "left the channel");
     }

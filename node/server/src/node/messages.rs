@@ -35,9 +35,9 @@ pub enum PeerRequest {
     /// null if the file is lost.
     #[n(4)]
     Chunk(#[n(0)] ChunkRequest),
-    /// Requests the access report on the records of the sender's member, which the node notarized
-    /// for the period that ended at this ledger time. The reply is a
-    /// [`precinto_protocol::agreements::ToldList`], or null if the node has none.
+    /// Requests the access report that the receiving node notarized about the sender's records. The
+    /// value is the ledger time at which the reporting period ended. The reply is a
+    /// [`precinto_protocol::agreements::ToldList`], or null if the node has no such report.
     #[n(5)]
     Reading(#[n(0)] u64),
     /// Requests the node's COSE receipt for a committed transaction. The reply is a byte string, or
@@ -58,7 +58,8 @@ pub enum PeerRequest {
         /// SHA-256 of the file.
         #[n(0)]
         file: Hash,
-        /// Whether the table is a common one. Otherwise it belongs to the member of both nodes.
+        /// `true` for a table that is common to all members. `false` for one member's table, in
+        /// which case both nodes must belong to that member.
         #[n(1)]
         common: bool,
         /// Number of the chunk, from 0.
@@ -73,12 +74,12 @@ pub enum PeerRequest {
     /// node's keys.
     #[n(11)]
     IdKeys(#[n(0)] IdKeys),
-    /// Queries a node's copies of the sender's own records. The reply is an array of
-    /// [`precinto_exchange::ReclaimReply`] for the first queries.
+    /// Asks a node about its copies of records that the sender's member owns. The reply is an array
+    /// of [`precinto_exchange::ReclaimReply`] in query order, and may omit queries at the end.
     #[n(12)]
     Reclaim(#[n(0)] Vec<Reclaim>),
-    /// Requests a chunk of a file of the sender's own record. The reply is a
-    /// [`precinto_exchange::ChunkReply`], or null.
+    /// Requests a file chunk in order to restore a record that the sender's member owns. The reply
+    /// is a [`precinto_exchange::ChunkReply`], or null.
     #[n(13)]
     ReclaimChunk(#[n(0)] ChunkRequest),
 }
@@ -104,7 +105,7 @@ pub enum EndorseAnswer {
     /// The endorser's member refuses to endorse the transaction.
     #[n(1)]
     Refused {
-        /// Stable kebab-case code: that of the call's failure, or of the member's own rules.
+        /// Stable kebab-case code: the call's error code, or `refused-by-rule`.
         #[n(0)]
         code: String,
         /// A human-readable explanation.
@@ -150,7 +151,7 @@ pub enum SnapshotRequest {
     /// [`precinto_protocol::block::ExecutedBlock`].
     #[n(1)]
     Blocks {
-        /// Height of the first block, which is sent whatever its size.
+        /// Height of the first block. This block is sent even if it exceeds `max_bytes`.
         #[n(0)]
         from: u64,
         /// Limit of the blocks' total size.
@@ -168,8 +169,8 @@ pub enum Gossip {
     /// The active nodes. A peer that was offline may not know them, or their roles and addresses.
     #[n(1)]
     Nodes(#[n(0)] Vec<Node>),
-    /// A block of the sender's ledger: the last block that the sender signed, or a block at which a
-    /// checkpoint contradicts that ledger.
+    /// A block header from the sender's ledger. It is either the last block that the sender signed,
+    /// or the block for which another node signed a conflicting checkpoint.
     #[n(2)]
     Block(#[n(0)] SignedHeader),
     /// Sent only after histories have diverged. Earlier releases drop it as malformed.

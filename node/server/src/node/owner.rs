@@ -21,11 +21,12 @@ pub const STACK_BYTES: usize = 16 * 1024 * 1024;
 /// The owner threads of this process.
 static THREADS: Mutex<Vec<JoinHandle<()>>> = Mutex::new(Vec::new());
 
-/// Starts an owner thread. Its log lines name the channel that it is started for.
+/// Starts an owner thread. It inherits the caller's tracing span, so its log lines include the
+/// channel's name.
 pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
     let span = Span::current();
     let run = move || {
-        let _named = span.entered();
+        let _span_guard = span.entered();
         if catch_unwind(AssertUnwindSafe(body)).is_err() {
             tracing::error!(thread = name, "a critical thread panicked; aborting the process");
             std::process::abort();
@@ -58,8 +59,8 @@ fn spawn_boxed_task(name: &'static str, body: BoxFuture<'static, ()>) {
 /// Runs blocking work for a task. If the node is stopping, the work may never start. The future
 /// then never completes, and the task is dropped with all other tasks.
 pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let done = blocking_boxed(Box::new(move || Box::new(work()))).await;
-    *done.downcast().expect("the result has the type that `work` returns")
+    let result = blocking_boxed(Box::new(move || Box::new(work()))).await;
+    *result.downcast().expect("the result has the type that `work` returns")
 }
 
 /// Runs boxed work. Tokio's code is compiled once per type of work and of result, so both are
@@ -68,7 +69,7 @@ async fn blocking_boxed(
     work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>,
 ) -> Box<dyn Any + Send> {
     match spawn_blocking(work).await {
-        Ok(done) => done,
+        Ok(result) => result,
         Err(error) if error.is_cancelled() => pending().await,
         Err(error) => resume_unwind(error.into_panic()),
     }

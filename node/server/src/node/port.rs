@@ -94,7 +94,7 @@ pub(super) struct Port {
     pub batcher: Batcher<Write>,
     /// Signs for officers.
     pub signer: NodeSigner,
-    /// Accepted and unfinished transactions.
+    /// Transactions that this node has accepted and that have no outcome yet.
     pub pending: Arc<Pending>,
     /// Counts of the transactions of this node's own clients.
     pub submissions: Submissions,
@@ -122,9 +122,9 @@ pub(super) struct Port {
     pub metrics: Arc<Metrics>,
     /// The part of the block history that each node holds.
     pub history: Arc<History>,
-    /// The parties' withholdings.
+    /// The members' decisions to withhold AEO benefits from individual operators.
     pub withholdings: withholdings::LiveWithholdings,
-    /// The member's keyed calls.
+    /// Index of this member's recent calls that have an idempotency key.
     pub keyed: tokio::sync::Mutex<keyed::KeyIndex>,
     /// The channel's lookup key.
     pub lookup_key: Zeroizing<[u8; 32]>,
@@ -135,7 +135,8 @@ pub(super) struct Port {
 pub(super) struct SharedPort(pub Arc<Port>);
 
 impl SharedPort {
-    /// Reads storage on the calling thread, because the threads that serve clients may block.
+    /// Reads storage directly on the calling thread. That is safe because the threads that serve
+    /// clients are allowed to block.
     fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Port, LedgerView) -> anyhow::Result<T> + Send + 'static,
@@ -260,8 +261,8 @@ impl NodePort for SharedPort {
         self.wait_for(ids, wait).boxed()
     }
 
-    fn prove(&self, what: Vec<ProofOf>) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
-        async move { self.0.prove(&what).await }.boxed()
+    fn prove(&self, subjects: Vec<ProofOf>) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
+        async move { self.0.prove(&subjects).await }.boxed()
     }
 
     fn query(
@@ -450,7 +451,8 @@ fn head(view: &LedgerView) -> anyhow::Result<Head> {
     view.head()?.ok_or_else(|| anyhow::anyhow!("the ledger has no genesis block"))
 }
 
-/// Returns the height of the first stored block. A snapshot's own block has only a summary.
+/// Returns the height of the first block that is stored in full. For the block at which a snapshot
+/// was taken, only a summary is stored.
 fn first_height(view: &LedgerView) -> anyhow::Result<u64> {
     Ok(view.base()? + 1)
 }
@@ -462,10 +464,10 @@ fn not_held(first: u64) -> NodeError {
 
 fn query(port: &Port, view: LedgerView, call: QueryCall) -> Result<QueryAnswer, NodeError> {
     let head = head(&view).map_err(|error| internal(&error))?.block;
-    let at = QueryAt { height: head.height, time_ms: port.link.present_ms(head.time_ms) };
+    let query_at = QueryAt { height: head.height, time_ms: port.link.present_ms(head.time_ms) };
     let query = Query { contract: call.contract, method: call.method, args: call.args };
-    match port.queries.query(query, &StatePort(view), at) {
-        Ok(result) => Ok(QueryAnswer { result, height: at.height, time_ms: head.time_ms }),
+    match port.queries.query(query, &StatePort(view), query_at) {
+        Ok(result) => Ok(QueryAnswer { result, height: query_at.height, time_ms: head.time_ms }),
         Err(QueryError::Rejected { code, message } | QueryError::Failed { code, message }) => {
             Err(NodeError::new(code, message))
         }
@@ -508,17 +510,17 @@ fn block_detail(view: &LedgerView, height: u64) -> anyhow::Result<Option<BlockDe
 
 fn node_view(port: &Port, node: Node) -> NodeView {
     let raft = port.raft.status();
-    let this = node.id == port.node.id;
+    let is_this_node = node.id == port.node.id;
     let peer = port.network.peers().into_iter().find(|peer| peer.node == node.id);
-    let known = raft.peers.iter().find(|peer| peer.node == node.id);
-    let lag = if this {
+    let progress = raft.peers.iter().find(|peer| peer.node == node.id);
+    let lag = if is_this_node {
         Some(raft.commit.saturating_sub(raft.applied))
     } else {
-        known.map(|peer| raft.last_index.saturating_sub(peer.matched))
+        progress.map(|peer| raft.last_index.saturating_sub(peer.matched))
     };
     NodeView {
-        this,
-        connected: this || peer.as_ref().is_some_and(|peer| peer.connected),
+        this: is_this_node,
+        connected: is_this_node || peer.as_ref().is_some_and(|peer| peer.connected),
         leader: raft.leader == Some(node.id),
         votes: raft.membership.voters.contains(&node.id),
         lag,

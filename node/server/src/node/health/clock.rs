@@ -22,8 +22,9 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use super::{halt::Halt, link::Link, metrics::Metrics};
 use crate::node::{ledger::allow_list::RegisteredNodes, messages::PeerRequest};
 
-/// Maximum offset of a leader's clock, in milliseconds. It is a third of what voters tolerate in a
-/// block (`MAX_CLOCK_AHEAD_MS`), so that a leader steps down before its blocks are refused.
+/// Maximum offset of a leader's clock, in milliseconds. Voters tolerate three times this offset in
+/// a block's timestamp (`MAX_CLOCK_AHEAD_MS`), so a leader steps down before its blocks are
+/// refused.
 const MAX_OFFSET_MS: i64 = 10_000;
 
 /// Interval between requests for the peers' clocks.
@@ -62,9 +63,9 @@ pub(in crate::node) struct ClockMonitor {
     pub nodes: RegisteredNodes,
     /// The connections to the peers.
     pub network: NetworkHandle,
-    /// Receives whether this node's clock is wrong.
+    /// The monitor records here whether this node's clock is wrong.
     pub halt: Halt,
-    /// Receives the offset of this node's clock while it is wrong.
+    /// The monitor records the clock's offset here while the clock is wrong.
     pub link: Link,
     /// The Prometheus metrics.
     pub metrics: Arc<Metrics>,
@@ -75,27 +76,28 @@ impl ClockMonitor {
     pub(in crate::node) async fn run(self) {
         let mut timer = interval(POLL_INTERVAL);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut off = false;
+        let mut is_wrong = false;
         loop {
             timer.tick().await;
             let nodes = self.nodes.borrow().clone();
-            let active = || nodes.iter().filter(|node| node.is_active());
-            let offsets = self.offsets(active().map(|node| node.id)).await;
+            let active_nodes = || nodes.iter().filter(|node| node.is_active());
+            let offsets = self.offsets(active_nodes().map(|node| node.id)).await;
             self.metrics.clock.observe(&offsets);
-            let voters = active().filter(|node| node.role == NodeRole::Voter).map(|node| node.id);
+            let voters =
+                active_nodes().filter(|node| node.role == NodeRole::Voter).map(|node| node.id);
             let peers: BTreeSet<_> = voters.clone().filter(|id| *id != self.node).collect();
-            off = is_off(voters.count() / 2 + 1, &peers, &offsets, off);
-            self.metrics.clock.off.set(i64::from(off));
-            let mut reported: Vec<_> =
+            is_wrong = is_clock_wrong(voters.count() / 2 + 1, &peers, &offsets, is_wrong);
+            self.metrics.clock.off.set(i64::from(is_wrong));
+            let mut voter_offsets: Vec<_> =
                 peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
-            reported.sort_unstable();
+            voter_offsets.sort_unstable();
             // While no voter replies, keep the last measurement.
-            if !off || !reported.is_empty() {
-                self.link.set_clock_ahead(off.then(|| reported[reported.len() / 2]));
+            if !is_wrong || !voter_offsets.is_empty() {
+                self.link.set_clock_ahead(is_wrong.then(|| voter_offsets[voter_offsets.len() / 2]));
             }
             self.metrics.problems.set(Code::Clock, self.link.wrong_clock());
-            if self.halt.set_clock_off(off) {
-                match off {
+            if self.halt.set_clock_off(is_wrong) {
+                match is_wrong {
                     true => {
                         self.metrics.alarm("clock");
                         tracing::error!(
@@ -121,11 +123,11 @@ impl ClockMonitor {
         let started = Instant::now();
         let now_ms = wall_clock_ms();
         let body = cbor::encode(&PeerRequest::Clock);
-        let answer = self.network.request(peer, RequestLane::Request, body, REPLY_TIMEOUT);
-        let answer = timeout(MAX_ROUND_TRIP, answer).await.ok()?;
-        let answer: ClockReply = cbor::decode(&answer.ok()?).ok()?;
+        let reply = self.network.request(peer, RequestLane::Request, body, REPLY_TIMEOUT);
+        let reply = timeout(MAX_ROUND_TRIP, reply).await.ok()?;
+        let reply: ClockReply = cbor::decode(&reply.ok()?).ok()?;
         let half_way_ms = started.elapsed().as_millis() as u64 / 2;
-        Some(ahead(now_ms.saturating_add(half_way_ms), answer.now_ms))
+        Some(ahead(now_ms.saturating_add(half_way_ms), reply.now_ms))
     }
 }
 
@@ -138,17 +140,17 @@ fn ahead(ours_ms: u64, theirs_ms: u64) -> i64 {
 /// Whether this node's clock is too far ahead of, or too far behind, a majority of the voters.
 /// `peers` are the other voters. A clock that was wrong stays wrong until so many voters agree with
 /// it that the silent ones cannot change the result.
-fn is_off(
+fn is_clock_wrong(
     majority: usize,
     peers: &BTreeSet<NodeId>,
     offsets: &BTreeMap<NodeId, i64>,
-    was_off: bool,
+    was_wrong: bool,
 ) -> bool {
-    let reported = || peers.iter().filter_map(|peer| offsets.get(peer));
-    let silent = if was_off { peers.len() - reported().count() } else { 0 };
-    let ahead = reported().filter(|ms| **ms > MAX_OFFSET_MS).count();
-    let behind = reported().filter(|ms| **ms < -MAX_OFFSET_MS).count();
-    ahead.max(behind) + silent >= majority
+    let voter_offsets = || peers.iter().filter_map(|peer| offsets.get(peer));
+    let silent_count = if was_wrong { peers.len() - voter_offsets().count() } else { 0 };
+    let ahead = voter_offsets().filter(|ms| **ms > MAX_OFFSET_MS).count();
+    let behind = voter_offsets().filter(|ms| **ms < -MAX_OFFSET_MS).count();
+    ahead.max(behind) + silent_count >= majority
 }
 
 /// Lets a test shift the clock of a running node. Release builds do not include this module.
@@ -163,18 +165,19 @@ mod shift {
         time::Duration,
     };
 
-    /// Environment variable that names a file with the milliseconds to add to the clock.
-    const FILE: &str = "PRECINTO_CLOCK_SHIFT_FILE";
+    /// Environment variable with the path of a file. The file contains the number of milliseconds
+    /// to add to the clock.
+    const FILE_VARIABLE: &str = "PRECINTO_CLOCK_SHIFT_FILE";
 
     const READ_EVERY: Duration = Duration::from_millis(100);
 
-    static MS: AtomicI64 = AtomicI64::new(0);
+    static SHIFT_MS: AtomicI64 = AtomicI64::new(0);
 
-    static WATCHED: LazyLock<bool> = LazyLock::new(|| {
-        let Some(file) = std::env::var_os(FILE) else { return false };
+    static IS_ENABLED: LazyLock<bool> = LazyLock::new(|| {
+        let Some(file) = std::env::var_os(FILE_VARIABLE) else { return false };
         let read = move || {
             let text = std::fs::read_to_string(&file).unwrap_or_default();
-            MS.store(text.trim().parse().unwrap_or(0), Ordering::Relaxed);
+            SHIFT_MS.store(text.trim().parse().unwrap_or(0), Ordering::Relaxed);
         };
         read();
         thread::spawn(move || {
@@ -188,8 +191,8 @@ mod shift {
 
     /// Returns `now_ms` plus the configured shift.
     pub(crate) fn apply(now_ms: u64) -> u64 {
-        match *WATCHED {
-            true => now_ms.saturating_add_signed(MS.load(Ordering::Relaxed)),
+        match *IS_ENABLED {
+            true => now_ms.saturating_add_signed(SHIFT_MS.load(Ordering::Relaxed)),
             false => now_ms,
         }
     }
@@ -201,9 +204,9 @@ mod tests {
 
     const HOUR: i64 = 3_600_000;
 
-    /// Calls `is_off` for one of three voters, whose peers are nodes 2 and 3.
+    /// Calls `is_clock_wrong` for one of three voters, whose peers are nodes 2 and 3.
     fn off(offsets: &[(NodeId, i64)], was_off: bool) -> bool {
-        is_off(2, &[2, 3].into(), &offsets.iter().copied().collect(), was_off)
+        is_clock_wrong(2, &[2, 3].into(), &offsets.iter().copied().collect(), was_off)
     }
 
     #[test]
@@ -222,7 +225,10 @@ mod tests {
         assert!(off(&[], true));
         assert!(!off(&[(2, 0)], true));
         assert!(!off(&[(2, HOUR), (3, 0)], true));
-        assert!(!is_off(1, &BTreeSet::new(), &BTreeMap::new(), true), "it is the only voter now");
+        assert!(
+            !is_clock_wrong(1, &BTreeSet::new(), &BTreeMap::new(), true),
+            "it is the only voter now"
+        );
     }
 
     #[test]

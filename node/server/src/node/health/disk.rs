@@ -3,8 +3,9 @@
 //!
 //! Any failed write ends the process, so the node keeps a *reserve* free. Below the reserve it
 //! accepts no transactions and no Raft entries, but completes the writes in progress. Other
-//! processes may fill the disk between two checks. The node therefore holds a *ballast* file of a
-//! quarter of the reserve, and deletes it when a write is due and less than that is free.
+//! processes may fill the disk between two checks. The node therefore holds a *ballast* file, a
+//! quarter of the reserve in size. If the free space before a write is less than the ballast's
+//! size, the node deletes the ballast.
 
 use std::{
     fs::{self, File},
@@ -21,7 +22,7 @@ use crate::files::free_in;
 const BALLAST: &str = "ballast";
 
 /// The ballast's size is the reserve divided by this number.
-const BALLAST_PART: u64 = 4;
+const BALLAST_DIVISOR: u64 = 4;
 
 /// One write's worth of zeros, for file systems that cannot allocate space without writing.
 static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
@@ -57,8 +58,9 @@ impl Disk {
     /// If the free space cannot be read, or the ballast cannot be created or removed.
     pub(in crate::node) fn open(directory: &Path, reserve: u64) -> io::Result<Disk> {
         let ballast = directory.join(BALLAST);
-        let held = ballast.metadata().is_ok_and(|file| file.len() == reserve / BALLAST_PART);
-        if !held {
+        let has_ballast =
+            ballast.metadata().is_ok_and(|file| file.len() == reserve / BALLAST_DIVISOR);
+        if !has_ballast {
             remove(&ballast)?;
         }
         let disk = Disk {
@@ -66,11 +68,11 @@ impl Disk {
             others: Vec::new(),
             reserve,
             full: AtomicBool::new(false),
-            ballast: AtomicBool::new(held),
+            ballast: AtomicBool::new(has_ballast),
         };
         disk.before_write()?;
-        if !disk.check()?.full && !held {
-            disk.hold_ballast()?;
+        if !disk.check()?.full && !has_ballast {
+            disk.create_ballast()?;
         }
         Ok(disk)
     }
@@ -80,12 +82,12 @@ impl Disk {
         self.reserve
     }
 
-    /// Also keeps the reserve free in the directories `others`, once they exist.
+    /// Adds more directories to watch. A directory is ignored until it exists.
     pub(in crate::node) fn guarding(self, others: Vec<PathBuf>) -> Disk {
         Disk { others, ..self }
     }
 
-    /// Returns the least free space of all directories, and that directory.
+    /// Finds the directory with the least free space, and returns its free bytes and its path.
     fn least_free(&self) -> io::Result<(u64, &Path)> {
         let mut least = (self.free()?, self.directory.as_path());
         for other in &self.others {
@@ -99,7 +101,7 @@ impl Disk {
     }
 
     fn ballast_bytes(&self) -> u64 {
-        self.reserve / BALLAST_PART
+        self.reserve / BALLAST_DIVISOR
     }
 
     fn free(&self) -> io::Result<u64> {
@@ -113,15 +115,17 @@ impl Disk {
     /// If the file system does not report the free space.
     pub(in crate::node) fn check(&self) -> io::Result<FreeSpace> {
         let (free, directory) = self.least_free()?;
-        let held = self.ballast.load(Ordering::SeqCst);
+        let has_ballast = self.ballast.load(Ordering::SeqCst);
         let was_full = self.full.load(Ordering::SeqCst);
         // A full disk recovers only above the reserve plus a margin of one ballast, so that the
         // state does not flap. A deleted ballast also needs space to be created again.
-        let resume_at = self.reserve + self.ballast_bytes() * if held { 1 } else { 2 };
-        let mut full = if was_full { free < resume_at } else { free < self.reserve };
-        if was_full && !full && !held {
-            // Another process may have used the space since the check.
-            full = self.hold_ballast().is_err();
+        let resume_threshold =
+            self.reserve + self.ballast_bytes() * if has_ballast { 1 } else { 2 };
+        let mut full = if was_full { free < resume_threshold } else { free < self.reserve };
+        if was_full && !full && !has_ballast {
+            // Creating the ballast can fail if another process has used the space since the check.
+            // The disk then still counts as full.
+            full = self.create_ballast().is_err();
         }
         self.full.store(full, Ordering::SeqCst);
         Ok(FreeSpace { directory: directory.into(), free, full })
@@ -155,10 +159,10 @@ impl Disk {
         Ok(())
     }
 
-    fn hold_ballast(&self) -> io::Result<()> {
+    fn create_ballast(&self) -> io::Result<()> {
         let path = self.directory.join(BALLAST);
-        let made = allocate(&path, self.ballast_bytes());
-        if let Err(error) = made {
+        let allocation = allocate(&path, self.ballast_bytes());
+        if let Err(error) = allocation {
             remove(&path)?;
             return Err(error);
         }
@@ -181,11 +185,11 @@ fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
         Err(rustix::io::Errno::OPNOTSUPP) => {}
         done => return Ok(done?),
     }
-    let mut left = bytes as usize;
-    while left > 0 {
-        let part = left.min(ZEROS.len());
+    let mut remaining = bytes as usize;
+    while remaining > 0 {
+        let part = remaining.min(ZEROS.len());
         file.write_all(&ZEROS[..part])?;
-        left -= part;
+        remaining -= part;
     }
     file.sync_all()
 }

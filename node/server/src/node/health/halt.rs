@@ -20,11 +20,12 @@ use precinto_protocol::{governance, transaction::Transaction};
 
 use crate::node::ledger::boot::HALTED_FILE as FILE;
 
-/// Marker file in the data directory during a dispute, so that a restart does not end the dispute.
+/// This marker file exists in the data directory while half of the members dispute this node's
+/// history. It preserves that state across a restart.
 const DISPUTED_FILE: &str = "DISPUTED";
 
-/// Time for which the node counts as forked after it refused the leader's log. A leader resends
-/// refused entries several times a second.
+/// After refusing the leader's log entries, the node counts as forked for this long. The leader
+/// resends refused entries several times a second, which renews the period.
 const DIVERGED_FOR: Duration = Duration::from_secs(15);
 
 /// The halt reason of a node whose blocks differ from those of a majority of the members.
@@ -114,7 +115,7 @@ impl Halt {
         *self.diverged.lock() = Some(Instant::now());
     }
 
-    /// Whether half of the members, or the leader, have another history than this node.
+    /// Whether this node's history differs from the leader's, or from that of half of the members.
     pub(in crate::node) fn is_forked(&self) -> bool {
         let diverged = *self.diverged.lock();
         self.is_disputed() || diverged.is_some_and(|at| at.elapsed() < DIVERGED_FOR)
@@ -145,14 +146,16 @@ impl Halt {
         self.clock_off.load(Ordering::SeqCst)
     }
 
-    /// Returns the work that the replica may currently do.
+    /// Returns the Raft duties that the node can currently perform, such as leading or only
+    /// following.
     pub(in crate::node) fn fitness(&self) -> Fitness {
         if self.disk_full() {
             Fitness::Serve
         } else if self.clock_off() {
             Fitness::Follow
         } else if self.reason().is_some() {
-            // A halted node accepts no transactions, so no client could write while it led.
+            // Avoid leading: a halted leader accepts no transactions, which would block all
+            // clients' writes.
             Fitness::Halted
         } else {
             Fitness::Lead

@@ -99,7 +99,7 @@ pub(in crate::node) struct Housekeeping {
     pub raft: RaftHandle,
     /// The peers.
     pub network: NetworkHandle,
-    /// Accepted and unfinished transactions.
+    /// Transactions that this node has accepted and that have no outcome yet.
     pub pending: Arc<Pending>,
     /// The conditions that halt or restrict this node.
     pub halt: Halt,
@@ -109,11 +109,11 @@ pub(in crate::node) struct Housekeeping {
     pub metrics: Arc<Metrics>,
     /// All nodes.
     pub nodes: RegisteredNodes,
-    /// Tracks which nodes hold the earlier blocks.
+    /// Tracks which nodes store the blocks from before a snapshot.
     pub history: Arc<History>,
     /// The expected backups.
     pub backups: Backups,
-    /// The API's certificate, in the channel `main`.
+    /// The API's TLS certificate. Set only for the channel `main`.
     pub tls: Option<Tls>,
     /// The channel's settings.
     pub config: Arc<NodeConfig>,
@@ -144,8 +144,9 @@ impl Housekeeping {
         }
     }
 
-    /// Checks the disk, and sends changes of the node's fitness to the replica. No other task sends
-    /// them, so they cannot arrive out of order. Clocks are compared in [`super::clock`].
+    /// Checks the disk periodically, and notifies the replica whenever [`Halt::fitness`] changes.
+    /// Only this task sends these notifications, so they arrive in order. That includes changes
+    /// caused by [`super::clock`].
     async fn watch_disk(self) {
         let mut timer = interval(POLL_INTERVAL);
         let mut last_sent = None;
@@ -196,8 +197,8 @@ impl Housekeeping {
             timer.tick().await;
             let ledger = self.ledger.clone();
             let member = self.member.clone();
-            let read = owner::blocking(move || identities_of(&ledger, &member)).await;
-            match read {
+            let result = owner::blocking(move || identities_of(&ledger, &member)).await;
+            match result {
                 Ok(identities) => self.metrics.identities(&identities, wall_clock_ms()),
                 Err(error) => tracing::error!(%error, "failed to read the member's keys"),
             }
@@ -219,10 +220,10 @@ impl Housekeeping {
             format!("own records that are missing: {missing}; damaged records and files: {damaged}")
         });
         problems.set(Code::Vault, detail);
-        let silent = Some(witnesses_missing.get()).filter(|it| *it > 0);
+        let silent_witnesses = Some(witnesses_missing.get()).filter(|it| *it > 0);
         problems.set_after(
             Code::WitnessMissing,
-            silent.map(|it| format!("witnesses that do not cosign: {it}")),
+            silent_witnesses.map(|it| format!("witnesses that do not cosign: {it}")),
             OUTAGE_GRACE,
         );
         let detail = self
@@ -232,18 +233,18 @@ impl Housekeeping {
         problems.set_after(Code::HistoryIncomplete, detail, OUTAGE_GRACE);
         problems.set(Code::Certificate, self.tls.as_ref().and_then(Tls::problem));
         self.backups.observe(&self.metrics);
-        let listed = |what: &str, items: &[&str]| {
-            (!items.is_empty()).then(|| format!("{what}: {}", items.join(", ")))
+        let describe_list = |label: &str, items: &[&str]| {
+            (!items.is_empty()).then(|| format!("{label}: {}", items.join(", ")))
         };
         problems.set(
             Code::ChannelWeaker,
-            listed("these settings are weaker than the node's", &self.config.weaker),
+            describe_list("these settings are weaker than the node's", &self.config.weaker),
         );
         let files = self.config.exposed_files();
         let exposed = files.iter().filter_map(|it| it.to_str());
         problems.set(
             Code::PlaintextKey,
-            listed("these files are not encrypted", &Vec::from_iter(exposed)),
+            describe_list("these files are not encrypted", &Vec::from_iter(exposed)),
         );
     }
 
@@ -273,16 +274,16 @@ fn identities_of(
 ) -> Result<Vec<Identity>, precinto_execution::ViewError> {
     let state = StatePort(ledger.view());
     let registry = Registry::new(&state);
-    let mut found = Vec::new();
-    let mut after = None;
+    let mut identities = Vec::new();
+    let mut cursor = None;
     loop {
-        let page = registry.identities(after.as_ref(), IDENTITIES_PAGE)?;
+        let page = registry.identities(cursor.as_ref(), IDENTITIES_PAGE)?;
         let Some(last) = page.last() else { break };
-        after = Some(KeyId::of(&last.public_key));
-        let ours = |identity: &Identity| {
+        cursor = Some(KeyId::of(&last.public_key));
+        let is_active_member_key = |identity: &Identity| {
             identity.member == member && identity.status == IdentityStatus::Active
         };
-        found.extend(page.into_iter().filter(ours));
+        identities.extend(page.into_iter().filter(is_active_member_key));
     }
-    Ok(found)
+    Ok(identities)
 }

@@ -1,9 +1,9 @@
 //! Tracks whether this node's copy of the ledger is current.
 //!
 //! Every second, the node asks a quorum to confirm that the node has executed every committed
-//! block. A node without a recent confirmation is *cut off*. The confirmation needs no wall clock.
-//! It also fails at a learner that still names a lost leader, at a halted node, and at a node that
-//! refuses blocks because its clock is behind.
+//! block. A node without a recent confirmation is *cut off*. The check does not depend on the wall
+//! clock. Besides network outages, it detects a learner that has not noticed the loss of its
+//! leader, a halted node, and a node that refuses blocks because its clock is behind.
 
 use std::{
     sync::Arc,
@@ -34,8 +34,8 @@ const VALID_ELECTION_TIMEOUTS: u32 = 5;
 /// Minimum time for which a confirmation is valid.
 const MIN_VALIDITY: Duration = Duration::from_secs(5);
 
-/// Additional time for which a confirmation is valid while a quorum is reachable, because the node
-/// or a link is then only busy.
+/// While a quorum is reachable, a confirmation stays valid this much longer. A late confirmation
+/// then only means that the node or a connection is busy.
 const BUSY_EXTENSION: Duration = Duration::from_secs(25);
 
 /// The connection of one channel to its quorum. Clones share the state.
@@ -92,15 +92,16 @@ impl Link {
     /// its first confirmation.
     pub(in crate::node) fn cut_off(&self) -> Option<CutOff> {
         let state = self.state.lock();
-        let busy = if state.obstacle.is_none() { BUSY_EXTENSION } else { Duration::ZERO };
-        if state.confirmed.is_some_and(|it| it.elapsed() < self.validity + busy) {
+        let extension = if state.obstacle.is_none() { BUSY_EXTENSION } else { Duration::ZERO };
+        if state.confirmed.is_some_and(|it| it.elapsed() < self.validity + extension) {
             return None;
         }
-        // A clock that is set back must not make the outage shorter.
-        let steady_ms =
+        // Use the monotonic clock as a lower bound, so that setting the wall clock back cannot
+        // shorten the outage.
+        let monotonic_ms =
             state.anchor_ms + state.confirmed.unwrap_or(self.started).elapsed().as_millis() as u64;
         let since_ms = state.current_ms;
-        let now_ms = state.now_ms().max(steady_ms).max(state.current_ms);
+        let now_ms = state.now_ms().max(monotonic_ms).max(state.current_ms);
         let stale = Duration::from_millis(now_ms - since_ms) >= self.max_age;
         Some(CutOff { since_ms, now_ms, stale })
     }
@@ -182,7 +183,7 @@ impl LinkWatch {
     }
 
     async fn monitor(&self) {
-        let mut was_lost = false;
+        let mut was_cut_off = false;
         loop {
             let obstacle = self.obstacle();
             let head = self.ledger.get().head();
@@ -191,13 +192,13 @@ impl LinkWatch {
                 state.obstacle = obstacle;
                 state.current_ms = state.current_ms.max(head.map_or(0, |it| it.block.time_ms));
             }
-            let lost = self.link.lost();
-            match &lost {
-                Some(cause) if !was_lost => tracing::warn!(cause, "this node is cut off"),
-                None if was_lost => tracing::info!("this node reaches a quorum again"),
+            let outage_cause = self.link.lost();
+            match &outage_cause {
+                Some(cause) if !was_cut_off => tracing::warn!(cause, "this node is cut off"),
+                None if was_cut_off => tracing::info!("this node reaches a quorum again"),
                 _ => {}
             }
-            was_lost = lost.is_some();
+            was_cut_off = outage_cause.is_some();
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -226,7 +227,7 @@ impl LinkWatch {
     }
 }
 
-/// Lists nodes with their members.
+/// Formats node ids for a message, such as `node 1 of uy-dna, node 2 of br-rfb`.
 pub(super) fn named(nodes: &RegisteredNodes, ids: &[NodeId]) -> String {
     let nodes = nodes.borrow();
     let name = |id: &NodeId| match nodes.iter().find(|it| it.id == *id) {

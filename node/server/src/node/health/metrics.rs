@@ -48,9 +48,9 @@ pub(super) const ALARMS: [&str; 21] = [
 ];
 
 /// Time for which records may stay undelivered before a problem is reported.
-const DELIVERED_WITHIN: Duration = Duration::from_secs(3600);
+const DELIVERY_GRACE: Duration = Duration::from_secs(3600);
 
-/// Number of days before its expiry at which a key is reported as a problem.
+/// A key is reported as a problem this many days before it expires.
 const KEY_WARNING_DAYS: f64 = 30.0;
 
 const DAY_MS: f64 = 24.0 * 60.0 * 60.0 * 1000.0;
@@ -67,7 +67,7 @@ pub(in crate::node) struct Metrics {
     pub backup: IntGauge,
     /// Checkpoints that this node has signed since it started.
     pub checkpoints: IntCounter,
-    /// Leaves that the checkpoints of enough members cover.
+    /// Number of log leaves that enough members have attested.
     pub attested_size: IntGauge,
     /// Whether a change of the signer set cannot be sealed.
     pub seal_stuck: IntGauge,
@@ -85,12 +85,13 @@ pub(in crate::node) struct Metrics {
     pub given: IntCounter,
     /// Bytes of the delivered records and of their files.
     pub given_bytes: IntCounter,
-    /// Own records that the vault lacks, and records and files that were found damaged.
+    /// Counts this member's records that are missing from the vault, and damaged records and files.
     pub vault_defects: IntGaugeVec,
-    /// Training records of the active risk model: all, and those that are no longer covered.
+    /// Counts the active risk model's training records. The label `uncovered` counts those that
+    /// were withdrawn or erased, or are no longer shared under an agreement.
     model_records: IntGaugeVec,
     pub(in crate::node) model: ModelMetrics,
-    /// Accepted and unfinished transactions.
+    /// Transactions that this node has accepted and that have no outcome yet.
     pub pending: IntGauge,
     /// Metrics of blocks and transactions.
     pub ledger: LedgerMetrics,
@@ -224,30 +225,31 @@ impl Metrics {
         self.info.with_label_values(&labels).set(1);
     }
 
-    /// Sets the training records of the active risk model.
+    /// Sets the gauges that count the active risk model's training records.
     pub(in crate::node) fn training_records(&self, all: u64, uncovered: u64) {
         for (state, count) in [("all", all), ("uncovered", uncovered)] {
             self.model_records.with_label_values(&[state]).set(count as i64);
         }
     }
 
-    /// Updates the metrics and the problem for records that are pending delivery to partners, or
-    /// missing from them.
+    /// Updates the metrics of records that await delivery to or from each partner. Reports a
+    /// problem if any are overdue.
     pub(in crate::node) fn outstanding(&self, partners: &[Partner]) {
-        // Under steady filing, some record is always in transit, so also check the age of the
-        // oldest one.
-        let old_ms =
-            super::clock::wall_clock_ms().saturating_sub(DELIVERED_WITHIN.as_millis() as u64);
+        // Check the age of the oldest record, not the count: on a busy node, some record is always
+        // in transit.
+        let cutoff_ms =
+            super::clock::wall_clock_ms().saturating_sub(DELIVERY_GRACE.as_millis() as u64);
         let is_late = |it: &&Partner| {
             [it.total.owed_since_ms, it.total.lacking_since_ms]
                 .into_iter()
                 .flatten()
-                .any(|since_ms| since_ms < old_ms)
+                .any(|since_ms| since_ms < cutoff_ms)
         };
-        let late: Vec<_> = partners.iter().filter(is_late).map(|it| it.member.as_str()).collect();
-        let detail = (!late.is_empty())
-            .then(|| format!("records for or from {} are not delivered", late.join(", ")));
-        self.problems.set_after(Code::RecordsOutstanding, detail, DELIVERED_WITHIN);
+        let late_partners: Vec<_> =
+            partners.iter().filter(is_late).map(|it| it.member.as_str()).collect();
+        let detail = (!late_partners.is_empty())
+            .then(|| format!("records for or from {} are not delivered", late_partners.join(", ")));
+        self.problems.set_after(Code::RecordsOutstanding, detail, DELIVERY_GRACE);
         for Partner { member, total, .. } in partners {
             let owed = ("owed", total.owed, total.owed_since_ms);
             let lacking = ("lacking", total.lacking, total.lacking_since_ms);
@@ -260,8 +262,8 @@ impl Metrics {
         }
     }
 
-    /// Updates the expiry metrics and the expiry problem of the member's current and future keys,
-    /// as of `now_ms`.
+    /// Updates the days until each of the member's keys expires, as of `now_ms`. Reports a problem
+    /// if a key expires soon.
     pub(in crate::node) fn identities(&self, identities: &[Identity], now_ms: u64) {
         self.identity_days_left.reset();
         let mut expiring = Vec::new();

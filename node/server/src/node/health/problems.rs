@@ -1,5 +1,5 @@
-//! The problems that the parts of a channel report. `precinto_api::problems` describes each, and
-//! adds those of the API.
+//! Collects the operational problems that a channel's components report. `precinto_api::problems`
+//! documents each problem code, and adds the problems that the API detects.
 
 use std::{
     collections::BTreeMap,
@@ -58,13 +58,13 @@ impl Problems {
         {
             return;
         }
-        let lasts =
+        let lifetime =
             if code == Code::MissingModule { MISSING_MODULE_LIFETIME } else { EVENT_LIFETIME };
         let detail = format!("the node raised the alarm {kind}; its log has the details");
-        self.0.lock().events.insert(code, (detail, Instant::now() + lasts));
+        self.0.lock().events.insert(code, (detail, Instant::now() + lifetime));
     }
 
-    /// Returns the problems at a time, with their details.
+    /// Returns the problems that are active at `now`, with their details.
     pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
         let State { conditions, events } = &*self.0.lock();
         let events = events.iter().filter(|(_, (_, until))| now < *until);

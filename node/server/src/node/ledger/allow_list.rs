@@ -1,11 +1,10 @@
-//! The peer allow-list, which follows the registry while the node runs.
+//! The peer allow-list, which is updated whenever the registry changes.
 //!
-//! Peers are the registry's active nodes, the nodes still in the Raft group, and *contacts*: nodes
-//! that a peer reports as newly registered. Without contacts, a node that joins, or was offline
-//! while others were replaced, could not reach a leader that it does not know. A contact may send
-//! messages, but its blocks must be signed by nodes in this node's own registry, which grows as the
-//! blocks are executed. If no known peer is left, contacts come from a proof
-//! ([`super::introducer`]).
+//! It contains the registry's active nodes, the nodes still in the Raft group, and *contacts*:
+//! nodes that a peer reports as newly registered. A new node, or one that was offline for long,
+//! needs contacts because the leader may not be in its registry yet. A contact may send messages,
+//! but its blocks are accepted only if their signer is in the local registry. If all known peers
+//! are gone, [`super::introducer`] supplies contacts from a proof.
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
@@ -31,7 +30,7 @@ pub(in crate::node) type RegisteredNodes = watch::Receiver<Arc<Vec<Node>>>;
 const MAX_CONTACTS: usize = 64;
 
 /// Maximum number of queued contact lists. Dropping one is safe, because peers resend their lists.
-const QUEUE: usize = 16;
+const QUEUE_CAPACITY: usize = 16;
 
 /// The sender through which reports of new nodes reach the allow-list.
 pub(in crate::node) type ContactSender = mpsc::Sender<Vec<Node>>;
@@ -65,7 +64,8 @@ impl Contacts {
             if is_valid && self.0.len() < MAX_CONTACTS {
                 self.0.entry(node.id).or_insert_with(|| node.clone());
             }
-            // Roles and addresses change; keys never do.
+            // Update the role and the addresses only if the key matches, because a node's key never
+            // changes.
             if let Some(known) =
                 self.0.get_mut(&node.id).filter(|it| it.network_key == node.network_key)
             {
@@ -90,21 +90,24 @@ impl Contacts {
         self.0.values().filter(is_new).map(|node| node.id)
     }
 
-    /// Returns the peers that may connect. For a node in the registry, the registry alone decides.
+    /// Returns the peers that may connect. If a node is in the registry, being a contact does not
+    /// affect whether it may connect.
     pub(in crate::node) fn peers(&self, registered: &[Node], group: &Membership) -> Vec<Peer> {
         let known = registered.iter().filter(|node| node.is_active() || group.contains(node.id));
         let mut peers: Vec<Peer> = known.map(peer).collect();
         for node in self.0.values() {
-            let listed = registered.iter().any(|known| known.id == node.id);
-            if !listed && !peers.iter().any(|peer| peer.network_key == node.network_key) {
+            let is_registered = registered.iter().any(|known| known.id == node.id);
+            if !is_registered && !peers.iter().any(|peer| peer.network_key == node.network_key) {
                 peers.push(peer(node));
             }
-            // A node may have moved in a block that this node has not executed yet.
+            // Also add the reported addresses. They may come from a block that this node has not
+            // executed yet.
             if let Some(peer) = peers.iter_mut().find(|peer| peer.network_key == node.network_key) {
-                let others =
+                let new_addresses =
                     node.addresses.iter().filter(|address| !peer.addresses.contains(address));
-                let others: Vec<String> = others.take(MAX_ADDRESSES).cloned().collect();
-                peer.addresses.extend(others);
+                let new_addresses: Vec<String> =
+                    new_addresses.take(MAX_ADDRESSES).cloned().collect();
+                peer.addresses.extend(new_addresses);
             }
         }
         peers
@@ -146,7 +149,7 @@ impl AllowList {
         registered: RegisteredNodes,
         contacts: Contacts,
     ) -> (AllowList, ContactSender, watch::Receiver<bool>) {
-        let (sender, contact_reports) = mpsc::channel(QUEUE);
+        let (sender, contact_reports) = mpsc::channel(QUEUE_CAPACITY);
         let (retired, is_retired) = watch::channel(false);
         (
             AllowList { node, network, raft, registered, retired, contacts, contact_reports },
@@ -162,15 +165,15 @@ impl AllowList {
         loop {
             let group = status.borrow().membership.clone();
             let registered = self.registered.borrow_and_update().clone();
-            let now = (group.clone(), registered, self.contacts.clone());
-            if published.as_ref() != Some(&now) {
-                self.publish(&now.1, &group).await;
-                published = Some(now);
+            let current = (group.clone(), registered, self.contacts.clone());
+            if published.as_ref() != Some(&current) {
+                self.publish(&current.1, &group).await;
+                published = Some(current);
             }
-            let changed = |status: &Arc<Status>| status.membership != group;
+            let membership_changed = |status: &Arc<Status>| status.membership != group;
             tokio::select! {
                 Ok(()) = self.registered.changed() => {}
-                Ok(_) = status.wait_for(changed) => {}
+                Ok(_) = status.wait_for(membership_changed) => {}
                 Some(nodes) = self.contact_reports.recv() => self.contacts.add(nodes),
                 else => return,
             }
@@ -183,8 +186,8 @@ impl AllowList {
         if let Err(error) = self.network.set_peers(peers).await {
             tracing::error!(%error, "failed to update the peer allow-list");
         }
-        let own = registered.iter().find(|node| node.id == self.node);
-        if let Some(at_ms) = own.and_then(|node| node.retired_ms) {
+        let this_node = registered.iter().find(|node| node.id == self.node);
+        if let Some(at_ms) = this_node.and_then(|node| node.retired_ms) {
             tracing::error!(at_ms, "this node was retired; shutting down");
             self.retired.send_replace(true);
         }

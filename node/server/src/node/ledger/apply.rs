@@ -54,7 +54,7 @@ pub(in crate::node) struct Install {
 
 /// The state and dependencies of the apply thread.
 pub(in crate::node) struct Applier {
-    /// Executes and commits.
+    /// Executes entries and commits their effects to the ledger.
     pub steps: apply::Applier,
     /// The replica, which is notified of applied entries.
     pub raft: RaftHandle,
@@ -74,7 +74,7 @@ pub(in crate::node) struct Applier {
     pub metrics: Arc<Metrics>,
     /// Fetches modules that this node lacks.
     pub modules: Modules,
-    /// Runs the fetches.
+    /// The async runtime on which missing modules are fetched.
     pub runtime: Handle,
 }
 
@@ -91,8 +91,8 @@ impl Applier {
                 match job {
                     Job::Entry { job, bytes } => {
                         let started = std::time::Instant::now();
-                        let Some(done) = self.execute(job) else { return };
-                        self.entry(done, bytes, started);
+                        let Some(result) = self.execute(job) else { return };
+                        self.finish_entry(result, bytes, started);
                     }
                     Job::Install(install) => self.install(*install),
                 }
@@ -109,7 +109,7 @@ impl Applier {
         loop {
             let hash;
             (hash, job) = match self.steps.apply(job) {
-                Ok(done) => return Some(done),
+                Ok(result) => return Some(result),
                 Err(ApplyError::MissingCode { hash, job }) => (hash, job),
                 Err(error) => owner::halt(&error.to_string()),
             };
@@ -121,8 +121,8 @@ impl Applier {
         }
     }
 
-    fn entry(&mut self, done: JobResult, bytes: usize, started: std::time::Instant) {
-        match done.change {
+    fn finish_entry(&mut self, result: JobResult, bytes: usize, started: std::time::Instant) {
+        match result.change {
             Some((change, true)) => tracing::info!(?change, "the raft group changed"),
             Some((change, false)) => {
                 tracing::warn!(
@@ -132,8 +132,8 @@ impl Applier {
             }
             None => {}
         }
-        if let Some(effects) = &done.effects {
-            self.report_blame(effects);
+        if let Some(effects) = &result.effects {
+            self.report_invalid_items(effects);
             let took = started.elapsed();
             self.metrics.ledger.block(effects, bytes, took);
             tracing::debug!(
@@ -144,7 +144,7 @@ impl Applier {
                 "executed"
             );
         }
-        self.publish(done);
+        self.publish(result);
     }
 
     fn install(&mut self, install: Install) {
@@ -162,21 +162,21 @@ impl Applier {
         let _ = done.send(());
     }
 
-    fn publish(&self, done: JobResult) {
-        match done.settle(&self.pending) {
-            Ok(ended) => self.waiters.wake(ended),
+    fn publish(&self, result: JobResult) {
+        match result.settle(&self.pending) {
+            Ok(finished_ids) => self.waiters.wake(finished_ids),
             Err(error) => owner::halt(&format!("failed to read the ledger: {error}")),
         }
-        for input in done.inputs() {
+        for input in result.inputs() {
             self.raft.send_internal(input);
         }
-        if let Some(nodes) = done.nodes {
+        if let Some(nodes) = result.nodes {
             self.registered.send_replace(Arc::new(nodes));
         }
-        self.heights.send_replace(done.height);
+        self.heights.send_replace(result.height);
     }
 
-    fn report_blame(&self, effects: &BlockEffects) {
+    fn report_invalid_items(&self, effects: &BlockEffects) {
         for (item, reason) in effects.blamed() {
             tracing::error!(
                 height = effects.height,

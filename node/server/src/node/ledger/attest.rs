@@ -23,14 +23,15 @@ use crate::node::{
     owner,
 };
 
-/// Idle time after which the newest block is signed, even if it is not the first of its slot.
+/// The node normally signs only the first block in each period of [`SLOT_MS`]. If no block arrives
+/// for this long, it also signs the newest one.
 const IDLE_DELAY: Duration = Duration::from_millis(SLOT_MS);
 
 /// Interval at which the newest checkpoint is gossiped again, in case a peer missed it.
 const REGOSSIP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Environment variable for benchmarks. If it is set, the node signs no checkpoints.
-const UNSIGNED: &str = "PRECINTO_UNSIGNED";
+const UNSIGNED_VARIABLE: &str = "PRECINTO_UNSIGNED";
 
 /// The progress of the members' signatures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -71,7 +72,7 @@ pub(in crate::node) async fn run(
     let node = attester.node;
     let steps = Attestation::new(attester, deps.nodes.borrow().clone());
     let steps = or_abort(steps);
-    let signs = std::env::var_os(UNSIGNED).is_none();
+    let signs = std::env::var_os(UNSIGNED_VARIABLE).is_none();
     let earlier_dispute = deps.halt.is_disputed().then(|| *heights.borrow());
     Task { node, deps, steps, signs, earlier_dispute, logged: BTreeSet::new() }
         .run(heights, gossip)
@@ -95,7 +96,8 @@ struct Task {
 
 impl Task {
     async fn run(mut self, mut heights: watch::Receiver<u64>, mut gossip: mpsc::Receiver<Frame>) {
-        // Blocks executed before a restart may not be signed yet.
+        // Trigger a first round immediately: blocks executed before a restart may not be signed
+        // yet.
         heights.mark_changed();
         let mut nodes = self.deps.nodes.clone();
         // Set while the newest executed block may still be unsigned.
@@ -131,7 +133,7 @@ impl Task {
                 }
             }
             for (to, message) in or_abort(self.steps.take_disputes()) {
-                // A lost message is repeated after the next review.
+                // Ignore a failed send: the periodic `review` call generates the message again.
                 let frame = cbor::encode(&Gossip::Dispute(message));
                 let _ = self.deps.network.send(to, FrameLane::Gossip, frame);
             }
@@ -193,7 +195,7 @@ impl Task {
         let nodes = self.deps.nodes.borrow();
         let others = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
         for node in others {
-            // A peer that is offline receives a later message.
+            // Ignore a failed send: an offline peer catches up from later gossip.
             let _ = self.deps.network.send(node.id, FrameLane::Gossip, frame.clone());
         }
     }
@@ -205,14 +207,18 @@ impl Task {
             }
             Ok(Gossip::Nodes(mut nodes)) => {
                 // Only a voter may report the role and the addresses of a known node.
-                let known = self.deps.nodes.borrow().clone();
-                let votes =
-                    known.iter().any(|it| it.id == frame.from && it.role == NodeRole::Voter);
-                nodes.retain(|node| votes || known.iter().all(|it| it.id != node.id));
+                let known_nodes = self.deps.nodes.borrow().clone();
+                let sender_is_voter =
+                    known_nodes.iter().any(|it| it.id == frame.from && it.role == NodeRole::Voter);
+                nodes.retain(|node| {
+                    sender_is_voter || known_nodes.iter().all(|it| it.id != node.id)
+                });
                 // If the queue is full, drop the list: the peer resends it.
                 let _ = self.deps.contact_reports.try_send(nodes);
             }
-            Ok(Gossip::Block(theirs)) => or_abort(self.steps.receive_header(&theirs, frame.from)),
+            Ok(Gossip::Block(peer_header)) => {
+                or_abort(self.steps.receive_header(&peer_header, frame.from))
+            }
             Ok(Gossip::Dispute(message)) => {
                 or_abort(self.steps.receive_dispute(message, frame.from))
             }
@@ -226,8 +232,8 @@ impl Task {
             Notice::Contradiction { signed, first } => {
                 self.alarm("contradiction");
                 if first {
-                    // The signer may have sent other peers a different checkpoint. Those peers then
-                    // hold the other half of the evidence.
+                    // Forward the conflicting checkpoint. If its signer sent other peers a
+                    // different one, those peers then have both, which proves the misconduct.
                     self.gossip_checkpoint(&signed);
                     let SignedCheckpoint { node, checkpoint, .. } = signed;
                     let size = checkpoint.size;

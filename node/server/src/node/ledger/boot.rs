@@ -45,10 +45,10 @@ impl CodeSource for CodeDirectory {
     }
 }
 
-/// Returns the directory of the compiled contracts below `data`.
+/// Returns the cache directory for compiled contracts, inside `data`.
 ///
-/// A development build takes it from `PRECINTO_TEST_MODULES` instead, if that is set, so that the
-/// nodes and audits of all tests compile each contract once.
+/// In a debug build, `PRECINTO_TEST_MODULES` overrides the path. Tests use this to share one cache,
+/// so that each contract is compiled only once.
 pub fn module_directory(data: &Path) -> PathBuf {
     let shared = std::env::var_os("PRECINTO_TEST_MODULES").filter(|_| cfg!(debug_assertions));
     shared.map_or_else(|| data.join("modules"), PathBuf::from)

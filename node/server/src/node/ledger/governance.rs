@@ -33,12 +33,12 @@ use tokio::{
 use super::modules::{ModuleError, Modules};
 use crate::node::{owner, port::internal};
 
-/// Maximum number of proposals that one page examines. A filter with few matches gets a cursor
-/// instead of a long scan.
+/// Maximum number of proposals that are scanned for one page. If a filter matches few of them, the
+/// client gets a short page and a cursor to continue from.
 const MAX_EXAMINED: usize = 1000;
-/// Number of files in the code directory at which uploads are refused: up to a gibibyte.
+/// Uploads are refused once the code directory has this many files. That limits it to about 1 GiB.
 const MAX_STORED_MODULES: usize = 1024;
-/// Time for which an upload waits for an earlier one.
+/// Maximum time that an upload waits while another module is being compiled.
 const COMPILER_WAIT: Duration = Duration::from_secs(10);
 
 /// Limits the process to one compilation for clients at a time.
@@ -105,7 +105,7 @@ impl Governance {
             return Err(NodeError { hint: Some(hint), ..refused });
         }
         let node = self.node;
-        let now =
+        let configuration =
             self.read(move |state, channel| verify(state, (channel, node), &signed)).await??;
         if let Some(installation) = action.module() {
             let hash = installation.code_hash;
@@ -122,10 +122,10 @@ impl Governance {
             let checked = self.modules.check_methods(installation.clone());
             checked.await.map_err(|it| NodeError::new(codes::MODULE_REFUSED, it.to_string()))?;
         }
-        if now.protocol >= action.protocol() {
+        if configuration.protocol >= action.protocol() {
             return Ok(());
         }
-        self.check_peers(now.nodes, action.protocol()).await
+        self.check_peers(configuration.nodes, action.protocol()).await
     }
 
     /// Checks that all other active nodes support protocol version `needed`. A node of an earlier
@@ -207,7 +207,10 @@ fn page(state: &StatePort, channel: Hash, query: ProposalQuery) -> anyhow::Resul
     let mut next = None;
     for id in (1..end).rev().take(MAX_EXAMINED) {
         let proposal = registry.proposal(id)?;
-        proposals.extend(proposal.filter(|it| query.status.is_none_or(|only| it.status == only)));
+        proposals.extend(
+            proposal
+                .filter(|it| query.status.is_none_or(|wanted_status| it.status == wanted_status)),
+        );
         next = (id > 1).then_some(id);
         if proposals.len() >= query.limit {
             break;
@@ -234,25 +237,28 @@ fn verify(
     (channel, node): (Hash, NodeId),
     signed: &SignedStatement,
 ) -> anyhow::Result<Result<Configuration, NodeError>> {
-    let now = governance_state(state, channel)?;
-    let member = now.configuration.node(node).map(|it| it.member.as_str());
+    let current = governance_state(state, channel)?;
+    let member = current.configuration.node(node).map(|it| it.member.as_str());
     if let Err(it) =
-        verify_root_statement(&cbor::encode(signed), member, state, &channel, now.time_ms)?
+        verify_root_statement(&cbor::encode(signed), member, state, &channel, current.time_ms)?
     {
         return Ok(Err(NodeError::new(it.code, it.message)));
     }
-    let named = &signed.statement.checkpoint;
-    let cause = match boundary(&state.0, named.size)? {
+    let checkpoint = &signed.statement.checkpoint;
+    let cause = match boundary(&state.0, checkpoint.size)? {
         Boundary::At(block)
-            if block.log_root == named.root && named.epoch == now.checkpoint.epoch =>
+            if block.log_root == checkpoint.root
+                && checkpoint.epoch == current.checkpoint.epoch =>
         {
-            return Ok(Ok(now.configuration));
+            return Ok(Ok(current.configuration));
         }
         Boundary::At(_) | Boundary::Within => "the statement was drafted from another history",
         Boundary::Ahead => "this node has not reached it",
         Boundary::Unknown => "this node has not fetched that part yet, so use another node",
     };
-    let message =
-        format!("the checkpoint of size {} is not in this node's history: {cause}", named.size);
+    let message = format!(
+        "the checkpoint of size {} is not in this node's history: {cause}",
+        checkpoint.size
+    );
     Ok(Err(NodeError::new(code::BAD_ROOT_STATEMENT, message)))
 }

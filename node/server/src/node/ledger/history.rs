@@ -1,9 +1,9 @@
-//! The history thread, which drives the [backfill](precinto_core::backfill), and the polls that
-//! find out which part of the history each peer holds.
+//! Fetches the blocks from before a snapshot. The history thread runs [`precinto_core::backfill`],
+//! and a task polls the peers to learn which blocks each of them stores.
 //!
-//! Consensus has priority. The thread sleeps for as long as it has worked or waited for a reply, so
-//! it uses at most half of one core and half of one link. It has one request in flight, sized so
-//! that the reply delays a heartbeat only briefly.
+//! Consensus has priority. After each period of working or waiting for a reply, the thread sleeps
+//! equally long. It therefore uses at most half of one core and half of one link. It sends one
+//! request at a time, small enough that the reply delays a heartbeat only briefly.
 
 use std::{
     collections::BTreeMap,
@@ -38,8 +38,8 @@ use crate::node::{
 
 /// Pause between polls of the peers.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Pause between polls of a peer that refused one, until it reconnects. An earlier release logs a
-/// warning for each poll.
+/// If a peer refuses a poll, wait this long before the next one, unless the peer reconnects. Older
+/// releases do not support the poll, and log a warning each time.
 const POLL_REFUSED_EVERY: Duration = Duration::from_secs(300);
 /// Time for a peer's reply. The network extends it while blocks arrive.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -51,7 +51,7 @@ const MAX_PAUSE: Duration = Duration::from_secs(60);
 const WORK_SLICE: Duration = Duration::from_millis(20);
 /// Time without progress after which the backfill counts as stalled.
 const STALLED_AFTER: Duration = Duration::from_secs(15);
-/// Number of committed but unexecuted entries at which the backfill pauses to free the CPU.
+/// The backfill pauses to free the CPU when at least this many committed entries await execution.
 const MAX_LAG: u64 = 64;
 
 /// Bounds on the requested size of a reply, in bytes of blocks. A reply has at least one block.
@@ -90,14 +90,16 @@ impl History {
         Arc::new(History { node, ledger, registered, network, reports, is_stalled })
     }
 
-    /// Returns this node's `history_from`. Returns `None` until the ledger has reached the node's
-    /// registration, because the empty ledger of a new node is not the whole history.
+    /// Returns the height from which this node has the history. Returns `None` until the node's own
+    /// registration is in its ledger, because a new node's empty ledger would otherwise look
+    /// complete.
     pub(in crate::node) fn own(&self) -> Option<u64> {
         let has_joined = self.registered.borrow().iter().any(|it| it.id == self.node);
         self.ledger.view().history_from().ok().filter(|_| has_joined)
     }
 
-    /// Returns a node's `history_from`; for a peer, as last reported.
+    /// Returns the height from which `node` has the history. For a peer, this is the value that it
+    /// last reported.
     pub(in crate::node) fn of(&self, node: NodeId) -> Option<u64> {
         if node == self.node { self.own() } else { self.reports.lock().get(&node)?.history_from }
     }
@@ -118,15 +120,16 @@ impl History {
             let mut peers = self.network.peers();
             self.reports.lock().retain(|node, _| peers.iter().any(|it| it.node == *node));
             peers.retain(|it| it.connected);
-            refused.retain(|node, at| {
-                at.elapsed() < POLL_REFUSED_EVERY && peers.iter().any(|it| it.node == *node)
+            refused.retain(|node, refused_at| {
+                refused_at.elapsed() < POLL_REFUSED_EVERY && peers.iter().any(|it| it.node == *node)
             });
             peers.retain(|it| !refused.contains_key(&it.node));
             let results =
                 join_all(peers.iter().map(|it| timeout(REPLY_TIMEOUT, self.poll_peer(it.node))))
                     .await;
             for (peer, result) in peers.iter().zip(results) {
-                // A peer that has replied before is only busy.
+                // Back off only if there is no earlier report. A peer that has replied before
+                // supports the poll, and is only busy.
                 if matches!(result, Ok(Err(RequestError::Refused)))
                     && self.reports.lock().remove(&peer.node).is_none()
                 {
@@ -139,12 +142,12 @@ impl History {
 
     async fn poll_peer(&self, node: NodeId) -> Result<(), RequestError> {
         let request = cbor::encode(&PeerRequest::History);
-        let sent = Instant::now();
+        let sent_at = Instant::now();
         let reply =
             self.network.request(node, RequestLane::Request, request, REPLY_TIMEOUT).await?;
         let mut reports = self.reports.lock();
-        let took = sent.elapsed();
-        let round_trip = reports.get(&node).map_or(took, |it| it.round_trip.min(took));
+        let elapsed = sent_at.elapsed();
+        let round_trip = reports.get(&node).map_or(elapsed, |it| it.round_trip.min(elapsed));
         reports
             .insert(node, Report { history_from: cbor::decode(&reply).ok().flatten(), round_trip });
         Ok(())
@@ -193,12 +196,12 @@ impl Fetcher {
     fn run(mut self, sleep_while_running: &dyn Fn(Duration) -> bool) {
         let mut pause = Duration::ZERO;
         let mut backoff = PAUSE;
-        let mut sizes = BTreeMap::new();
+        let mut request_sizes = BTreeMap::new();
         let mut position = (0, 0);
         let mut last_progress = Instant::now();
         while sleep_while_running(pause) {
             let started = Instant::now();
-            let step = self.work(&mut sizes, sleep_while_running);
+            let step = self.work(&mut request_sizes, sleep_while_running);
             let missing = self.history.ledger.view().base().unwrap_or(position.0);
             match (position.0, missing) {
                 (0, 1..) => tracing::info!(blocks = missing, "fetching the earlier history"),
@@ -234,11 +237,11 @@ impl Fetcher {
         }
     }
 
-    /// Runs backfill steps for one [`WORK_SLICE`], and returns the last step. `sizes` holds the
-    /// number of bytes to request from each peer.
+    /// Runs backfill steps for one [`WORK_SLICE`], and returns the last step. `request_sizes` holds
+    /// the number of bytes to request from each peer.
     fn work(
         &mut self,
-        sizes: &mut BTreeMap<NodeId, u32>,
+        request_sizes: &mut BTreeMap<NodeId, u32>,
         sleep_while_running: &dyn Fn(Duration) -> bool,
     ) -> anyhow::Result<Step> {
         let started = Instant::now();
@@ -259,8 +262,11 @@ impl Fetcher {
                 Step::Complete | Step::Waiting(_) => return Ok(step),
                 Step::Progressed => {}
                 Step::Fetch { peer, from } => {
-                    let blocks =
-                        self.fetch(peer, from, sizes.entry(peer).or_insert(MIN_REPLY_BYTES));
+                    let blocks = self.fetch(
+                        peer,
+                        from,
+                        request_sizes.entry(peer).or_insert(MIN_REPLY_BYTES),
+                    );
                     self.backfill.receive(blocks.unwrap_or_default());
                 }
                 Step::Module(hash) => {
@@ -281,23 +287,25 @@ impl Fetcher {
         let request = cbor::encode(&SnapshotRequest::Blocks { from, max_bytes: *size });
         let network = self.history.network.clone();
         let (sender, replied) = mpsc::channel();
-        let sent = Instant::now();
+        let sent_at = Instant::now();
         self.runtime.spawn(async move {
             sender.send(network.request(peer, RequestLane::Snapshot, request, REPLY_TIMEOUT).await)
         });
         let reply = replied.recv().ok()?.ok();
         let round_trip = self.history.reports.lock().get(&peer)?.round_trip;
         let bytes = reply.as_ref().map_or(0, |it| it.len());
-        *size = next_size(*size, bytes, sent.elapsed().saturating_sub(round_trip));
+        *size = next_size(*size, bytes, sent_at.elapsed().saturating_sub(round_trip));
         cbor::decode(&reply?).ok()
     }
 }
 
-/// Returns the number of bytes that a link carries in [`TARGET_TRANSFER_TIME`] if it carried
-/// `bytes` in `took`, but at most twice `size`.
-fn next_size(size: u32, bytes: usize, took: Duration) -> u32 {
-    let fitting = bytes as u128 * TARGET_TRANSFER_TIME.as_micros() / took.as_micros().max(1);
-    (fitting.min(u128::from(size) * 2) as u32).clamp(MIN_REPLY_BYTES, MAX_REPLY_BYTES)
+/// Returns the size of the next request. The last reply carried `bytes` in `elapsed`; at that
+/// speed, the next should take [`TARGET_TRANSFER_TIME`]. The result is at most twice the current
+/// `size`.
+fn next_size(size: u32, bytes: usize, elapsed: Duration) -> u32 {
+    let target_bytes =
+        bytes as u128 * TARGET_TRANSFER_TIME.as_micros() / elapsed.as_micros().max(1);
+    (target_bytes.min(u128::from(size) * 2) as u32).clamp(MIN_REPLY_BYTES, MAX_REPLY_BYTES)
 }
 
 #[cfg(test)]

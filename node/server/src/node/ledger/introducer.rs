@@ -1,5 +1,5 @@
-//! Lets a node rejoin after all its peers were replaced: the new peers dial it, and prove the
-//! registry's nodes ([`precinto_core::introduction`]).
+//! Lets a node rejoin after all its peers were replaced. The new peers dial the node and send an
+//! *introduction*: a proof of the registry's current node list ([`precinto_core::introduction`]).
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ pub(in crate::node) struct Introducer {
     pub network: NetworkHandle,
     /// Reports the leader.
     pub raft: RaftHandle,
-    /// Receives the proven nodes.
+    /// Passes the nodes from a verified introduction to the allow-list.
     pub contact_reports: ContactSender,
 }
 
@@ -44,9 +44,9 @@ impl Introducer {
     /// Runs until the network stops.
     pub(in crate::node) async fn run(self) {
         let (sender, mut received) = mpsc::channel(1);
-        let mut own = Bytes::new();
-        let mut built_for = None;
-        let mut led_at = Instant::now();
+        let mut own_introduction = Bytes::new();
+        let mut built_from_hashes = None;
+        let mut leader_seen_at = Instant::now();
         let mut timer = interval(UPDATE_EVERY);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -56,25 +56,26 @@ impl Introducer {
             }
             if let Some(signed) = self.provable.proven() {
                 let keys = [RegistryKey::nodes(), RegistryKey::signer_set()];
-                let state = keys.map(|key| signed.version.trie.prefix_hash(&key));
-                if built_for.replace(state) != Some(state) {
+                let registry_hashes = keys.map(|key| signed.version.trie.prefix_hash(&key));
+                if built_from_hashes.replace(registry_hashes) != Some(registry_hashes) {
                     match owner::blocking(move || introduction::build(&signed)).await {
-                        Ok(built) => own = built.into(),
+                        Ok(built) => own_introduction = built.into(),
                         Err(error) => {
-                            // A ledger from a snapshot may lack a leaf until its next block.
+                            // Retry on the next tick. After a snapshot, the log leaf that the proof
+                            // needs may be missing until the next block.
                             tracing::debug!(%error, "failed to prove the channel's nodes");
-                            built_for = None;
+                            built_from_hashes = None;
                         }
                     }
                 }
             }
             if self.reaches_leader() {
-                led_at = Instant::now();
+                leader_seen_at = Instant::now();
             }
-            let wanted = (led_at.elapsed() >= LEADERLESS_FOR).then(|| sender.clone());
+            let wanted = (leader_seen_at.elapsed() >= LEADERLESS_FOR).then(|| sender.clone());
             if self
                 .network
-                .set_introductions(Introductions { own: own.clone(), wanted })
+                .set_introductions(Introductions { own: own_introduction.clone(), wanted })
                 .await
                 .is_err()
             {

@@ -86,11 +86,11 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
         if let Some(mark) = first.snapshot {
             (self.install)(mark)?;
         }
-        let mut gathered = GroupCommit::new(first);
-        let mut left = None;
-        while !gathered.is_full() && left.is_none() {
-            left = match jobs.try_recv() {
-                Ok(LogJob::Write(task)) => gathered.add(task).err().map(LogJob::Write),
+        let mut batch = GroupCommit::new(first);
+        let mut deferred_job = None;
+        while !batch.is_full() && deferred_job.is_none() {
+            deferred_job = match jobs.try_recv() {
+                Ok(LogJob::Write(task)) => batch.add(task).err().map(LogJob::Write),
                 Ok(other) => Some(other),
                 Err(_) => break,
             };
@@ -99,13 +99,13 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
             tracing::error!(%error, "failed to check free disk space");
         }
         let started = Instant::now();
-        let number = match gathered.write(&self.parts.log) {
-            Ok(number) => number,
+        let task_number = match batch.write(&self.parts.log) {
+            Ok(task_number) => task_number,
             Err(error) => owner::halt(&format!("failed to write the Raft log: {error}")),
         };
         self.parts.metrics.storage.log_write.observe(started.elapsed().as_secs_f64());
-        self.parts.raft.send_internal(Input::Persisted(number));
-        Ok(left)
+        self.parts.raft.send_internal(Input::Persisted(task_number));
+        Ok(deferred_job)
     }
 
     fn compact(&self, mark: SnapshotMark) {

@@ -64,7 +64,8 @@ impl Modules {
         let hash = sha256(&[module]);
         if self.read(&hash).is_none() {
             let file = self.code.file(&hash);
-            // Channels, and the nodes of a development network, share the directory.
+            // Use a random temporary name: other channels, or other nodes of a development network,
+            // may write the same module here.
             let draft = file.with_extension(hex::encode(keyfile::random::<8>()));
             let stored = fs::write(&draft, module).and_then(|()| files::publish(&draft, &file));
             stored.map_err(|error| ModuleError::Storage(error.to_string()))?;

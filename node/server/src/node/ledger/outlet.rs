@@ -45,7 +45,8 @@ pub(in crate::node) struct NodeOutlet {
     pub halt: Halt,
     /// All nodes of the channel.
     pub nodes: RegisteredNodes,
-    /// When each kind of alarm was last logged for each node. Bounded by the kinds and the peers.
+    /// The time of the last log line for each alarm kind and node. The map needs no cleanup,
+    /// because both sets are small.
     pub logged: BTreeMap<(&'static str, NodeId), Instant>,
 }
 
@@ -136,8 +137,8 @@ impl NodeOutlet {
             Alarm::Stalled { .. } => ("stalled", self.node),
         };
         match alarm {
-            // Messages from a node that was just removed may still be in transit. They need no
-            // attention.
+            // Count the alarm, but report no problem: messages from a node that was just removed
+            // may still be in transit.
             Alarm::Message { reason: MessageRefusal::UnknownPeer, .. } => {
                 self.metrics.alarms.with_label_values(&[kind]).inc()
             }
@@ -162,7 +163,7 @@ impl NodeOutlet {
         }
         let now = Instant::now();
         let logged = self.logged.get(&(kind, from));
-        if logged.is_some_and(|at| now - *at < ALARM_PAUSE) {
+        if logged.is_some_and(|logged_at| now - *logged_at < ALARM_PAUSE) {
             return;
         }
         self.logged.insert((kind, from), now);

@@ -1,5 +1,5 @@
-//! The node's own part in governance: it installs the modules that proposals name, advances
-//! proposals, completes a recovery, and exports the configuration for offline tools.
+//! The node's automatic governance tasks: installing proposed contract modules, advancing
+//! proposals, completing a recovery, and exporting the configuration for offline tools.
 
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Duration};
 
@@ -30,7 +30,8 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Pause before a failed installation is retried, or a report that is not on the ledger is resent.
+/// Pause before the node retries a failed installation, or resends an installation report that has
+/// not reached the ledger.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
 /// Enacts or closes the proposals that are due.
@@ -45,18 +46,18 @@ impl GovernanceTask for ProposalAdvancer {
             return Ok(TaskAction::Nothing);
         };
         let configuration = registry.configuration()?;
-        let due = pending
+        let due_proposal = pending
             .iter()
             .find(|it| it.is_due(&configuration, head.block.time_ms, head.block.height));
         let call = |it: &Proposal| {
             TaskAction::Call(GovernanceCall { method: "advance", args: cbor::encode(&it.id) })
         };
-        Ok(due.map_or(TaskAction::Nothing, call))
+        Ok(due_proposal.map_or(TaskAction::Nothing, call))
     }
 }
 
-/// Puts the signatures of a recovery on the ledger, from the file that the node's administrator
-/// applied.
+/// Submits the signed recovery statement to the ledger. Holds the path of the statement file that
+/// the administrator applied.
 pub(in crate::node) struct RecoveryPublisher(pub PathBuf);
 
 impl GovernanceTask for RecoveryPublisher {
@@ -77,7 +78,7 @@ impl GovernanceTask for RecoveryPublisher {
     }
 }
 
-/// Installs the modules that pending proposals name, and reports the result on the ledger.
+/// Installs the contract modules of pending proposals, and reports the result on the ledger.
 pub(in crate::node) struct Installer {
     /// This node.
     pub node: NodeId,
@@ -94,10 +95,10 @@ impl Installer {
     pub(in crate::node) async fn run(self) {
         let mut timer = interval(POLL_INTERVAL);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut tried: BTreeMap<ProposalId, Instant> = BTreeMap::new();
+        let mut last_attempts: BTreeMap<ProposalId, Instant> = BTreeMap::new();
         loop {
             timer.tick().await;
-            tried.retain(|_, at| at.elapsed() < RETRY_AFTER);
+            last_attempts.retain(|_, attempted_at| attempted_at.elapsed() < RETRY_AFTER);
             let view = self.ledger.view();
             let pending =
                 owner::blocking(move || Registry::new(&StatePort(view)).pending_proposals()).await;
@@ -108,11 +109,11 @@ impl Installer {
             for proposal in pending.iter().filter(|it| it.needs_installs()) {
                 let reported = proposal.installs.iter().find(|report| report.node == self.node);
                 let reported = reported.map(|report| &report.problem);
-                if reported == Some(&None) || tried.contains_key(&proposal.id) {
+                if reported == Some(&None) || last_attempts.contains_key(&proposal.id) {
                     continue;
                 }
                 let problem = self.install(proposal).await.err();
-                tried.insert(proposal.id, Instant::now());
+                last_attempts.insert(proposal.id, Instant::now());
                 if reported != Some(&problem) {
                     let calls = self.calls.clone();
                     let report = Installed { proposal: proposal.id, problem };
@@ -138,17 +139,17 @@ impl Installer {
             line[..line.floor_char_boundary(MAX_PROBLEM_BYTES)].to_owned()
         };
         for action in &proposal.terms.actions {
-            if let Action::InstallContract(it) = action {
-                self.modules.install(it.code_hash).await.map_err(problem)?;
-                self.modules.check_methods(it.clone()).await.map_err(problem)?;
+            if let Action::InstallContract(installation) = action {
+                self.modules.install(installation.code_hash).await.map_err(problem)?;
+                self.modules.check_methods(installation.clone()).await.map_err(problem)?;
             }
         }
         Ok(())
     }
 }
 
-/// Keeps the channel's configuration and the admin keys of `member` up to date in `dir`, for tools
-/// that work on the directory of a running node.
+/// Exports the channel's configuration and the admin keys of `member` to files in `dir`, whenever
+/// they change. Tools read these files while the node is running.
 pub(in crate::node) async fn export_configuration(
     ledger: LedgerCell,
     member: MemberId,
@@ -185,21 +186,21 @@ pub(in crate::node) async fn export_configuration(
 /// Reads a member's admin identities through its index, which maps key ids to roles.
 fn admins(state: &dyn StateView, member: &str) -> Result<Vec<Identity>, ViewError> {
     const PAGE: usize = 256;
-    let mut found = Vec::new();
-    let mut after = None;
-    let Ok(index) = RegistryKey::member_identities(member) else { return Ok(found) };
+    let mut identities = Vec::new();
+    let mut cursor = None;
+    let Ok(index) = RegistryKey::member_identities(member) else { return Ok(identities) };
     loop {
-        let mut page = state.scan(&index, after.as_ref(), PAGE)?;
+        let mut page = state.scan(&index, cursor.as_ref(), PAGE)?;
         for (key, roles) in &page {
             if cbor::decode::<Vec<Role>>(roles).is_ok_and(|it| it.contains(&Role::Admin))
                 && let Some(Ok(id)) = key.components().last().map(TryInto::try_into)
             {
-                found.extend(Registry::new(state).identity(&KeyId(Hash(id)))?);
+                identities.extend(Registry::new(state).identity(&KeyId(Hash(id)))?);
             }
         }
         if page.len() < PAGE {
-            return Ok(found);
+            return Ok(identities);
         }
-        after = page.pop().map(|(key, _)| key);
+        cursor = page.pop().map(|(key, _)| key);
     }
 }

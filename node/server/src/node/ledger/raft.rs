@@ -69,44 +69,47 @@ impl RaftHandle {
 
     /// Sends an input from a peer or client, unless the queue is full.
     pub(in crate::node) fn send_external(&self, input: Input) -> Result<(), Busy> {
-        self.admit()?;
+        self.reserve_queue_slot()?;
         self.events.send(Event::External(input)).map_err(|_| Busy)
     }
 
-    /// Completes with `true` once this node's ledger reflects everything that was committed before
-    /// the call; with `false` if no leader confirmed that [`within`](Self::within) `limit`.
+    /// Waits until this node's ledger reflects everything that was committed before the call.
+    /// Returns `false` if no leader confirms this in time. [`Self::within`] describes how `limit`
+    /// applies.
     pub(in crate::node) async fn read_barrier(&self, limit: Duration) -> bool {
         let confirmed = async {
             loop {
                 let (sender, receiver) = oneshot::channel();
-                if self.admit().is_err() || self.events.send(Event::Read(sender)).is_err() {
+                if self.reserve_queue_slot().is_err()
+                    || self.events.send(Event::Read(sender)).is_err()
+                {
                     return false;
                 }
                 // A read is refused immediately while there is no leader. An election soon ends
                 // that, so retry.
                 match receiver.await {
                     Ok(false) => sleep(RETRY_AFTER).await,
-                    answer => return answer.is_ok(),
+                    reply => return reply.is_ok(),
                 }
             }
         };
         self.within(limit, confirmed).await.unwrap_or(false)
     }
 
-    /// Waits for something that depends on replication: for `limit`, and for up to
-    /// [`SLOW_LINK_EXTENSION`] longer while a link is slow.
+    /// Awaits a future that depends on replication, and returns `None` on timeout. The timeout is
+    /// `limit`, extended by up to [`SLOW_LINK_EXTENSION`] while a link is slow.
     pub(in crate::node) async fn within<F: Future>(
         &self,
         limit: Duration,
         future: F,
     ) -> Option<F::Output> {
         let mut future = std::pin::pin!(future);
-        let give_up = Instant::now() + limit + SLOW_LINK_EXTENSION;
+        let deadline = Instant::now() + limit + SLOW_LINK_EXTENSION;
         let mut wait = limit;
         loop {
             match timeout(wait, &mut future).await {
                 Ok(output) => return Some(output),
-                Err(_) if self.has_slow_link() && Instant::now() < give_up => wait = RETRY_AFTER,
+                Err(_) if self.has_slow_link() && Instant::now() < deadline => wait = RETRY_AFTER,
                 Err(_) => return None,
             }
         }
@@ -117,7 +120,7 @@ impl RaftHandle {
         self.slow_link.load(Ordering::Relaxed)
     }
 
-    fn admit(&self) -> Result<(), Busy> {
+    fn reserve_queue_slot(&self) -> Result<(), Busy> {
         if self.waiting.fetch_add(1, Ordering::Relaxed) >= MAX_WAITING {
             self.waiting.fetch_sub(1, Ordering::Relaxed);
             return Err(Busy);
@@ -253,9 +256,9 @@ impl<O: Outlet> Driver<O> {
                 self.inbox.waiting.fetch_sub(1, Ordering::Relaxed);
                 self.replica.feed(now_ms, input);
             }
-            Event::Read(answer) => {
+            Event::Read(reply) => {
                 self.inbox.waiting.fetch_sub(1, Ordering::Relaxed);
-                self.reads.insert(self.next_read, answer);
+                self.reads.insert(self.next_read, reply);
                 self.replica.feed(now_ms, Input::Read(self.next_read));
                 self.next_read += 1;
             }
@@ -281,9 +284,9 @@ impl<O: Outlet> Driver<O> {
             self.outlet.apply(entry);
         }
         for outcome in std::mem::take(&mut output.reads) {
-            if let Some(answer) = self.reads.remove(&outcome.read) {
-                // The client may have disconnected.
-                let _ = answer.send(outcome.ready);
+            if let Some(reply) = self.reads.remove(&outcome.read) {
+                // Ignore a failed send: the client may have disconnected.
+                let _ = reply.send(outcome.ready);
             }
         }
         self.outlet.handle_other(output);

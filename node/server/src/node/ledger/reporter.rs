@@ -42,10 +42,11 @@ pub(in crate::node) struct Reporter {
 /// The evidence store: this node's evidence, with each entry read and verified once.
 #[derive(Clone, Default)]
 pub(in crate::node) struct EvidenceStore {
-    /// The nodes that the evidence was verified against. With other nodes, the results may differ.
+    /// The node list that the evidence was verified against. When the list changes, all evidence is
+    /// verified again.
     nodes: Arc<Vec<Node>>,
     /// Number of the last entry that was read.
-    read: u64,
+    last_read_number: u64,
     /// The evidence entries, in order of arrival.
     pub entries: Vec<EvidenceEntry>,
     /// Active nodes whose misconduct is proven by this evidence or by a report on the ledger.
@@ -66,7 +67,8 @@ pub(in crate::node) struct EvidenceEntry {
     /// The code of the proven misconduct. `None` if the accused only contradicts this node's
     /// ledger.
     pub misconduct: Option<&'static str>,
-    /// Height of the block that recorded this kind of misconduct by the node on the ledger.
+    /// The block height at which the ledger recorded this kind of misconduct for the accused node,
+    /// if it has.
     pub notarized: Option<u64>,
     /// The arguments of the `report` call. `None` if no misconduct is proven, if it is already on
     /// the ledger, or if the evidence exceeds the size limit of a state value.
@@ -80,32 +82,34 @@ impl GovernanceTask for Reporter {
         if !Arc::ptr_eq(&evidence_store.nodes, &nodes) {
             evidence_store = EvidenceStore { nodes, ..EvidenceStore::default() };
         }
-        for stored in view.evidence(evidence_store.read, MAX_READ_ITEMS)? {
-            evidence_store.read = stored.number;
+        for stored in view.evidence(evidence_store.last_read_number, MAX_READ_ITEMS)? {
+            evidence_store.last_read_number = stored.number;
             evidence_store.entries.extend(self.examine(&stored, &evidence_store.nodes));
         }
-        let mut due = TaskAction::Nothing;
+        let mut action = TaskAction::Nothing;
         for entry in &mut evidence_store.entries {
             if let (Some(misconduct), None) = (entry.misconduct, entry.notarized) {
                 entry.notarized = evidence::notarized(view, entry.node, misconduct)?;
                 if entry.notarized.is_some() {
                     entry.report = None;
                 } else if let Some(args) = entry.report.clone() {
-                    due = TaskAction::Call(GovernanceCall { method: "report", args });
+                    action = TaskAction::Call(GovernanceCall { method: "report", args });
                 }
             }
         }
         evidence_store.convicted.clear();
         for node in evidence_store.nodes.iter().filter(|it| it.is_active()) {
-            let convicts = |it: &EvidenceEntry| it.node == node.id && it.misconduct.is_some();
-            if evidence_store.entries.iter().any(convicts) || evidence::is_reported(view, node.id)?
+            let proves_misconduct =
+                |it: &EvidenceEntry| it.node == node.id && it.misconduct.is_some();
+            if evidence_store.entries.iter().any(proves_misconduct)
+                || evidence::is_reported(view, node.id)?
             {
                 evidence_store.convicted.push(node.id);
             }
         }
-        self.count(&evidence_store);
+        self.update_metrics(&evidence_store);
         self.evidence_store.send_replace(evidence_store);
-        Ok(due)
+        Ok(action)
     }
 }
 
@@ -116,8 +120,8 @@ impl Reporter {
         let evidence = Evidence::decode(bytes).ok()?;
         let accused = evidence.verify(&self.channel, nodes).ok().flatten();
         let misconduct = accused.map(|_| evidence.misconduct.code());
-        let what = misconduct.unwrap_or(CONTRADICTION);
-        let file = self.directory.join(format!("node-{}-{what}.precinto", evidence.node));
+        let label = misconduct.unwrap_or(CONTRADICTION);
+        let file = self.directory.join(format!("node-{}-{label}.precinto", evidence.node));
         if !file.exists() {
             let name = file.display();
             if let Err(error) = write(&self.directory, &file, bytes) {
@@ -125,7 +129,7 @@ impl Reporter {
             }
             if let Some(Node { id, member, .. }) = accused {
                 self.metrics.alarm("misconduct");
-                tracing::error!(node = id, member, misconduct = what, file = %name, "evidence proves misconduct by a node");
+                tracing::error!(node = id, member, misconduct = label, file = %name, "evidence proves misconduct by a node");
             }
         }
         let report = accused.map(|_| cbor::encode(&evidence));
@@ -140,19 +144,20 @@ impl Reporter {
         })
     }
 
-    fn count(&self, evidence_store: &EvidenceStore) {
-        let mut convictions: BTreeMap<NodeId, i64> = BTreeMap::new();
+    fn update_metrics(&self, evidence_store: &EvidenceStore) {
+        let mut misconduct_counts: BTreeMap<NodeId, i64> = BTreeMap::new();
         for entry in evidence_store.entries.iter().filter(|it| it.misconduct.is_some()) {
-            *convictions.entry(entry.node).or_default() += 1;
+            *misconduct_counts.entry(entry.node).or_default() += 1;
         }
         for node in evidence_store.nodes.iter() {
             let labels = [&node.id.to_string(), &node.member];
             if node.is_active() {
-                let convictions = convictions.get(&node.id).copied().unwrap_or_default();
-                self.metrics.misconduct.with_label_values(&labels).set(convictions);
+                let misconduct_counts =
+                    misconduct_counts.get(&node.id).copied().unwrap_or_default();
+                self.metrics.misconduct.with_label_values(&labels).set(misconduct_counts);
             } else {
-                // The node is retired, so no alert is needed. Removal fails if the node never had
-                // this metric.
+                // Remove the series of a retired node, so that its alert ends. Ignore the error if
+                // the series does not exist.
                 let _ = self.metrics.misconduct.remove_label_values(&labels);
             }
         }

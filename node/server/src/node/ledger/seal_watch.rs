@@ -17,7 +17,8 @@ use crate::node::{health::metrics::Metrics, owner};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Starts the task that watches the channel of `node`, and returns its findings.
+/// Starts the monitoring task. The returned receiver holds the signer set change that awaits its
+/// seal, if any.
 pub(in crate::node) fn start(
     node: NodeId,
     ledger: LedgerCell,
@@ -26,7 +27,7 @@ pub(in crate::node) fn start(
 ) -> watch::Receiver<Option<PendingSeal>> {
     let (sender, receiver) = watch::channel(None::<PendingSeal>);
     owner::spawn_task("seal watch", async move {
-        let mut since = Instant::now();
+        let mut pending_since = Instant::now();
         loop {
             sleep(POLL_INTERVAL).await;
             let peers = network.peers().into_iter().filter(|it| it.connected);
@@ -40,12 +41,12 @@ pub(in crate::node) fn start(
                 }
             };
             if let Some(seal) = &mut seal {
-                let earlier = sender.borrow().clone().filter(|it| it.version == seal.version);
-                if earlier.is_none() {
-                    since = Instant::now();
+                let previous_seal = sender.borrow().clone().filter(|it| it.version == seal.version);
+                if previous_seal.is_none() {
+                    pending_since = Instant::now();
                 }
-                seal.stuck = since.elapsed() >= seal.patience();
-                if seal.stuck && !earlier.is_some_and(|it| it.stuck) {
+                seal.stuck = pending_since.elapsed() >= seal.patience();
+                if seal.stuck && !previous_seal.is_some_and(|it| it.stuck) {
                     metrics.alarm("seal");
                     tracing::error!(
                         ?seal,

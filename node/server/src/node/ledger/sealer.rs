@@ -46,8 +46,8 @@ impl GovernanceTask for Sealer {
     }
 }
 
-/// Makes this node's member a signer, whenever the ledger awaits that member. Runs until the node
-/// stops.
+/// Calls [`START_SIGNING`] whenever the ledger is waiting for `member` to become a signer. Runs
+/// until the node stops.
 pub(in crate::node) async fn start_signing(member: MemberId, calls: OwnCalls) {
     loop {
         let member = member.clone();

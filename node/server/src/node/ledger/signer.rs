@@ -12,8 +12,9 @@ use precinto_protocol::{
 
 use crate::{keyfile, node::health::clock::wall_clock_ms};
 
-/// Lifetime of a signed call: half of a channel's default `max-expiry-ms`, and a minute below its
-/// minimum. The margin keeps calls from being refused when this node's clock is ahead.
+/// Lifetime of a signed call. It is half of the default `max-expiry-ms`, and one minute less than
+/// the lowest value allowed for that parameter. The margin keeps calls from being refused when this
+/// node's clock is ahead.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// The node's identity key.
@@ -23,7 +24,7 @@ pub(in crate::node) struct NodeSigner {
 }
 
 impl NodeSigner {
-    /// Signs with the node's identity `key` on `channel`.
+    /// Creates a signer for `channel` from the node's identity `key`.
     pub(in crate::node) fn new(channel: Hash, key: SigningKey) -> NodeSigner {
         NodeSigner { channel, key }
     }

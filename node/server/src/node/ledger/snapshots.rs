@@ -43,7 +43,8 @@ use crate::node::{
     owner,
 };
 
-/// Pause after a failed snapshot build, because a follower requests one ten times a second.
+/// Pause after a failed snapshot build. Without it, the node would retry on every request, and a
+/// follower sends ten a second.
 const BUILD_AGAIN_AFTER: Duration = Duration::from_secs(60);
 
 /// Builds, serves, fetches and installs the snapshots of a channel.
@@ -95,7 +96,8 @@ impl Snapshots {
         let this = self.clone();
         owner::spawn_task("snapshot build", async move {
             if !this.blocking(Self::build_now).await {
-                // Another voter may have more free disk space.
+                // The build failed, so hand over leadership: another voter may have more free disk
+                // space.
                 this.raft.send_internal(Input::TransferLeadership);
                 sleep(BUILD_AGAIN_AFTER).await;
             }
@@ -169,24 +171,24 @@ impl Snapshots {
             Ok(ChunkLookup::Chunk { bytes, last }) => {
                 // If the peer has disconnected, it repeats the request.
                 if request.respond.respond(bytes).is_ok() && last {
-                    self.delivered(request.from, true);
+                    self.report_delivery(request.from, true);
                 }
             }
             Ok(ChunkLookup::Gone) => {
                 // An empty reply means that the snapshot is gone. The replica must offer the peer
                 // another one.
                 let _ = request.respond.respond(Vec::new());
-                self.delivered(request.from, false);
+                self.report_delivery(request.from, false);
             }
             Err(error) => {
                 tracing::error!(%error, index, "failed to serve a snapshot");
-                self.delivered(request.from, false);
+                self.report_delivery(request.from, false);
                 self.build();
             }
         }
     }
 
-    fn delivered(&self, node: NodeId, complete: bool) {
+    fn report_delivery(&self, node: NodeId, complete: bool) {
         self.raft.send_internal(Input::SnapshotDelivered { node, complete });
     }
 
@@ -284,7 +286,7 @@ impl Snapshots {
         if self.work.send(work).is_err() {
             owner::halt("the apply thread stopped before a snapshot was installed");
         }
-        // The apply thread of a halted node drops the job, and the sender with it.
+        // If the node has halted, the apply thread drops the job and its sender, so `recv` fails.
         installed.recv().map_err(|_| NotInstalled)?;
         self.state.staging.installed();
         tracing::info!(index = mark.index, "a snapshot took over");
@@ -309,13 +311,14 @@ pub(in crate::node) struct NotInstalled;
 fn manifest_of(offer: &SnapshotOffer) -> Result<Manifest, StorageError> {
     let manifest = Manifest::decode(&offer.manifest)?;
     let mark = SnapshotMark { index: manifest.applied.index, term: manifest.applied.term };
-    let same = mark == offer.mark && manifest.membership == cbor::encode(&offer.membership);
-    let bad = || {
+    let matches_offer =
+        mark == offer.mark && manifest.membership == cbor::encode(&offer.membership);
+    let mismatch_error = || {
         StorageError::BadSnapshot(
             "the manifest does not match the offered entry or membership".into(),
         )
     };
-    same.then_some(manifest).ok_or_else(bad)
+    matches_offer.then_some(manifest).ok_or_else(mismatch_error)
 }
 
 #[cfg(test)]

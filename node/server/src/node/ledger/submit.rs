@@ -24,13 +24,14 @@ use crate::node::{
 };
 
 /// Timeout of the leader's reply to forwarded transactions. After a timeout, they are resent.
-const FORWARD_WITHIN: Duration = Duration::from_secs(2);
+const FORWARD_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Interval between checks for unfinished transactions that are due to be resent.
 const RESEND_EVERY: Duration = Duration::from_millis(250);
 
-/// The delay that each check adds to pending resends while a link is slow, because the first copy
-/// is probably still in transit. It is 90% of [`RESEND_EVERY`], so resends come ten times later.
+/// While a link is slow, each check postpones the pending resends by this much, because the first
+/// copy is probably still in transit. It is 90% of [`RESEND_EVERY`], so a resend waits ten times as
+/// long.
 const POSTPONE_BY: Duration = Duration::from_millis(225);
 
 /// The reason why a transaction was not accepted.
@@ -95,21 +96,21 @@ impl Submitter {
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> Vec<Result<TransactionId, SubmitError>> {
-        let answers = self.submit(transactions);
-        for answer in &answers {
-            let result = answer.as_ref().err().map_or("accepted", SubmitError::code);
-            self.inner.metrics.submissions.with_label_values(&[result]).inc();
+        let results = self.submit(transactions);
+        for result in &results {
+            let label = result.as_ref().err().map_or("accepted", SubmitError::code);
+            self.inner.metrics.submissions.with_label_values(&[label]).inc();
         }
-        answers
+        results
     }
 
     fn submit(&self, transactions: Vec<Vec<u8>>) -> Vec<Result<TransactionId, SubmitError>> {
         if let Some(stopped) = transactions.iter().find_map(|it| self.inner.halt.refusal(it)) {
             return transactions.iter().map(|_| Err(stopped.into())).collect();
         }
-        let answers = self.inner.intake.accept(transactions, now());
+        let results = self.inner.intake.accept(transactions, now());
         self.send(Due::New);
-        answers.into_iter().map(|answer| answer.map_err(SubmitError::from)).collect()
+        results.into_iter().map(|result| result.map_err(SubmitError::from)).collect()
     }
 
     /// Sends the due transactions to the local replica, or forwards them to the leader.
@@ -137,14 +138,15 @@ impl Submitter {
 
     /// Serves a peer's forwarded transactions.
     pub(in crate::node) fn take_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardReply {
-        // The peer resends the transactions that are filtered out. Filtering shifts the indices in
-        // the reply, but that only affects when transactions are resent.
-        let taken = transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
-        let transactions: Vec<Vec<u8>> = taken.map(Vec::from).collect();
+        // Drop the transactions that this node must refuse; the peer resends them. This shifts the
+        // indices in the reply, which affects only the timing of resends.
+        let acceptable =
+            transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
+        let transactions: Vec<Vec<u8>> = acceptable.map(Vec::from).collect();
         let status = self.inner.raft.status();
-        let answer = self.inner.intake.take_forwarded(transactions, &status, now());
+        let reply = self.inner.intake.take_forwarded(transactions, &status, now());
         self.send(Due::New);
-        answer
+        reply
     }
 
     /// Resends unfinished transactions until the node stops.
@@ -172,13 +174,13 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
     let (ids, items): (Vec<_>, Vec<_>) = request.into_iter().unzip();
     let items = items.into_iter().map(ByteVec::from).collect();
     let body = cbor::encode(&PeerRequest::Submit(items));
-    let answer = parts.network.request(leader, RequestLane::Request, body, FORWARD_WITHIN).await;
-    let answer = match answer.map(|bytes| cbor::decode::<ForwardReply>(&bytes)) {
-        Ok(Ok(answer)) => {
-            let taken = answer.accepted;
-            let put_off = answer.deferred.len();
+    let reply = parts.network.request(leader, RequestLane::Request, body, FORWARD_TIMEOUT).await;
+    let reply = match reply.map(|bytes| cbor::decode::<ForwardReply>(&bytes)) {
+        Ok(Ok(reply)) => {
+            let taken = reply.accepted;
+            let put_off = reply.deferred.len();
             tracing::trace!(leader, count, taken, put_off, "forwarded");
-            Some(answer)
+            Some(reply)
         }
         Ok(Err(error)) => {
             tracing::warn!(leader, %error, "malformed reply from the leader");
@@ -189,5 +191,5 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
             None
         }
     };
-    parts.intake.forwarded(&ids, answer, now());
+    parts.intake.forwarded(&ids, reply, now());
 }

@@ -15,11 +15,11 @@ use crate::node::owner;
 /// Interval between checks for a pending governance task.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Number of checks after which a non-leader submits the call too, because the leader may withhold
-/// it. An unchanged call is also resubmitted at this interval.
+/// If a task is still pending after this many checks, followers submit its call too, in case the
+/// leader withholds it. An unchanged call is also resubmitted at this interval.
 const TAKEOVER_CHECKS: u32 = 15;
 
-/// Number of checks for which a `TaskAction::Soon` call waits for a better one.
+/// A [`TaskAction::Soon`] call is held back for this many checks.
 const GRACE_CHECKS: u32 = 3;
 
 /// A governance task that any node can perform.
@@ -34,7 +34,8 @@ pub(in crate::node) enum TaskAction {
     Nothing,
     /// A call is needed, but others must act first.
     NotYet,
-    /// This call is needed, unless a better one becomes available shortly.
+    /// This call is valid, but is held back briefly because it may still improve. For example, a
+    /// seal may gain more signatures.
     Soon(GovernanceCall),
     /// This call is needed now.
     Call(GovernanceCall),
@@ -67,16 +68,16 @@ impl TaskRunner {
         let task = Arc::new(task);
         let mut timer = interval(POLL_INTERVAL);
         let mut pending_checks = 0;
-        let mut submitted = None;
+        let mut last_submitted = None;
         loop {
             timer.tick().await;
             let shared_task = task.clone();
             let view = self.ledger.view();
-            let due = owner::blocking(move || shared_task.due(&view)).await;
-            match due {
+            let action = owner::blocking(move || shared_task.due(&view)).await;
+            match action {
                 Ok(TaskAction::Nothing) => {
                     pending_checks = 0;
-                    submitted = None;
+                    last_submitted = None;
                     continue;
                 }
                 Ok(TaskAction::NotYet) => {}
@@ -86,9 +87,9 @@ impl TaskRunner {
                         || self.raft.status().leader == Some(self.node);
                     if should_submit
                         && (pending_checks % TAKEOVER_CHECKS == 0
-                            || submitted.as_ref() != Some(&call))
+                            || last_submitted.as_ref() != Some(&call))
                     {
-                        submitted = Some(call.clone());
+                        last_submitted = Some(call.clone());
                         let this = self.clone();
                         let GovernanceCall { method, args } = call;
                         let submit = move || this.calls.submit(governance::CONTRACT, method, args);

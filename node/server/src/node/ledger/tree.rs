@@ -11,7 +11,8 @@ use std::{
 use parking_lot::Mutex;
 use precinto_execution::{BuiltPart, TreePart};
 
-/// Maximum number of helper threads. The one thread that reads the store cannot keep more busy.
+/// Maximum number of helper threads. More would be idle, because a single thread reads the store
+/// and supplies their work.
 const MAX_HELPERS: usize = 7;
 
 /// Reads the parts on this thread and builds them on helper threads. This thread also builds a part
@@ -19,13 +20,13 @@ const MAX_HELPERS: usize = 7;
 pub(super) fn on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let helpers = (cores - 1).clamp(1, MAX_HELPERS);
-    let (sender, waiting) = sync_channel::<TreePart>(2 * helpers);
-    let waiting = Mutex::new(waiting);
-    let help = || -> Vec<BuiltPart> {
-        iter::from_fn(|| waiting.lock().recv().ok()).map(TreePart::build).collect()
+    let (sender, receiver) = sync_channel::<TreePart>(2 * helpers);
+    let receiver = Mutex::new(receiver);
+    let run_helper = || -> Vec<BuiltPart> {
+        iter::from_fn(|| receiver.lock().recv().ok()).map(TreePart::build).collect()
     };
     thread::scope(|scope| {
-        let helpers: Vec<_> = (0..helpers).map(|_| scope.spawn(help)).collect();
+        let helpers: Vec<_> = (0..helpers).map(|_| scope.spawn(run_helper)).collect();
         let mut built = Vec::new();
         for part in parts {
             if let Err(TrySendError::Full(part) | TrySendError::Disconnected(part)) =

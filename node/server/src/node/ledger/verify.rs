@@ -70,25 +70,27 @@ pub fn prepare_again(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock, Blo
     Ok(PreparedBlock::prechecked_by(block, |items| check(items, keys)))
 }
 
-/// Prechecks the first share of the items on this thread, and the other shares on [`HELPERS`].
+/// Splits the items into chunks and prechecks them in parallel: the first chunk on this thread, and
+/// the others on [`HELPERS`].
 fn check(items: &[ByteVec], keys: &KeyCache) -> Vec<PrecheckedItem> {
-    let each = |items: &[ByteVec]| -> Vec<PrecheckedItem> {
+    let precheck_all = |items: &[ByteVec]| -> Vec<PrecheckedItem> {
         items.iter().map(|item| precheck(item, keys)).collect()
     };
     let threads = (items.len() / ITEMS_PER_THREAD).min(HELPERS.current_num_threads() + 1);
     if threads < 2 {
-        return each(items);
+        return precheck_all(items);
     }
-    let share = items.len().div_ceil(threads);
-    let (own, rest) = items.split_at(share);
-    let mut helped: Vec<Vec<PrecheckedItem>> = rest.chunks(share).map(|_| Vec::new()).collect();
+    let chunk_size = items.len().div_ceil(threads);
+    let (first_chunk, rest) = items.split_at(chunk_size);
+    let mut helper_results: Vec<Vec<PrecheckedItem>> =
+        rest.chunks(chunk_size).map(|_| Vec::new()).collect();
     let mut checked = HELPERS.in_place_scope(|scope| {
-        for (items, checked) in rest.chunks(share).zip(&mut helped) {
-            scope.spawn(move |_| *checked = each(items));
+        for (items, checked) in rest.chunks(chunk_size).zip(&mut helper_results) {
+            scope.spawn(move |_| *checked = precheck_all(items));
         }
-        each(own)
+        precheck_all(first_chunk)
     });
-    checked.extend(helped.into_iter().flatten());
+    checked.extend(helper_results.into_iter().flatten());
     checked
 }
 

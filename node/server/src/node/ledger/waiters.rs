@@ -46,7 +46,7 @@ impl Waiters {
         for id in ids {
             for waiter in state.waiters.remove(&id).unwrap_or_default() {
                 state.count -= 1;
-                // The client may have stopped waiting.
+                // Ignore a failed send: the client may have stopped waiting.
                 let _ = waiter.send(());
             }
         }

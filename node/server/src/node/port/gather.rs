@@ -13,14 +13,14 @@ use tokio::{sync::oneshot, time::timeout};
 /// Number of unfinished transactions at which a node counts as loaded.
 const LOAD_THRESHOLD: usize = 16;
 
-/// Minimum time for which a load is remembered. A block finishes many requests together, and their
-/// clients then all send new requests.
+/// A load peak is remembered for at least this long. The load drops briefly after each block, until
+/// the finished clients send their next requests.
 const LOAD_WINDOW: Duration = Duration::from_millis(100);
 
 /// Maximum time for which a request waits for other requests.
 const MAX_LINGER: Duration = Duration::from_millis(25);
 
-/// Number of transactions at which a group closes: as many as one request to an endorser carries.
+/// A group closes at this many transactions, which is the most that fit in one endorsement request.
 const MAX_GROUP: usize = 64;
 
 /// The time and size limits at which a group closes.
@@ -37,8 +37,8 @@ struct State<R> {
     requests: Vec<R>,
     /// Transactions that the open group still waits for.
     remaining: usize,
-    /// Ends the wait of the open group when it is dropped.
-    waiting: Option<oneshot::Sender<()>>,
+    /// Dropping this sender closes the open group.
+    close_signal: Option<oneshot::Sender<()>>,
     /// The highest load of the previous period and of the current period, which began at `since`.
     peaks: [usize; 2],
     since: Instant,
@@ -48,18 +48,18 @@ impl<R> Default for Batcher<R> {
     fn default() -> Self {
         let requests = Vec::new();
         let since = Instant::now();
-        let state = State { requests, remaining: 0, waiting: None, peaks: [0; 2], since };
+        let state = State { requests, remaining: 0, close_signal: None, peaks: [0; 2], since };
         Batcher(Arc::new(Mutex::new(state)))
     }
 }
 
 impl<R: Send + 'static> Batcher<R> {
-    /// Records the number of other unfinished transactions when a request arrives. Returns `None`
-    /// unless the node is loaded.
+    /// Records `load`, the number of unfinished transactions when a request arrives. Returns the
+    /// limits for a group, or `None` if the load is too low for batching.
     ///
-    /// A group waits for half of the interval between blocks, which adapts to the machine's speed.
-    /// It closes earlier once it holds half of the peak load, because clients that wait for their
-    /// responses send no more requests.
+    /// A group stays open for half of the block `interval`, so the wait adapts to the machine's
+    /// speed. It closes earlier once it holds half of the peak load: clients wait for their
+    /// responses, so few further requests would arrive.
     pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
         let mut state = self.0.lock();
         let age = now.saturating_duration_since(state.since);
@@ -87,10 +87,10 @@ impl<R: Send + 'static> Batcher<R> {
     ) {
         let mut state = self.0.lock();
         if state.requests.is_empty() {
-            let (waiting, full) = oneshot::channel();
+            let (close_signal, full) = oneshot::channel();
             let batcher = Batcher(self.0.clone());
             state.remaining = limits.transactions;
-            state.waiting = Some(waiting);
+            state.close_signal = Some(close_signal);
             tokio::spawn(async move {
                 // The group closes whether it is full or has timed out.
                 let _ = timeout(limits.linger, full).await.is_ok();
@@ -101,7 +101,7 @@ impl<R: Send + 'static> Batcher<R> {
         state.requests.push(request);
         state.remaining = state.remaining.saturating_sub(count);
         if state.remaining == 0 {
-            state.waiting = None;
+            state.close_signal = None;
         }
     }
 }

@@ -1,6 +1,6 @@
-//! Indexes the keyed calls (calls with an idempotency key) of this node's member in the last day's
-//! blocks, so that every node of the member recognizes a repeated write. The index is in memory,
-//! and catches up with the ledger when a request looks up a key.
+//! An index of this member's *keyed calls*: calls with an idempotency key. It covers the last day's
+//! blocks, so that any of the member's nodes can recognize a repeated write. The index is in
+//! memory, and catches up with the ledger when a request looks up a key.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,9 +23,9 @@ use crate::node::services::search::last_height;
 /// Maximum number of calls in the index, which then takes about 30 MB.
 const MAX_CALLS: usize = 250_000;
 
-/// Number of blocks and transactions that one step examines, so that other requests can run while
-/// the index loads.
-const STEP: u32 = 5_000;
+/// One call of [`KeyIndex::step`] stops after this many blocks and transactions, so that other
+/// requests can run while the index loads.
+const MAX_ITEMS_PER_STEP: u32 = 5_000;
 
 const RETENTION_MS: u64 = KEY_RETENTION.as_millis() as u64;
 
@@ -46,11 +46,11 @@ struct Call {
 /// The index of the member's recent keyed calls, by nonce.
 #[derive(Default)]
 pub(in crate::node) struct KeyIndex {
-    /// The block after which the ledger has no gaps: that of a snapshot, or height and time 0 for a
-    /// complete history. `None` before the first request.
+    /// The ledger stores every block after this one. It is the snapshot's block, or all zeros if
+    /// the history is complete. `None` before the first request.
     base: Option<BlockMark>,
     /// The last block that was examined.
-    reached: BlockMark,
+    last_indexed: BlockMark,
     /// The call of each nonce. A committed call is never replaced.
     calls: BTreeMap<Nonce, Call>,
     /// The nonces with their ledger times, oldest first.
@@ -60,10 +60,11 @@ pub(in crate::node) struct KeyIndex {
 }
 
 impl KeyIndex {
-    /// Examines further blocks, and returns whether the index now has all blocks of the view.
+    /// Indexes the next batch of blocks. Returns `true` once the index has caught up with `view`.
     pub(super) fn step(&mut self, view: &LedgerView, member: &str) -> anyhow::Result<bool> {
         let Some(head) = view.head()?.map(|it| it.block) else { return Ok(true) };
-        if head.height <= self.reached.height && self.base.is_some_and(|base| base.height == 0) {
+        if head.height <= self.last_indexed.height && self.base.is_some_and(|base| base.height == 0)
+        {
             return Ok(true);
         }
         // Rebuild the index when the base changes. Installing a snapshot raises the base, and
@@ -71,24 +72,26 @@ impl KeyIndex {
         let base = view.base()?;
         if self.base.is_none_or(|known| known.height != base) {
             let base_ms = view.summary(base)?.filter(|_| base > 0).map_or(0, |it| it.time_ms);
-            let before = last_height(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
+            let start_height =
+                last_height(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
             let base = Some(BlockMark { height: base, time_ms: base_ms });
-            let reached = BlockMark { height: before, time_ms: head.time_ms };
-            *self = KeyIndex { base, reached, ..KeyIndex::default() };
+            let last_indexed = BlockMark { height: start_height, time_ms: head.time_ms };
+            *self = KeyIndex { base, last_indexed, ..KeyIndex::default() };
         }
         let mut examined = 0;
-        while self.reached.height < head.height && examined < STEP {
-            let summary = view.summary(self.reached.height + 1)?.context("a block is missing")?;
+        while self.last_indexed.height < head.height && examined < MAX_ITEMS_PER_STEP {
+            let summary =
+                view.summary(self.last_indexed.height + 1)?.context("a block is missing")?;
             if summary.outcomes > 0 {
-                self.read(view, &summary, member)?;
+                self.index_block(view, &summary, member)?;
             }
             examined += 1 + summary.outcomes;
-            self.reached = BlockMark { height: summary.height, time_ms: summary.time_ms };
+            self.last_indexed = BlockMark { height: summary.height, time_ms: summary.time_ms };
         }
-        Ok(self.reached.height >= head.height)
+        Ok(self.last_indexed.height >= head.height)
     }
 
-    fn read(
+    fn index_block(
         &mut self,
         view: &LedgerView,
         summary: &BlockSummary,
@@ -137,9 +140,9 @@ impl KeyIndex {
 
     /// Returns the calls whose nonces start with a key.
     pub(super) fn find(&self, key: [u8; KEY_BYTES]) -> KeyedCalls {
-        let first: Nonce = std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
+        let first: Nonce = std::array::from_fn(|position| key.get(position).copied().unwrap_or(0));
         let calls = self.calls.range(first..).take_while(|(nonce, _)| nonce.starts_with(&key));
-        let start_ms = self.reached.time_ms.saturating_sub(RETENTION_MS);
+        let start_ms = self.last_indexed.time_ms.saturating_sub(RETENTION_MS);
         let base_ms = self.base.map_or(0, |base| base.time_ms);
         KeyedCalls {
             calls: calls.map(|(nonce, call)| (*nonce, call.id)).collect(),

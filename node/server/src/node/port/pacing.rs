@@ -10,23 +10,25 @@ use tokio::time::timeout;
 use super::SharedPort;
 use crate::node::ledger::attest::SignatureProgress;
 
-/// Number of leaves without a majority's signatures above which writes are delayed. This is 8,000
-/// transactions, more than are in transit.
+/// Writes are delayed when more than this many log leaves still lack a majority's signatures. That
+/// equals 8,000 transactions, more than are normally in flight.
 const MAX_UNSIGNED: u64 = 16_000;
 
 /// Time without progress after which the lagging members count as offline. Waiting for offline
 /// members would not help.
 const ABSENT_AFTER: Duration = Duration::from_secs(5);
 
-/// Longest delay for each transaction of a request, so that an officer does not notice it.
-const DELAY_EACH: Duration = Duration::from_millis(4);
+/// A request is delayed by at most this much per transaction, so that an officer's single write is
+/// not noticeably slower.
+const DELAY_PER_TRANSACTION: Duration = Duration::from_millis(4);
 
-/// Longest delay of a request, so that no member can stop the others.
+/// Upper limit on a request's total delay, so that a lagging member cannot block the others'
+/// writes.
 const MAX_DELAY: Duration = Duration::from_secs(2);
 
 fn is_lagging(signed: &SignatureProgress, log_size: u64, now: Instant) -> bool {
     log_size.saturating_sub(signed.by_majority) > MAX_UNSIGNED
-        && signed.advanced.is_some_and(|at| now.duration_since(at) < ABSENT_AFTER)
+        && signed.advanced.is_some_and(|advanced_at| now.duration_since(advanced_at) < ABSENT_AFTER)
 }
 
 impl SharedPort {
@@ -38,8 +40,8 @@ impl SharedPort {
             return;
         }
         let mut signed = self.0.signed.clone();
-        let limit = DELAY_EACH * count as u32;
-        // The request continues in any case.
+        let limit = DELAY_PER_TRANSACTION * count as u32;
+        // Ignore a timeout: the request is only delayed, never refused.
         let _ = timeout(limit.min(MAX_DELAY), signed.wait_for(keeps_up)).await.is_ok();
     }
 }

@@ -20,22 +20,24 @@ use super::{Port, SharedPort, internal};
 const SIGNATURE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Port {
-    /// Returns an encoded bundle that proves all of `what`, with the results of the current state
-    /// or a later one.
-    pub(super) async fn prove(&self, what: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
+    /// Returns an encoded proof bundle for all `subjects`. The proven values are at least as recent
+    /// as this node's state at the time of the call.
+    pub(super) async fn prove(&self, subjects: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
         // Choose the minimum state once, before waiting. Otherwise a record that changes in every
         // block could never be proven.
-        let requested = self.provable.newest().ok_or_else(not_attested)?;
-        let questions = questions(&requested, what)?;
+        let minimum_state = self.provable.newest().ok_or_else(not_attested)?;
+        let proof_queries = proof_queries(&minimum_state, subjects)?;
         let mut signed = self.signed.clone();
         let deadline = Instant::now() + SIGNATURE_TIMEOUT;
         loop {
             signed.mark_unchanged();
             let result = self.provable.proven().ok_or_else(not_attested).and_then(|proven| {
-                proven.prove_current(&questions, &requested, &self.ledger.view()).map_err(refused)
+                proven
+                    .prove_current(&proof_queries, &minimum_state, &self.ledger.view())
+                    .map_err(to_node_error)
             });
-            let is_early = result.as_ref().is_err_and(|it| it.code == codes::NOT_ATTESTED);
-            if !is_early
+            let awaits_signatures = result.as_ref().is_err_and(|it| it.code == codes::NOT_ATTESTED);
+            if !awaits_signatures
                 || Instant::now() >= deadline
                 || matches!(timeout_at(deadline, signed.changed()).await, Ok(Err(_)))
             {
@@ -45,14 +47,17 @@ impl Port {
     }
 }
 
-fn questions(version: &RetainedVersion, what: &[ProofOf]) -> Result<Vec<ProofQuery>, NodeError> {
-    let question = |what: &ProofOf| match what {
+fn proof_queries(
+    version: &RetainedVersion,
+    subjects: &[ProofOf],
+) -> Result<Vec<ProofQuery>, NodeError> {
+    let to_query = |subject: &ProofOf| match subject {
         ProofOf::Transaction(id) => Ok(ProofQuery::Transaction(*id)),
         ProofOf::Records { contract, components } => {
             state_key(version, contract, components).map(ProofQuery::Records)
         }
     };
-    what.iter().map(question).collect()
+    subjects.iter().map(to_query).collect()
 }
 
 impl ProofPort for SharedPort {
@@ -71,7 +76,7 @@ impl ProofPort for SharedPort {
     }
 
     fn seals(&self) -> Result<Vec<DatedSeal>, NodeError> {
-        dated_seals(&self.0.ledger.view()).map_err(refused)
+        dated_seals(&self.0.ledger.view()).map_err(to_node_error)
     }
 
     fn consistency_proof(&self, from: u64, to: u64) -> Result<Vec<Hash>, NodeError> {
@@ -100,17 +105,17 @@ fn state_key(
     contract: &str,
     components: &[impl AsRef<[u8]>],
 ) -> Result<StateKey, NodeError> {
-    let found = version.contract_id(contract).map_err(|error| internal(&error.into()))?;
+    let contract_id = version.contract_id(contract).map_err(|error| internal(&error.into()))?;
     let unknown =
         || NodeError::new(code::UNKNOWN_CONTRACT, format!("no contract {contract:?} is active"));
-    let key = StateKey::new(found.ok_or_else(unknown)?);
+    let key = StateKey::new(contract_id.ok_or_else(unknown)?);
     components
         .iter()
         .try_fold(key, |key, component| key.component(component.as_ref()))
         .map_err(|error| NodeError::new(codes::INVALID_PARAMETER, error.to_string()))
 }
 
-fn refused(error: ProveError) -> NodeError {
+fn to_node_error(error: ProveError) -> NodeError {
     let message = error.to_string();
     match error {
         ProveError::NotCovered(_) | ProveError::Outdated(_) => {

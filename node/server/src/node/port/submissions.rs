@@ -14,7 +14,7 @@ pub(in crate::node) struct Submissions {
     total: AtomicU64,
 }
 
-/// Transactions that count as being prepared until this value is dropped.
+/// Keeps a batch of transactions counted as being prepared, until the guard is dropped.
 pub(super) struct PreparingGuard<'a> {
     counter: &'a AtomicU64,
     count: u64,
@@ -28,7 +28,8 @@ impl Submissions {
         PreparingGuard { counter: &self.preparing, count: count as u64 }
     }
 
-    /// Returns about how many transactions are being prepared or wait for a block.
+    /// Returns the approximate number of transactions that are being prepared or are waiting for a
+    /// block.
     pub(super) fn load(&self, pending: &Pending) -> usize {
         self.preparing.load(Ordering::Relaxed) as usize + pending.unfinished()
     }

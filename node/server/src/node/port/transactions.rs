@@ -34,22 +34,22 @@ impl SharedPort {
         ids: Vec<TransactionId>,
         wait: Wait,
     ) -> Result<Vec<TransactionView>, NodeError> {
-        let until = Instant::now() + wait.within;
-        let busy =
+        let deadline = Instant::now() + wait.within;
+        let overloaded_error =
             |_| NodeError::new(codes::OVERLOADED, "too many clients are waiting").retryable();
         // Subscribe before reading the status, so that no completion is missed in between.
-        let subscribe = |id: &TransactionId| self.0.waiters.wait(*id).map_err(busy);
+        let subscribe = |id: &TransactionId| self.0.waiters.wait(*id).map_err(overloaded_error);
         let finished: Vec<_> = ids.iter().map(subscribe).collect::<Result<_, _>>()?;
         let unfinished = self.unfinished(&ids).await?;
         let finished = finished.into_iter().zip(unfinished).filter(|(_, unfinished)| *unfinished);
         // Ignore a timeout: the response is the status at that time.
-        let _ = timeout_at(until, all(finished.map(|(finished, _)| finished).collect())).await;
+        let _ = timeout_at(deadline, all(finished.map(|(finished, _)| finished).collect())).await;
         let read = |ids: Vec<_>| self.read(move |port, _| views(port, &ids));
         let views = read(ids.clone()).await?;
         let leaves = views.iter().filter_map(|view| Some(view.outcome.as_ref()?.leaf));
-        let Some(last) = leaves.max().filter(|_| wait.attested) else { return Ok(views) };
+        let Some(last_leaf) = leaves.max().filter(|_| wait.attested) else { return Ok(views) };
         let mut signed = self.0.signed.clone();
-        let _ = timeout_at(until, signed.wait_for(|signed| signed.attested > last)).await;
+        let _ = timeout_at(deadline, signed.wait_for(|signed| signed.attested > last_leaf)).await;
         read(ids).await
     }
 
@@ -63,26 +63,26 @@ impl SharedPort {
         let ids = ids.to_vec();
         self.read(move |port, _| {
             let found = look_up_statuses(&port.pending, &port.ledger, &ids)?;
-            let open =
+            let may_finish =
                 |found: &LocalStatus| matches!(found, LocalStatus::Pending | LocalStatus::Unknown);
-            Ok(found.statuses.iter().map(open).collect())
+            Ok(found.statuses.iter().map(may_finish).collect())
         })
         .await
     }
 }
 
 /// Completes when all receivers have completed.
-async fn all(finished: Vec<oneshot::Receiver<()>>) {
-    for one in finished {
+async fn all(receivers: Vec<oneshot::Receiver<()>>) {
+    for receiver in receivers {
         // A dropped sender can send no notification, so stop waiting for it.
-        let _ = one.await;
+        let _ = receiver.await;
     }
 }
 
 fn views(port: &Port, ids: &[TransactionId]) -> anyhow::Result<Vec<TransactionView>> {
     let StatusLookup { statuses, view } = look_up_statuses(&port.pending, &port.ledger, ids)?;
     let attested = port.signed.borrow().attested;
-    let mut blocks = Blocks { view: &view, newest: None };
+    let mut blocks = Blocks { view: &view, cached: None };
     let views = ids.iter().zip(statuses).map(|(&id, found)| {
         let status = match found {
             LocalStatus::Finished(stored) => {
@@ -118,15 +118,15 @@ fn finished_view(
 /// usually in one block, which is then read once.
 struct Blocks<'v> {
     view: &'v LedgerView,
-    newest: Option<(u64, Arc<[u8]>)>,
+    cached: Option<(u64, Arc<[u8]>)>,
 }
 
 impl Blocks<'_> {
     /// Returns an item of a block, if the ledger has it.
     fn item(&mut self, height: u64, index: u32) -> anyhow::Result<Option<&[u8]>> {
-        if self.newest.as_ref().is_none_or(|(newest, _)| *newest != height) {
-            self.newest = self.view.shared_block(height)?.map(|block| (height, block));
+        if self.cached.as_ref().is_none_or(|(cached, _)| *cached != height) {
+            self.cached = self.view.shared_block(height)?.map(|block| (height, block));
         }
-        Ok(self.newest.as_ref().and_then(|(_, block)| Block::item_of(block, index)))
+        Ok(self.cached.as_ref().and_then(|(_, block)| Block::item_of(block, index)))
     }
 }

@@ -28,8 +28,8 @@ impl ClockMetrics {
         })
     }
 
-    /// Sets this node's clock offset from each peer that replied, given in milliseconds ahead.
-    /// Removes the series of the other peers.
+    /// Replaces all offset series. `offsets` maps each peer that replied to how far this node's
+    /// clock is ahead of it, in milliseconds.
     pub(in crate::node) fn observe(&self, offsets: &BTreeMap<NodeId, i64>) {
         self.offset.reset();
         for (node, ms) in offsets {

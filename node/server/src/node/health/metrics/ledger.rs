@@ -16,7 +16,8 @@ const INTERVAL_SECONDS: &[f64] = &[0.002, 0.005, 0.01, 0.025, 0.1, 0.5, 1.0, 10.
 const BYTES: &[f64] =
     &[512.0, 2048.0, 8192.0, 32_768.0, 131_072.0, 262_144.0, 524_288.0, 1_048_576.0];
 
-/// Exported as zero from the start, so that Prometheus sees the first of each as an increase.
+/// Outcome labels. Each counter is exported as zero from the start, so that Prometheus sees its
+/// first increase.
 const OUTCOMES: [&str; 5] = ["committed", "rejected", "void", "expired", "duplicate"];
 
 pub(in crate::node) struct LedgerMetrics {
@@ -74,9 +75,9 @@ impl LedgerMetrics {
     }
 
     /// Records that a block of `bytes` bytes was executed and committed.
-    pub(in crate::node) fn block(&self, effects: &BlockEffects, bytes: usize, took: Duration) {
+    pub(in crate::node) fn block(&self, effects: &BlockEffects, bytes: usize, elapsed: Duration) {
         self.blocks.inc();
-        self.block_seconds.observe(took.as_secs_f64());
+        self.block_seconds.observe(elapsed.as_secs_f64());
         self.block_bytes.observe(bytes as f64);
         let now = Instant::now();
         let last = self.last_block.lock().replace(now);
@@ -92,8 +93,8 @@ impl LedgerMetrics {
                 self.transactions.with_label_values(&[outcome]).inc_by(count as u64);
             }
         }
-        for fate in &effects.item_results {
-            let label = match fate {
+        for item_result in &effects.item_results {
+            let label = match item_result {
                 ItemResult::Executed(_) => continue,
                 ItemResult::Void(_) => "void",
                 ItemResult::Expired(_) => "expired",
@@ -109,8 +110,8 @@ impl LedgerMetrics {
         self.history_replayed.set(replayed as i64);
     }
 
-    /// Sets the ledger's height, time and log size. Also called periodically, which covers a start
-    /// or an installed snapshot.
+    /// Sets the gauges for the ledger's height, time and log size. Also called periodically, so
+    /// that they are correct after a restart or a snapshot installation.
     pub(in crate::node) fn set_head(&self, height: u64, time_ms: u64, log_size: u64) {
         self.height.set(height as i64);
         self.time.set((time_ms / 1000) as i64);

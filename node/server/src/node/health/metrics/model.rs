@@ -40,14 +40,16 @@ impl ModelMetrics {
         for code in CODES {
             self.warnings
                 .with_label_values(&[code])
-                .set(warnings.iter().any(|it| it.code == code).into());
+                .set(warnings.iter().any(|entry| entry.code == code).into());
         }
         if shares.is_empty() {
             self.shares.reset();
         }
-        for it in shares.iter().filter(|it| it.of > 0) {
-            self.shares.with_label_values(&[it.name, "recent"]).set(it.count as f64 / it.of as f64);
-            self.shares.with_label_values(&[it.name, "test"]).set(it.expected);
+        for entry in shares.iter().filter(|entry| entry.of > 0) {
+            self.shares
+                .with_label_values(&[entry.name, "recent"])
+                .set(entry.count as f64 / entry.of as f64);
+            self.shares.with_label_values(&[entry.name, "test"]).set(entry.expected);
         }
     }
 }

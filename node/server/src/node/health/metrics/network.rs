@@ -11,7 +11,7 @@ pub(in crate::node) struct NetworkMetrics {
     queued: IntGaugeVec,
     dropped: IntCounterVec,
     bytes: IntCounterVec,
-    strangers: IntCounter,
+    unknown_peer_connections: IntCounter,
     failed_dials: IntCounter,
 }
 
@@ -43,7 +43,7 @@ impl NetworkMetrics {
                 "Bytes of frames exchanged with the peer.",
                 &["node", "lane", "direction"],
             )?,
-            strangers: registrar
+            unknown_peer_connections: registrar
                 .counter("precinto_strangers_total", "Dropped connections from unknown peers.")?,
             failed_dials: registrar
                 .counter("precinto_failed_dials_total", "Failed attempts to connect to a peer.")?,
@@ -51,7 +51,7 @@ impl NetworkMetrics {
     }
 
     pub(in crate::node) fn observe(&self, network: &NetworkHandle) {
-        raise_to(&self.strangers, network.stats().unknown_peers.get());
+        raise_to(&self.unknown_peer_connections, network.stats().unknown_peers.get());
         raise_to(&self.failed_dials, network.stats().failed_dials.get());
         for peer in network.peers() {
             let node = peer.node.to_string();

@@ -67,24 +67,26 @@ impl RaftMetrics {
         })
     }
 
-    /// Updates the metrics from the replica's status. `synced` is the index of the newest entry
-    /// that the ledger would keep after a power failure.
-    pub(in crate::node) fn observe(&self, status: &Status, synced: u64) {
-        let lacks = |has: u64| status.last_index.saturating_sub(has) as i64;
+    /// Updates the metrics from the replica's status. `synced_index` is the index of the newest
+    /// entry that the ledger would keep after a power failure.
+    pub(in crate::node) fn observe(&self, status: &Status, synced_index: u64) {
+        let entries_after = |index: u64| status.last_index.saturating_sub(index) as i64;
         self.term.set(status.term as i64);
         self.leads.set(i64::from(status.role == RaftRole::Leader));
         self.leader.set(status.leader.unwrap_or(0) as i64);
         self.commit.set(status.commit as i64);
         self.applied.set(status.applied as i64);
         self.lag.set(status.commit.saturating_sub(status.applied) as i64);
-        self.unsynced.set(status.applied.saturating_sub(synced) as i64);
-        self.unpersisted.set(lacks(status.persisted));
+        self.unsynced.set(status.applied.saturating_sub(synced_index) as i64);
+        self.unpersisted.set(entries_after(status.persisted));
         self.queue.set(status.queued_transactions as i64);
         self.first_index.set(status.first_index as i64);
         raise_to(&self.refused_messages, status.refused_messages);
         self.follower_lag.reset();
         for peer in &status.peers {
-            self.follower_lag.with_label_values(&[peer.node.to_string()]).set(lacks(peer.matched));
+            self.follower_lag
+                .with_label_values(&[peer.node.to_string()])
+                .set(entries_after(peer.matched));
         }
     }
 

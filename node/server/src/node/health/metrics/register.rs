@@ -44,7 +44,8 @@ impl Registrar<'_> {
     }
 }
 
-/// Raises a counter to a total that is counted elsewhere and only grows.
+/// Increases `counter` until it equals `total`. Use it to export a count that another component
+/// maintains.
 pub(super) fn raise_to(counter: &IntCounter, total: u64) {
     counter.inc_by(total.saturating_sub(counter.get()));
 }

@@ -47,9 +47,9 @@ impl StorageMetrics {
         })
     }
 
-    pub(in crate::node) fn store(&self, name: &str, figures: DatabaseMetrics) {
-        self.bytes.with_label_values(&[name]).set(figures.bytes as i64);
-        self.write_stopped.with_label_values(&[name]).set(i64::from(figures.write_stalled));
+    pub(in crate::node) fn store(&self, name: &str, metrics: DatabaseMetrics) {
+        self.bytes.with_label_values(&[name]).set(metrics.bytes as i64);
+        self.write_stopped.with_label_values(&[name]).set(i64::from(metrics.write_stalled));
     }
 
     pub(in crate::node) fn set_free_space(&self, space: &FreeSpace) {

@@ -17,7 +17,7 @@ use super::endorser::REFUSED_BY_RULE;
 #[derive(Debug, Clone)]
 pub(super) struct Candidate {
     pub node: NodeId,
-    /// The signer that the node endorses as.
+    /// The identity that the policy counts when this node endorses.
     pub signer: Signer,
     /// The node's identity key.
     pub key: PublicKey,
@@ -48,7 +48,7 @@ pub(super) enum Step {
 
 /// The reason why a transaction did not get the endorsements that its policy requires.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the policy `{policy}` of {method} is not met: {}", list(.members))]
+#[error("the policy `{policy}` of {method} is not met: {}", format_members(.members))]
 pub(in crate::node) struct EndorsementFailed {
     pub method: String,
     pub policy: String,
@@ -70,8 +70,8 @@ impl EndorsementFailed {
         self.members.iter().any(|missing| missing.cause.is_err())
     }
 
-    /// Returns whether a member refused because the call fails in its state, and not because of one
-    /// of its own rules.
+    /// Returns whether any member refused because its simulation of the call failed. Refusals under
+    /// a member's configured rules do not count.
     pub(super) fn call_failed(&self) -> bool {
         self.members
             .iter()
@@ -88,7 +88,7 @@ impl fmt::Display for MissingEndorser {
     }
 }
 
-fn list(members: &[MissingEndorser]) -> String {
+fn format_members(members: &[MissingEndorser]) -> String {
     members.iter().map(MissingEndorser::to_string).collect::<Vec<_>>().join("; ")
 }
 
@@ -110,16 +110,16 @@ impl Collection {
     /// Returns the next step.
     pub(super) fn step(&self) -> Step {
         let collected = self.collected.iter().map(|(signer, _)| signer);
-        let open = self.candidates.iter().map(|candidate| &candidate.signer);
-        let pool: Vec<Signer> = collected.chain(open).cloned().collect();
+        let remaining = self.candidates.iter().map(|candidate| &candidate.signer);
+        let pool: Vec<Signer> = collected.chain(remaining).cloned().collect();
         let Some(chosen) = self.proposal.policy.completion(&self.proposal.signers, &pool) else {
             return Step::Failed(self.failure());
         };
-        let (collected, asked): (Vec<_>, Vec<_>) =
+        let (collected, to_request): (Vec<_>, Vec<_>) =
             chosen.into_iter().partition(|index| *index < self.collected.len());
-        if !asked.is_empty() {
+        if !to_request.is_empty() {
             let node = |index: usize| self.candidates[index - self.collected.len()].node;
-            return Step::Request(asked.into_iter().map(node).collect());
+            return Step::Request(to_request.into_iter().map(node).collect());
         }
         let mut transaction = self.proposal.transaction.clone();
         transaction
@@ -145,13 +145,13 @@ impl Collection {
     }
 
     /// Records the reply of `node`, and removes the node from the candidates.
-    pub(super) fn add_reply(&mut self, node: NodeId, answer: Reply, keys: &KeyCache) {
+    pub(super) fn add_reply(&mut self, node: NodeId, reply: Reply, keys: &KeyCache) {
         let Some(index) = self.candidates.iter().position(|candidate| candidate.node == node)
         else {
             return;
         };
         let Candidate { signer, key, .. } = self.candidates.remove(index);
-        match answer {
+        match reply {
             Reply::Endorsed(endorsement) if self.is_valid(&endorsement, &key, keys) => {
                 self.missing.retain(|missing| missing.member != signer.member);
                 self.collected.push((signer, endorsement));

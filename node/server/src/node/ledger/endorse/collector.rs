@@ -1,4 +1,4 @@
-//! Collects the endorsements that transactions lack, from the nodes of the members.
+//! Requests the missing endorsements of transactions from the members' nodes.
 
 use std::{
     collections::BTreeMap,
@@ -40,7 +40,7 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
 /// reply.
 const COLLECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
-/// Time beyond [`COLLECTION_TIMEOUT`] for requests over a link that is busy with bulk data.
+/// If a link is busy with bulk data, a request may exceed [`COLLECTION_TIMEOUT`] by this much.
 const BUSY_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
 /// Concurrent requests to one node for one collection: enough to keep that node busy.
@@ -109,7 +109,7 @@ struct Round {
     /// Height of the last block that this node has executed.
     height: u64,
     /// Deadline of the collection.
-    until: Instant,
+    deadline: Instant,
 }
 
 /// The status of a transaction during collection.
@@ -165,12 +165,13 @@ impl Collector {
     /// Adds the missing endorsements to encoded transactions, and returns one result for each, in
     /// order.
     ///
-    /// Each transaction is paired with whether it [lacks](Collector::needs_endorsements)
-    /// endorsements. A transaction to which nothing can be added is returned unchanged. So is one
-    /// that admission will refuse, because admission reports the reason.
+    /// The flag beside each transaction is the result of [`Collector::needs_endorsements`]. A
+    /// transaction is returned unchanged if nothing can be added, or if admission will refuse it
+    /// anyway and report the reason.
     ///
-    /// A call that fails is refused with its own error code. Endorsers run the call too, so with
-    /// `is_bulk` this node runs only the calls that were not endorsed.
+    /// If the contract call fails, the result carries the call's error code. With `is_bulk`, this
+    /// node relies on the endorsers to simulate the calls, and simulates only those that were not
+    /// endorsed.
     pub(in crate::node) async fn complete(
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
@@ -179,59 +180,61 @@ impl Collector {
         let examine = if is_bulk { CHECK } else { RUN };
         let mut results = self.ask_all(self.prepare(transactions.clone(), examine).await).await;
         if is_bulk {
-            let lacks_still = |(bytes, lacks): &(Vec<u8>, bool), result: &CollectResult| {
-                *lacks && !result.as_ref().is_ok_and(|endorsed| endorsed != bytes)
-            };
-            self.explain(&transactions, &mut results, lacks_still).await;
+            let is_still_unendorsed =
+                |(bytes, lacks_endorsements): &(Vec<u8>, bool), result: &CollectResult| {
+                    *lacks_endorsements && !result.as_ref().is_ok_and(|endorsed| endorsed != bytes)
+                };
+            self.recheck_locally(&transactions, &mut results, is_still_unendorsed).await;
         }
-        // The endorsers may have executed a competing transaction before this node did.
-        let is_overtaken =
+        // If a call failed only at the endorsers, they may have executed a conflicting transaction
+        // first. Catch up and simulate again, to report the call's own error.
+        let failed_at_endorser =
             |it: &CollectResult| matches!(it, Err(CollectError::Failed(it)) if it.call_failed());
-        if results.iter().any(is_overtaken) {
+        if results.iter().any(failed_at_endorser) {
             self.parts.endorser.raft().read_barrier(REPLY_TIMEOUT).await;
-            self.explain(&transactions, &mut results, |_, it| is_overtaken(it)).await;
+            self.recheck_locally(&transactions, &mut results, |_, it| failed_at_endorser(it)).await;
         }
         results
     }
 
-    /// Runs the calls that `is_doubtful` selects, and replaces the result of each that also fails
-    /// at this node.
-    async fn explain(
+    /// Simulates the calls that `needs_recheck` selects. If a call fails locally, that error
+    /// replaces its entry in `results`.
+    async fn recheck_locally(
         self: &Arc<Self>,
         transactions: &[(Vec<u8>, bool)],
         results: &mut [CollectResult],
-        is_doubtful: impl Fn(&(Vec<u8>, bool), &CollectResult) -> bool,
+        needs_recheck: impl Fn(&(Vec<u8>, bool), &CollectResult) -> bool,
     ) {
         let indices: Vec<_> = (0..results.len())
-            .filter(|at| is_doubtful(&transactions[*at], &results[*at]))
+            .filter(|index| needs_recheck(&transactions[*index], &results[*index]))
             .collect();
         if indices.is_empty() {
             return;
         }
-        let doubtful = indices.iter().map(|at| transactions[*at].clone()).collect();
-        for (at, work) in indices.into_iter().zip(self.prepare(doubtful, RUN).await) {
+        let selected = indices.iter().map(|index| transactions[*index].clone()).collect();
+        for (index, work) in indices.into_iter().zip(self.prepare(selected, RUN).await) {
             // An unchanged transaction, such as one that is already committed, is left for
             // admission to report on.
-            if let Work::Done(own @ (Ok(_) | Err(CollectError::Rejected { .. }))) = work {
-                results[at] = own;
+            if let Work::Done(local_result @ (Ok(_) | Err(CollectError::Rejected { .. }))) = work {
+                results[index] = local_result;
             }
         }
     }
 
     async fn ask_all(&self, mut states: Vec<Work>) -> Vec<CollectResult> {
         let keys = &self.parts.simulator.tools.keys;
-        let until = Instant::now() + COLLECTION_TIMEOUT;
+        let deadline = Instant::now() + COLLECTION_TIMEOUT;
         loop {
-            let next_requests = next_requests(&mut states, Instant::now() >= until);
+            let next_requests = next_requests(&mut states, Instant::now() >= deadline);
             if next_requests.is_empty() {
                 break;
             }
-            let round = Round { height: self.parts.simulator.height(), until };
-            let answers = next_requests
+            let round = Round { height: self.parts.simulator.height(), deadline };
+            let replies = next_requests
                 .into_iter()
                 .map(|(node, indices)| self.ask(node, round, indices, &states));
-            for (node, answers) in join_all(answers).await {
-                for (index, answer) in answers {
+            for (node, replies) in join_all(replies).await {
+                for (index, answer) in replies {
                     if let Work::Open(collection) = &mut states[index] {
                         collection.add_reply(node, answer, keys);
                     }
@@ -245,7 +248,7 @@ impl Collector {
         done.collect()
     }
 
-    /// Examines the transactions that lack endorsements.
+    /// Runs the local check on each transaction that lacks endorsements, and starts its collection.
     async fn prepare(
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
@@ -271,7 +274,7 @@ impl Collector {
         let state = StatePort(self.parts.simulator.ledger.view());
         let registry = Registry::new(&state);
         let mut max_signatures: BTreeMap<(String, String), usize> = BTreeMap::new();
-        let lacks = |bytes: &Vec<u8>| {
+        let lacks_endorsements = |bytes: &Vec<u8>| {
             let Ok(transaction) = Transaction::decode(bytes) else { return false };
             let call = transaction.statement.call();
             let max_signatures = max_signatures
@@ -284,7 +287,7 @@ impl Collector {
                 });
             1 + transaction.endorsements.len() < *max_signatures
         };
-        transactions.map(lacks).collect()
+        transactions.map(lacks_endorsements).collect()
     }
 
     fn open(&self, transactions: Vec<(Vec<u8>, bool)>, examine: LocalCheck) -> Vec<Work> {
@@ -293,12 +296,14 @@ impl Collector {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
             let rotation =
                 self.rotation.fetch_add(count.div_ceil(MAX_TRANSACTIONS), Ordering::Relaxed);
-            let work = |(at, (bytes, lacks)): (usize, (Vec<u8>, bool))| match lacks {
-                true => {
-                    let rotation = rotation.wrapping_add(at / MAX_TRANSACTIONS);
-                    open(examine(simulation, &bytes), (&nodes, rotation), bytes)
+            let work = |(index, (bytes, lacks_endorsements)): (usize, (Vec<u8>, bool))| {
+                match lacks_endorsements {
+                    true => {
+                        let rotation = rotation.wrapping_add(index / MAX_TRANSACTIONS);
+                        open(examine(simulation, &bytes), (&nodes, rotation), bytes)
+                    }
+                    false => Work::Done(Ok(bytes)),
                 }
-                false => Work::Done(Ok(bytes)),
             };
             Ok(transactions.into_iter().enumerate().map(work).collect())
         });
@@ -316,18 +321,18 @@ impl Collector {
         states: &[Work],
     ) -> (NodeId, Vec<(usize, Reply)>) {
         let batches = batches(&indices, states);
-        let answers = stream::iter(batches).map(|batch| async move {
+        let replies = stream::iter(batches).map(|batch| async move {
             let (indices, transactions): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
             let request = EndorseRequest { height: round.height, transactions };
-            let answers = self.request(node, request, round.until).await;
-            let answers = match answers {
-                Ok(answers) if answers.len() == indices.len() => answers,
+            let replies = self.request(node, request, round.deadline).await;
+            let replies = match replies {
+                Ok(replies) if replies.len() == indices.len() => replies,
                 Ok(_) => vec![Reply::Unavailable("malformed reply".into()); indices.len()],
                 Err(reason) => vec![Reply::Unavailable(reason); indices.len()],
             };
-            stream::iter(indices.into_iter().zip(answers))
+            stream::iter(indices.into_iter().zip(replies))
         });
-        (node, answers.buffered(CONCURRENT_REQUESTS).flatten().collect().await)
+        (node, replies.buffered(CONCURRENT_REQUESTS).flatten().collect().await)
     }
 
     /// Sends one request to `node`. Returns its replies, or the reason why there are none.
@@ -335,25 +340,27 @@ impl Collector {
         &self,
         node: NodeId,
         request: EndorseRequest,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Vec<Reply>, String> {
-        let answers = if node == self.parts.node {
+        let replies = if node == self.parts.node {
             self.parts.endorser.answer(request).await.ok_or("this node cannot endorse now")?
         } else {
             let body = cbor::encode(&PeerRequest::Endorse(request));
             let network = &self.parts.network;
-            let within = REPLY_TIMEOUT.min(until.saturating_duration_since(Instant::now()));
-            let answer = network.request(node, RequestLane::Request, body, within);
-            let left = (until + BUSY_LINK_EXTENSION).saturating_duration_since(Instant::now());
-            let answer = tokio::time::timeout(left, answer).await;
-            let answer = answer.unwrap_or(Err(RequestError::Timeout));
-            let answer = answer.map_err(|error| error.to_string())?;
-            cbor::decode(&answer).map_err(|error| {
+            let reply_timeout =
+                REPLY_TIMEOUT.min(deadline.saturating_duration_since(Instant::now()));
+            let reply = network.request(node, RequestLane::Request, body, reply_timeout);
+            let remaining =
+                (deadline + BUSY_LINK_EXTENSION).saturating_duration_since(Instant::now());
+            let reply = tokio::time::timeout(remaining, reply).await;
+            let reply = reply.unwrap_or(Err(RequestError::Timeout));
+            let reply = reply.map_err(|error| error.to_string())?;
+            cbor::decode(&reply).map_err(|error| {
                 tracing::warn!(node, %error, "malformed reply to an endorsement request");
                 "malformed reply".to_owned()
             })?
         };
-        Ok(answers.into_iter().map(Reply::from).collect())
+        Ok(replies.into_iter().map(Reply::from).collect())
     }
 }
 
@@ -378,7 +385,8 @@ fn next_requests(states: &mut [Work], is_expired: bool) -> BTreeMap<NodeId, Vec<
         let Work::Open(collection) = work else { continue };
         match collection.step() {
             Step::Complete(transaction) => *work = Work::Done(Ok(transaction.encode())),
-            // No node could satisfy the policy. Admission reports what is missing.
+            // No node could satisfy the policy. Pass the transaction on unchanged, so that
+            // admission reports what is missing.
             Step::Failed(failed) if failed.members.is_empty() => {
                 *work = Work::Done(Ok(collection.transaction().encode()));
             }
@@ -425,7 +433,7 @@ fn open(
             let candidates = candidates.for_proposal(&proposal, rotation);
             Work::Open(Box::new(Collection::new(proposal, candidates)))
         }
-        // Admission reports the reason.
+        // Pass the transaction on unchanged, so that admission reports the reason.
         Err(SimulationError::Refused(_)) => Work::Done(Ok(bytes)),
         Err(SimulationError::Rejected(failure)) => Work::Done(Err(CollectError::Rejected {
             code: failure.code().to_owned(),
@@ -449,7 +457,7 @@ struct Rank {
     /// Index of the node's member.
     member: usize,
     /// Number of nodes of the same member that precede this node.
-    before: usize,
+    index_in_member: usize,
     connected: bool,
 }
 
@@ -463,18 +471,18 @@ impl Candidates {
         let connected = |node: NodeId| {
             node == parts.node || peers.iter().any(|peer| peer.node == node && peer.connected)
         };
-        let mut nodes_of: BTreeMap<MemberId, Vec<Node>> = BTreeMap::new();
+        let mut nodes_by_member: BTreeMap<MemberId, Vec<Node>> = BTreeMap::new();
         for node in Registry::new(state).nodes()? {
-            nodes_of.entry(node.member.clone()).or_default().push(node);
+            nodes_by_member.entry(node.member.clone()).or_default().push(node);
         }
-        let members = nodes_of.len();
+        let members = nodes_by_member.len();
         let mut nodes = Vec::new();
-        for (member, of_member) in nodes_of.into_values().enumerate() {
-            for (before, node) in of_member.into_iter().enumerate() {
+        for (member, member_nodes) in nodes_by_member.into_values().enumerate() {
+            for (index_in_member, node) in member_nodes.into_iter().enumerate() {
                 let key_id = KeyId::of(&node.identity_key);
                 let key = parts.simulator.tools.keys.resolve(&key_id, &node.identity_key);
                 if let (Some(signer), Some(key)) = (simulation.signer(&key_id)?, key) {
-                    let rank = Rank { member, before, connected: connected(node.id) };
+                    let rank = Rank { member, index_in_member, connected: connected(node.id) };
                     nodes.push((rank, Candidate { node: node.id, signer, key }));
                 }
             }
@@ -489,9 +497,9 @@ impl Candidates {
         let author = &proposal.signers[0].member;
         let mut nodes: Vec<&(Rank, Candidate)> = self.nodes.iter().collect();
         nodes.sort_by_key(|(rank, candidate)| {
-            let Rank { member, before, connected } = *rank;
+            let Rank { member, index_in_member, connected } = *rank;
             let rotation = member.wrapping_add(rotation) % self.members;
-            (candidate.signer.member == *author, !connected, before, rotation)
+            (candidate.signer.member == *author, !connected, index_in_member, rotation)
         });
         nodes.into_iter().map(|(_, candidate)| candidate.clone()).collect()
     }

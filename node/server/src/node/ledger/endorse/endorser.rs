@@ -18,7 +18,7 @@ use crate::node::{
     owner,
 };
 
-/// Maximum number of transactions in one request. It bounds the calls that run before the reply.
+/// Maximum number of transactions in one request. Each must be simulated before the reply is sent.
 pub(super) const MAX_TRANSACTIONS: usize = 64;
 
 /// Maximum number of concurrent simulations, for peers' requests and this node's collections
@@ -65,7 +65,7 @@ impl Endorser {
         &self.slots
     }
 
-    /// Returns the node's replica, with which the collector catches up.
+    /// Returns the Raft handle. The collector uses it to wait until this node has caught up.
     pub(super) fn raft(&self) -> &RaftHandle {
         &self.raft
     }
@@ -77,13 +77,14 @@ impl Endorser {
         request: EndorseRequest,
     ) -> Option<Vec<EndorseAnswer>> {
         let EndorseRequest { height, transactions } = request;
-        let refused = |it: &ByteVec| self.halt.refusal(it).is_some();
-        if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(refused) {
+        let is_refused = |it: &ByteVec| self.halt.refusal(it).is_some();
+        if transactions.len() > MAX_TRANSACTIONS || transactions.iter().any(is_refused) {
             return None;
         }
         let mut heights = self.heights.clone();
         let ready = self.raft.within(READY_TIMEOUT, async {
-            // This node must have executed every commit that the requester's officer has seen.
+            // Wait for the requester's height, so that the simulation includes every change that
+            // the requester has seen.
             heights.wait_for(|executed| *executed >= height).await.ok()?;
             self.slots.clone().acquire_owned().await.ok()
         });
@@ -115,11 +116,11 @@ impl Endorser {
             }
             Err(refused) => EndorseAnswer::refused(refused.code(), &refused.to_string()),
         };
-        let what = match answer {
+        let label = match answer {
             EndorseAnswer::Endorsed(_) => "endorsed",
             EndorseAnswer::Refused { .. } => "refused",
         };
-        self.metrics.endorsements.with_label_values(&[what]).inc();
+        self.metrics.endorsements.with_label_values(&[label]).inc();
         Some(answer)
     }
 

@@ -44,12 +44,12 @@ impl Rules {
 
     /// Whether these rules refuse every call that `other` refuses.
     pub(crate) fn covers(&self, other: &Rules) -> bool {
-        let covers = |own: &Pattern, other: &Pattern| *own == Pattern::Any || own == other;
+        let covers = |ours: &Pattern, other: &Pattern| *ours == Pattern::Any || ours == other;
         other.refuse.iter().all(|other| {
-            self.refuse.iter().any(|own| {
-                covers(&own.contract, &other.contract)
-                    && covers(&own.method, &other.method)
-                    && covers(&own.member, &other.member)
+            self.refuse.iter().any(|ours| {
+                covers(&ours.contract, &other.contract)
+                    && covers(&ours.method, &other.method)
+                    && covers(&ours.member, &other.member)
             })
         })
     }
@@ -67,10 +67,13 @@ impl Rules {
 
 impl Pattern {
     fn new(text: &str) -> Result<Pattern, ParseRuleError> {
-        let name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
+        let is_name_char =
+            |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
         match text {
             "*" => Ok(Pattern::Any),
-            text if !text.is_empty() && text.chars().all(name) => Ok(Pattern::Name(text.into())),
+            text if !text.is_empty() && text.chars().all(is_name_char) => {
+                Ok(Pattern::Name(text.into()))
+            }
             _ => Err(ParseRuleError),
         }
     }

@@ -31,10 +31,10 @@ impl Simulator {
         let ledger = self.ledger.get();
         let (height, time_ms) =
             ledger.head().map_or((0, 0), |head| (head.block.height, head.block.time_ms));
-        let at = QueryAt { height: height + 1, time_ms: wall_clock_ms().max(time_ms + 1) };
+        let next_block = QueryAt { height: height + 1, time_ms: wall_clock_ms().max(time_ms + 1) };
         let state = StatePort(ledger.view());
         let Tools { runtime, keys, .. } = &self.tools;
-        let mut simulation = Simulation::new(&state, keys, runtime, self.channel, at)?;
+        let mut simulation = Simulation::new(&state, keys, runtime, self.channel, next_block)?;
         Ok(work(&mut simulation, &state))
     }
 }

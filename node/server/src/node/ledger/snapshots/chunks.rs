@@ -20,7 +20,7 @@ const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 /// peer.
 const CHUNK_RETRY_PERIOD: Duration = Duration::from_secs(20);
 
-/// A snapshot that a peer has.
+/// Downloads the chunks of one snapshot from one peer.
 pub(super) struct Chunks<'a> {
     /// The connections to the peers.
     pub network: &'a NetworkHandle,
@@ -37,14 +37,14 @@ impl Chunks<'_> {
     /// The peer no longer has the snapshot, or does not reply in time.
     pub(super) async fn fetch(&self, chunk: u32) -> anyhow::Result<Bytes> {
         let request = cbor::encode(&SnapshotRequest::Chunk { index: self.index, chunk });
-        let give_up = Instant::now() + CHUNK_RETRY_PERIOD;
+        let deadline = Instant::now() + CHUNK_RETRY_PERIOD;
         loop {
             let lane = RequestLane::Snapshot;
             let body = request.clone();
             match self.network.request(self.from, lane, body, CHUNK_TIMEOUT).await {
                 Ok(bytes) if bytes.is_empty() => bail!("the peer no longer has the snapshot"),
                 Ok(bytes) => return Ok(bytes),
-                Err(error) if Instant::now() >= give_up => {
+                Err(error) if Instant::now() >= deadline => {
                     bail!("chunk {chunk} did not arrive: {error}")
                 }
                 Err(error) => tracing::debug!(chunk, %error, "a chunk did not arrive"),

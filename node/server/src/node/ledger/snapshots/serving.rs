@@ -76,10 +76,10 @@ impl SnapshotServer {
         Ok(source)
     }
 
-    /// Stops serving all but the newest `number` snapshots.
-    fn keep(&self, number: usize) {
+    /// Stops serving all but the newest `count` snapshots.
+    fn keep(&self, count: usize) {
         let mut serving = self.0.lock();
-        while serving.len() > number {
+        while serving.len() > count {
             serving.pop_first();
         }
     }
@@ -88,12 +88,16 @@ impl SnapshotServer {
     ///
     /// # Errors
     /// As [`SnapshotFiles::chunk`]. After an error, the snapshot is no longer served.
-    pub(super) fn chunk(&self, index: u64, number: usize) -> Result<ChunkLookup, StorageError> {
+    pub(super) fn chunk(
+        &self,
+        index: u64,
+        chunk_index: usize,
+    ) -> Result<ChunkLookup, StorageError> {
         let files = self.0.lock().get(&index).cloned();
         let Some(files) = files else { return Ok(ChunkLookup::Gone) };
-        match files.chunk(number) {
+        match files.chunk(chunk_index) {
             Ok(Some(bytes)) => {
-                let last = number + 1 == files.manifest().chunks.len();
+                let last = chunk_index + 1 == files.manifest().chunks.len();
                 Ok(ChunkLookup::Chunk { bytes, last })
             }
             Ok(None) => Ok(ChunkLookup::Gone),

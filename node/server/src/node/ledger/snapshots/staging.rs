@@ -1,10 +1,10 @@
 //! Downloads and stages an incoming snapshot.
 //!
 //! At most one snapshot is downloaded or staged, because the replica accepts no other offer
-//! meanwhile. The disk holds the ledger in use and at most one more: the incoming one, or the
-//! leftovers of a failed download, a discarded snapshot or an installation. Leftovers are removed
-//! when the next download begins, or after [a grace period](GRACE). A replaced ledger with blocks
-//! stays until the backfill has copied them.
+//! meanwhile. The disk holds the active ledger and at most one more. That is either the incoming
+//! ledger, or a leftover from a failed download, a discarded snapshot or an installation. Leftovers
+//! are removed when the next download begins, or after a grace period ([`GRACE`]). If a replaced
+//! ledger contains blocks, it stays until the backfill has copied them.
 
 use std::{
     collections::BTreeMap,
@@ -22,8 +22,9 @@ use precinto_storage::{
 /// Time for which a replaced ledger stays on disk, so that running queries can finish.
 pub(super) const GRACE: Duration = Duration::from_secs(60);
 
-/// Time for which this node fetches no snapshot from a peer after refusing one. A malicious peer
-/// must not keep this node busy with downloads, but a repaired peer must become usable again.
+/// After refusing a peer's snapshot, this node fetches no other from that peer for this long. The
+/// pause stops a malicious peer from causing endless downloads. It is finite so that a repaired
+/// peer can be used again.
 const REFUSED_PAUSE: Duration = Duration::from_secs(60);
 
 /// A verified ledger, with the execution state that was rebuilt during verification.
@@ -45,8 +46,8 @@ impl<E> Default for Staging<E> {
 
 struct State<E> {
     staged: Option<(SnapshotMark, Staged<E>)>,
-    /// When a download, a discarded snapshot or an installation left an unneeded ledger on disk.
-    /// `None` if that ledger was removed, or a new download has begun since.
+    /// The time since which an unneeded ledger has been on disk. `None` if that ledger was removed,
+    /// or a new download has begun.
     leftovers_since: Option<Instant>,
 }
 
@@ -88,7 +89,11 @@ impl<E> Staging<E> {
 
     /// Removes and returns the staged snapshot, if it has this mark.
     pub(super) fn take(&self, mark: SnapshotMark) -> Option<Staged<E>> {
-        self.0.lock().staged.take_if(|(at, _)| *at == mark).map(|(_, staged)| staged)
+        self.0
+            .lock()
+            .staged
+            .take_if(|(staged_mark, _)| *staged_mark == mark)
+            .map(|(_, staged)| staged)
     }
 
     /// Records that the snapshot replaced the ledger, so that the old ledger is removed later.
@@ -114,7 +119,7 @@ impl<E> Staging<E> {
     }
 }
 
-/// Peers whose snapshot was refused, and when. Bounded by the nodes of the group.
+/// The time at which each peer's snapshot was last refused. Has at most one entry per node.
 #[derive(Default)]
 pub(super) struct RefusedPeers(Mutex<BTreeMap<NodeId, Instant>>);
 

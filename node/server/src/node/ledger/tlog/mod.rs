@@ -1,7 +1,7 @@
-//! The transparency log: proofs in standard formats, for tools that do not know Precinto.
+//! The transparency log: proofs in standard formats, for third-party tools.
 //!
-//! Every proof refers to a checkpoint that the node has already cosigned and persisted, so a proof
-//! never commits the node to more than its checkpoints do.
+//! Every proof refers to a checkpoint that the node has already cosigned and persisted. Serving a
+//! proof therefore never makes the node vouch for anything new.
 
 mod notes;
 mod receipts;
@@ -43,7 +43,7 @@ pub(in crate::node) struct Tlog {
     pub key: SigningKey,
     /// The ledger whose log the proofs refer to.
     pub ledger: LedgerCell,
-    /// Accepted and unfinished transactions.
+    /// Transactions that this node has accepted and that have no outcome yet.
     pub pending: Arc<Pending>,
     /// The states that a majority of the members signed.
     pub provable: Provable,
@@ -99,12 +99,12 @@ impl Tlog {
     }
 }
 
-/// Builds a Merkle proof path with `make`. Fails if this node is missing a needed tree node.
+/// Builds a Merkle proof path with `build_path`. Fails if this node is missing a needed tree node.
 fn path(
     view: &LedgerView,
-    make: impl FnOnce(SubtreeLookup<'_>) -> Result<Vec<Hash>, LogProofError>,
+    build_path: impl FnOnce(SubtreeLookup<'_>) -> Result<Vec<Hash>, LogProofError>,
 ) -> Result<Vec<Hash>, NodeError> {
-    or_internal(log_path(view, make))?.ok_or_else(not_held)
+    or_internal(log_path(view, build_path))?.ok_or_else(not_held)
 }
 
 /// Returns the error for an older part of the log that is missing because this node joined from a
@@ -113,7 +113,7 @@ fn not_held() -> NodeError {
     NodeError::new(codes::HISTORY_NOT_HELD, "this node does not have that older part of the log")
 }
 
-/// Logs a failure of the node itself, and converts it to an error without details for the client.
+/// Logs an internal error, and converts it to a client error that hides the details.
 fn or_internal<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError> {
     result.map_err(|error| internal(&error.into()))
 }

@@ -49,11 +49,20 @@ impl Tlog {
         index: u64,
     ) -> Result<Option<CheckpointNote>, NodeError> {
         let newest = self.checkpoint_covering(index)?;
-        let proven = self.provable.proven().map_or(0, |proven| proven.version.block.log_size);
+        let proven_size =
+            self.provable.proven().map_or(0, |proven_size| proven_size.version.block.log_size);
         // Use only a checkpoint that this node has also signed and persisted.
-        let own = or_internal(self.ledger.view().checkpoint(self.node, proven))?;
-        let own = own.filter(|own| (index + 1..=newest.size).contains(&own.size));
-        own.map(|own| self.note(Checkpoint { size: own.size, root: own.root, ..newest }))
+        let local_checkpoint = or_internal(self.ledger.view().checkpoint(self.node, proven_size))?;
+        let local_checkpoint = local_checkpoint
+            .filter(|local_checkpoint| (index + 1..=newest.size).contains(&local_checkpoint.size));
+        local_checkpoint
+            .map(|local_checkpoint| {
+                self.note(Checkpoint {
+                    size: local_checkpoint.size,
+                    root: local_checkpoint.root,
+                    ..newest
+                })
+            })
             .transpose()
     }
 
@@ -83,8 +92,8 @@ impl Tlog {
         Ok(format!("c2sp.org/tlog-proof@v1\nextra {leaf}\nindex {index}\n{path}\n{note}"))
     }
 
-    /// Returns the trust policy (C2SP tlog-policy), which requires a cosignature from a node of
-    /// each of a majority of the members.
+    /// Returns the trust policy (C2SP tlog-policy). It requires cosignatures from a majority of the
+    /// members. Any one node can sign for its member.
     pub(super) fn trust_policy(&self) -> Result<String, NodeError> {
         let signers = signer_set(&self.ledger.view())?;
         let genesis = self.origin.channel;
@@ -92,7 +101,7 @@ impl Tlog {
         let log = Checkpoint { genesis, epoch, size: 0, root: empty_root() };
         let mut keys = String::new();
         let mut groups = String::new();
-        let mut all = String::new();
+        let mut member_groups = String::new();
         let members: BTreeSet<_> = signers.nodes().map(|signer| &signer.member).collect();
         for member in members {
             let _ = write!(groups, "group member/{member} any");
@@ -104,10 +113,10 @@ impl Tlog {
                 let _ = write!(groups, " node/{node}");
             }
             groups.push('\n');
-            let _ = write!(all, " member/{member}");
+            let _ = write!(member_groups, " member/{member}");
         }
         let majority = signers.majority();
-        Ok(format!("{keys}{groups}group members {majority}{all}\nquorum members\n"))
+        Ok(format!("{keys}{groups}group members {majority}{member_groups}\nquorum members\n"))
     }
 }
 

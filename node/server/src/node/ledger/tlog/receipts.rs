@@ -24,16 +24,17 @@ use crate::node::messages::PeerRequest;
 
 /// Time that another node has to execute a transaction, sign a checkpoint that covers it, and
 /// reply.
-const COLLECTED_WITHIN: Duration = Duration::from_secs(5);
+const COLLECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pause before the request is repeated to a node that has no receipt yet.
-const PAUSE: Duration = Duration::from_millis(200);
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 impl Tlog {
     pub(super) fn receipt_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
         let (index, leaf) = self.statement(id)?;
         let checkpoint = self.checkpoint_covering(index)?;
-        // Take the view after the checkpoint, so that it contains all that the checkpoint covers.
+        // Read the checkpoint first and open the view second, so that the view contains every leaf
+        // that the checkpoint covers.
         let view = self.ledger.view();
         let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
         let receipt = Receipt::sign(&checkpoint, Evidence::Inclusion { index, path }, &self.key);
@@ -41,15 +42,18 @@ impl Tlog {
         Ok(TransparentStatement { statement, receipts: vec![receipt] }.encode())
     }
 
-    /// Returns this node's transparent statement for another node, if it has one.
+    /// Replies to a peer's receipt request with the transaction's statement and this node's
+    /// receipt. Returns `None` if no receipt is available.
     pub(in crate::node) fn receipt_for_peer(&self, id: TransactionId) -> Option<ByteVec> {
         self.receipt_of(id).ok().map(ByteVec::from)
     }
 
     /// Returns the statement with the receipts of this node and of all others that reply in time.
     pub(super) async fn receipts_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
-        let own = match self.receipt_of(id) {
-            Ok(own) => Some(or_internal(TransparentStatement::decode(&own))?),
+        let local_statement = match self.receipt_of(id) {
+            Ok(local_statement) => {
+                Some(or_internal(TransparentStatement::decode(&local_statement))?)
+            }
             // A node that joined from a snapshot can still collect the other nodes' receipts.
             Err(error) if error.code == codes::HISTORY_NOT_HELD => None,
             Err(error) => return Err(error),
@@ -57,10 +61,11 @@ impl Tlog {
         let nodes = self.nodes.borrow().clone();
         let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
         let replies =
-            join_all(others.map(|it| timeout(COLLECTED_WITHIN, self.request(it, id)))).await;
-        let mut all = own.into_iter().chain(replies.into_iter().flatten().flatten());
-        let mut combined = all.next().ok_or_else(not_held)?;
-        combined.receipts.extend(all.flat_map(|it| it.receipts));
+            join_all(others.map(|it| timeout(COLLECTION_TIMEOUT, self.request(it, id)))).await;
+        let mut statements =
+            local_statement.into_iter().chain(replies.into_iter().flatten().flatten());
+        let mut combined = statements.next().ok_or_else(not_held)?;
+        combined.receipts.extend(statements.flat_map(|it| it.receipts));
         Ok(combined.encode())
     }
 
@@ -69,20 +74,21 @@ impl Tlog {
     async fn request(&self, node: &Node, id: TransactionId) -> Option<TransparentStatement> {
         let reply: ByteVec = loop {
             let body = cbor::encode(&PeerRequest::Receipt(id));
-            let reply = self.network.request(node.id, RequestLane::Request, body, COLLECTED_WITHIN);
+            let reply =
+                self.network.request(node.id, RequestLane::Request, body, COLLECTION_TIMEOUT);
             match cbor::decode(&reply.await.ok()?).ok()? {
                 Some(reply) => break reply,
-                None => sleep(PAUSE).await,
+                None => sleep(RETRY_PAUSE).await,
             }
         };
-        let found = TransparentStatement::decode(&reply).ok()?;
-        let [receipt] = found.receipts.as_slice() else { return None };
+        let peer_statement = TransparentStatement::decode(&reply).ok()?;
+        let [receipt] = peer_statement.receipts.as_slice() else { return None };
         let key = PublicKey::from_bytes(&node.attestation_key).ok()?;
-        let signed = receipt.verify_inclusion(&found.statement.encode(), &key).ok()?;
-        let is_valid = found.statement.id() == id
+        let signed = receipt.verify_inclusion(&peer_statement.statement.encode(), &key).ok()?;
+        let is_valid = peer_statement.statement.id() == id
             && signed.genesis == self.origin.channel
             && receipt.key_id == key.key_id();
-        is_valid.then_some(found)
+        is_valid.then_some(peer_statement)
     }
 
     pub(super) fn receipt_since(&self, old: u64) -> Result<Vec<u8>, NodeError> {

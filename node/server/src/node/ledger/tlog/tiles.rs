@@ -23,7 +23,7 @@ impl Tlog {
         self.checkpoint_covering(end - 1)?;
         let view = self.ledger.view();
         let width = usize::from(tile.width);
-        let (found, bytes) = match tile.kind {
+        let (item_count, bytes) = match tile.kind {
             TileKind::Hashes { level } => {
                 let nodes = or_internal(view.log_nodes(level * TILE_HEIGHT, first, width))?;
                 (nodes.len(), nodes.iter().flat_map(|hash| hash.0).collect())
@@ -33,7 +33,7 @@ impl Tlog {
                 (leaves.len(), bundle(&leaves))
             }
         };
-        if found == width { Ok(bytes) } else { Err(not_held()) }
+        if item_count == width { Ok(bytes) } else { Err(not_held()) }
     }
 }
 

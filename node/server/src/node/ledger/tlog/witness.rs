@@ -30,8 +30,8 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(60);
 /// Time between checks for a first checkpoint.
 const FIRST_CHECKPOINT_POLL: Duration = Duration::from_secs(1);
 
-/// Time for which a cosigned checkpoint is preferred to newer ones, in seconds. This allows for a
-/// few failed rounds.
+/// For this many seconds, a checkpoint that witnesses cosigned is served instead of newer ones. The
+/// period allows for a few failed rounds.
 const RECENT_S: u64 = 5 * 60;
 
 /// Maximum size of a witness's response, in bytes. A response has only a few signature lines.
@@ -141,7 +141,8 @@ impl WitnessTask {
                 sleep(FIRST_CHECKPOINT_POLL).await;
             }
             sleep(ROUND_INTERVAL).await;
-            // An idle network produces one block a minute.
+            // Wait for a new block before the next round. Even an idle network produces one a
+            // minute.
             if heights.changed().await.is_err() {
                 return;
             }
@@ -173,9 +174,9 @@ impl WitnessTask {
     }
 
     async fn store(&self, note: &str) -> std::io::Result<()> {
-        let beside = self.file.with_extension("new");
-        fs::write(&beside, note).await?;
-        fs::rename(&beside, &self.file).await
+        let temporary = self.file.with_extension("new");
+        fs::write(&temporary, note).await?;
+        fs::rename(&temporary, &self.file).await
     }
 }
 
@@ -183,7 +184,7 @@ impl WitnessTask {
 struct Session<'a> {
     witness: &'a WitnessAddress,
     /// Log size that the witness last cosigned, as far as this node knows.
-    seen: u64,
+    last_seen_size: u64,
     /// Number of consecutive failures, up to [`MAX_FAILURES`].
     failures: u32,
     /// Number of rounds for which the witness is still skipped.
@@ -192,13 +193,13 @@ struct Session<'a> {
 
 impl Session<'_> {
     fn new(witness: &WitnessAddress) -> Session<'_> {
-        Session { witness, seen: 0, failures: 0, rounds_to_skip: 0 }
+        Session { witness, last_seen_size: 0, failures: 0, rounds_to_skip: 0 }
     }
 
     /// Requests the witness's cosignature, and backs off after a failure.
     async fn request_cosignature(
         &mut self,
-        rounds: &WitnessTask,
+        task: &WitnessTask,
         checkpoint: &Checkpoint,
         note: &Note,
     ) -> Option<NoteSignature> {
@@ -206,7 +207,7 @@ impl Session<'_> {
             self.rounds_to_skip -= 1;
             return None;
         }
-        match self.submit(rounds, checkpoint, note).await {
+        match self.submit(task, checkpoint, note).await {
             Ok(cosignature) => {
                 self.failures = 0;
                 cosignature
@@ -231,32 +232,33 @@ impl Session<'_> {
     /// another node.
     async fn submit(
         &mut self,
-        rounds: &WitnessTask,
+        task: &WitnessTask,
         checkpoint: &Checkpoint,
         note: &Note,
     ) -> anyhow::Result<Option<NoteSignature>> {
         // After a conflict, retry once with the size that the witness reports.
         for _ in 0..2 {
-            if self.seen > checkpoint.size {
+            if self.last_seen_size > checkpoint.size {
                 return Ok(None);
             }
-            let proof = consistency_lines(rounds.tlog.clone(), self.seen, checkpoint.size).await?;
-            let body = format!("old {}\n{proof}\n{note}", self.seen);
-            let (status, answer) = post(&rounds.http, &self.witness.url, body).await?;
+            let proof =
+                consistency_lines(task.tlog.clone(), self.last_seen_size, checkpoint.size).await?;
+            let body = format!("old {}\n{proof}\n{note}", self.last_seen_size);
+            let (status, response_body) = post(&task.http, &self.witness.url, body).await?;
             match status {
                 StatusCode::OK => {
-                    let answer = Note::parse(&format!("{}\n{answer}", note.text))?;
-                    let time = checkpoint.cosigned(&self.witness.key, &answer);
+                    let response_body = Note::parse(&format!("{}\n{response_body}", note.text))?;
+                    let time = checkpoint.cosigned(&self.witness.key, &response_body);
                     ensure!(
                         time.is_some(),
                         "the witness's response has no valid signature by its key"
                     );
-                    self.seen = checkpoint.size;
-                    return Ok(self.witness.key.line(&answer).cloned());
+                    self.last_seen_size = checkpoint.size;
+                    return Ok(self.witness.key.line(&response_body).cloned());
                 }
                 StatusCode::CONFLICT => {
-                    let size = answer.trim_end().parse();
-                    self.seen =
+                    let size = response_body.trim_end().parse();
+                    self.last_seen_size =
                         size.context("the witness did not report the last size that it saw")?;
                 }
                 status => bail!("the witness responded with {status}"),
@@ -275,15 +277,15 @@ async fn consistency_lines(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Resul
 
 async fn post(http: &Outbound, url: &Url, body: String) -> anyhow::Result<(StatusCode, String)> {
     let mut response = http.post(url.as_str()).body(body).send().await?;
-    let mut answer = Vec::new();
+    let mut response_body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
-        answer.extend_from_slice(&chunk);
+        response_body.extend_from_slice(&chunk);
         ensure!(
-            answer.len() <= MAX_RESPONSE_BYTES,
+            response_body.len() <= MAX_RESPONSE_BYTES,
             "the witness's response exceeds {MAX_RESPONSE_BYTES} bytes"
         );
     }
-    Ok((response.status(), String::from_utf8(answer)?))
+    Ok((response.status(), String::from_utf8(response_body)?))
 }
 
 #[cfg(test)]
