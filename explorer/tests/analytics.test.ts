@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { strFromU8, unzipSync } from "fflate";
 import type { Page } from "playwright-core";
 import { ordersOf, ranked } from "../src/pages/analytics/ranking";
-import type { Scored } from "../src/pages/analytics/requests";
+import type { ScoredEntry } from "../src/pages/analytics/requests";
 import { xlsx } from "../src/ui/xlsx";
 import { alter, cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 import { inDays } from "./days";
@@ -40,7 +40,7 @@ test("amounts are ranked only within one currency", () => {
     ["900000.00", "CLP", 0.2],
     [undefined, undefined, 0.3],
     ["10.00", "USD", 0.05],
-  ].map(([amount, currency, score]) => ({ score, at_stake: amount && { amount, currency } }) as Scored);
+  ].map(([amount, currency, score]) => ({ score, at_stake: amount && { amount, currency } }) as ScoredEntry);
   const orders = ordersOf(scored).map((it) => [it.key, ...ranked(scored, it).map((row) => scored.indexOf(row))]);
   assert.deepEqual(orders, [
     ["overall", 2, 1, 0, 3],

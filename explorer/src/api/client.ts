@@ -1,7 +1,7 @@
 /** The typed client of the node's HTTP API. The session is an HttpOnly cookie, so scripts never hold a token. */
 import { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
-import { fetchOnce } from "./repeating";
+import { fetchIdempotent } from "./idempotency";
 import type { components, paths } from "./schema";
 
 export type Schemas = components["schemas"];
@@ -11,7 +11,7 @@ export const channel = /^\/c\/([a-z0-9-]+)/.exec(location.pathname)?.[1];
 export const baseUrl = channel ? `/channels/${channel}` : "";
 
 /** The prefix of the CLI commands that pages show. It selects the current channel. */
-export const PRECINTO = channel ? `precinto --channel ${channel}` : "precinto";
+export const CLI_PREFIX = channel ? `precinto --channel ${channel}` : "precinto";
 
 /** An error response of the node, or a failure that the page describes in the same way. */
 export class ApiError extends Error {
@@ -21,7 +21,7 @@ export class ApiError extends Error {
     readonly hint = "",
     readonly retryable = false,
     /** The invalid field or parameter, the code of the cause, and the import option that would fix the error. */
-    readonly mistake: { field?: string | null; cause?: string | null; remedy?: Schemas["RemedyAnswer"] | null } = {},
+    readonly fieldError: { field?: string | null; cause?: string | null; remedy?: Schemas["RemedyAnswer"] | null } = {},
   ) {
     super(detail);
   }
@@ -32,7 +32,7 @@ const IDLE_MS = 10_000;
 let lastInput = Date.now();
 for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInput = Date.now()), true);
 
-export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchOnce(request, baseUrl) });
+export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchIdempotent(request, baseUrl) });
 api.use({
   onRequest({ request }) {
     if (Date.now() - lastInput > IDLE_MS) request.headers.set("Precinto-Background", "1");
@@ -50,7 +50,7 @@ export let cutOffSince: number | undefined;
  * A result that a page reads once and never refetches. If the node was cut off from the network at that time, the
  * result stays marked as unconfirmed, even after the outage.
  */
-export interface Kept {
+export interface CachedResult {
   /** The start of that outage, as Unix time in milliseconds. */
   cutOffSince?: number;
 }
@@ -89,7 +89,7 @@ export type Head = { height: number; time_ms: number };
 /** The newest block that the node is known to have applied. */
 export let head: Head = { height: 0, time_ms: 0 };
 
-export function advance({ height, time_ms }: { height?: number | null; time_ms?: number | null }): void {
+export function advanceHead({ height, time_ms }: { height?: number | null; time_ms?: number | null }): void {
   head = { height: Math.max(head.height, height ?? 0), time_ms: Math.max(head.time_ms, time_ms ?? 0) };
 }
 
@@ -97,8 +97,8 @@ export function advance({ height, time_ms }: { height?: number | null; time_ms?:
 export const WAIT = { query: { wait: "committed", timeout_ms: 20_000 } } as const;
 
 /** Returns the transaction if it is committed. A write that is still pending is an error: its outcome is unknown. */
-export function committed(transaction: Schemas["TransactionAnswer"]): Schemas["TransactionAnswer"] {
-  advance(transaction);
+export function requireCommitted(transaction: Schemas["TransactionAnswer"]): Schemas["TransactionAnswer"] {
+  advanceHead(transaction);
   if (transaction.status === "committed") return transaction;
   throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
 }
@@ -107,7 +107,7 @@ export function committed(transaction: Schemas["TransactionAnswer"]): Schemas["T
 const FAULT_CAUSES: Record<string, string> = { missing: "required", "check-digit": "wrong-check-digit" };
 
 /** Returns the result of filing one record, and throws if the node refused the record. */
-export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["FilingAnswer"] {
+export function requireFiled(result: Schemas["FilingAnswer"] | undefined): Schemas["FilingAnswer"] {
   if (!result) throw new ApiError("internal");
   const faults = result.faults?.map((it) => `${it.pointer} ${it.hint}`).join("; ");
   const [fault] = result.faults ?? [];
@@ -117,11 +117,11 @@ export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["Fil
     .replace(/^\/identifiers\/\d+\/value$/, "identifier")
     .split("/")
     .at(-1);
-  const mistake = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
+  const fieldError = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
   if (result.error)
-    throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint, false, mistake);
+    throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint, false, fieldError);
   // If a document fails validation, the response has `faults` but no `error`.
-  if (result.outcome === "refused") throw new ApiError("invalid-field", faults, "", false, mistake);
-  if (result.transaction) committed(result.transaction);
+  if (result.outcome === "refused") throw new ApiError("invalid-field", faults, "", false, fieldError);
+  if (result.transaction) requireCommitted(result.transaction);
   return result;
 }

@@ -5,14 +5,14 @@ import { api, ok } from "./client";
 
 /** The size of a chunk in the API. A shorter chunk is the last one. */
 export const CHUNK_BYTES = 262_144;
-const HASHED_BYTES = 2 << 20;
+const HASH_CHUNK_BYTES = 2 << 20;
 
 /** Returns the file's SHA-256. `crypto.subtle` cannot hash in steps, and exists only over TLS. */
 export async function digestOf(file: Blob, signal: AbortSignal, onProgress: (share: number) => void): Promise<string> {
   const state = sha256.create();
-  for (let at = 0; at < file.size; at += HASHED_BYTES) {
+  for (let at = 0; at < file.size; at += HASH_CHUNK_BYTES) {
     onProgress(at / file.size);
-    state.update(new Uint8Array(await file.slice(at, at + HASHED_BYTES).arrayBuffer()));
+    state.update(new Uint8Array(await file.slice(at, at + HASH_CHUNK_BYTES).arrayBuffer()));
     signal.throwIfAborted();
   }
   return bytesToHex(state.digest());

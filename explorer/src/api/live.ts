@@ -8,7 +8,7 @@
 import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
 import { useSyncExternalStore } from "react";
 import { DAY_MS } from "../text";
-import { advance, baseUrl, cutOffSince, type Head, head, queries } from "./client";
+import { advanceHead, baseUrl, cutOffSince, type Head, head, queries } from "./client";
 import { type LedgerEvent, nextDeadline, sourceOf } from "./sources";
 
 declare module "@tanstack/react-query" {
@@ -29,13 +29,13 @@ const REOPEN_MS = 3_000;
  * The age at which a list counts as outdated. A row can enter a list without an event: a partner's record arrives late,
  * or a scheduled change takes effect.
  */
-const LIST_MS = 600_000;
+const MAX_LIST_AGE_MS = 600_000;
 /** The delay before each poll for a partner's record that a query is waiting for. */
-const LOOKS_MS = [2_000, 10_000, 60_000];
+const POLL_DELAYS_MS = [2_000, 10_000, 60_000];
 /** A steady stream of events causes at most one poll in this period. */
-const ARRIVALS_MS = 10_000;
+const MIN_POLL_INTERVAL_MS = 10_000;
 
-interface Reading {
+interface Freshness {
   /** The ledger's head when the last request started. */
   asked: Head;
   /** The head when the request for the shown result started. */
@@ -46,40 +46,44 @@ interface Reading {
    * Set while the query waits for a record: the browser's time of the next poll, and the number of polls since the last
    * event.
    */
-  look?: { at: number; count: number };
+  poll?: { at: number; count: number };
   /** The browser's time of the last poll. */
-  looked?: number;
+  lastPollMs?: number;
 }
 
 const cache = queries.getQueryCache();
-const readings = new WeakMap<Query, Reading>();
+const freshnessByQuery = new WeakMap<Query, Freshness>();
 const listeners = new Set<() => void>();
 let interrupted = false;
 
-function readingOf(query: Query): Reading {
-  const reading = readings.get(query) ?? { asked: head, shown: head, limit: { height: 0, time_ms: Infinity } };
-  readings.set(query, reading);
-  return reading;
+function freshnessOf(query: Query): Freshness {
+  const freshness = freshnessByQuery.get(query) ?? {
+    asked: head,
+    shown: head,
+    limit: { height: 0, time_ms: Infinity },
+  };
+  freshnessByQuery.set(query, freshness);
+  return freshness;
 }
 
 cache.subscribe((change) => {
   const query = change.query as Query;
-  const reading = readingOf(query);
+  const freshness = freshnessOf(query);
   if (change.type !== "updated" || !sourceOf(query)) return;
   // Fetching the next page of a list does not refresh the earlier pages.
-  if (change.action.type === "fetch" && !query.state.fetchMeta?.fetchMore) reading.asked = head;
+  if (change.action.type === "fetch" && !query.state.fetchMeta?.fetchMore) freshness.asked = head;
   if (change.action.type !== "success") return;
-  const { time_ms } = (reading.shown = reading.asked);
+  const { time_ms } = (freshness.shown = freshness.asked);
   const endOfDay = time_ms - (time_ms % DAY_MS) + DAY_MS - 1;
-  const aged = query.meta?.list ? time_ms + LIST_MS : Infinity;
-  reading.limit.time_ms = Math.min(endOfDay, aged, nextDeadline(query.state.data, time_ms));
+  const expiresMs = query.meta?.list ? time_ms + MAX_LIST_AGE_MS : Infinity;
+  freshness.limit.time_ms = Math.min(endOfDay, expiresMs, nextDeadline(query.state.data, time_ms));
 });
 
 // These pages compare days themselves, so they must render again after midnight although the result is the same.
 for (const key of ["aeo", "agreements"]) queries.setQueryDefaults([key], { notifyOnChangeProps: "all" });
 
 function hasChanged(query: Query, since: "asked" | "shown"): boolean {
-  const { limit, [since]: then } = readingOf(query);
+  const { limit, [since]: then } = freshnessOf(query);
   const hasPassed = then.time_ms <= limit.time_ms && limit.time_ms < head.time_ms;
   return query.state.fetchStatus === "idle" && (limit.height > then.height || hasPassed);
 }
@@ -88,25 +92,25 @@ function hasChanged(query: Query, since: "asked" | "shown"): boolean {
  * Whether a query's cached result may be out of date. Unlike `isOutdated`, this also applies to a query that no page
  * shows.
  */
-export const isOld = (query: Query): boolean => hasChanged(query, "shown");
+export const isCacheStale = (query: Query): boolean => hasChanged(query, "shown");
 
-const isDue = (query: Query): boolean =>
+const needsRefetch = (query: Query): boolean =>
   Boolean(query.meta?.follows ?? sourceOf(query)?.follows) && hasChanged(query, "asked");
 
-function awaitRecord(reading: Reading): void {
-  const at = Math.max(Date.now() + (LOOKS_MS[0] ?? 0), (reading.looked ?? 0) + ARRIVALS_MS);
-  reading.look = { at: Math.min(at, reading.look?.at ?? at), count: 0 };
+function awaitRecord(freshness: Freshness): void {
+  const at = Math.max(Date.now() + (POLL_DELAYS_MS[0] ?? 0), (freshness.lastPollMs ?? 0) + MIN_POLL_INTERVAL_MS);
+  freshness.poll = { at: Math.min(at, freshness.poll?.at ?? at), count: 0 };
 }
 
 /** Refetches a query that is waiting for a record if its next poll is due, and schedules the following poll. */
-function lookForRecord(query: Query): void {
-  const reading = readingOf(query);
+function pollForRecord(query: Query): void {
+  const freshness = freshnessOf(query);
   const now = Date.now();
-  if (!reading.look || now < reading.look.at || query.state.fetchStatus !== "idle") return;
-  const count = reading.look.count + 1;
-  const pause = LOOKS_MS[count];
-  reading.look = pause ? { at: now + pause, count } : undefined;
-  reading.looked = now;
+  if (!freshness.poll || now < freshness.poll.at || query.state.fetchStatus !== "idle") return;
+  const count = freshness.poll.count + 1;
+  const pause = POLL_DELAYS_MS[count];
+  freshness.poll = pause ? { at: now + pause, count } : undefined;
+  freshness.lastPollMs = now;
   void queries.invalidateQueries({ queryKey: query.queryKey, exact: true });
 }
 
@@ -114,7 +118,7 @@ function lookForRecord(query: Query): void {
  * Whether a visible result is out of date and no refetch is due. This includes a query whose automatic refetch has
  * failed.
  */
-const isOutdated = (query: Query): boolean => query.isActive() && hasChanged(query, "shown") && !isDue(query);
+const isOutdated = (query: Query): boolean => query.isActive() && hasChanged(query, "shown") && !needsRefetch(query);
 
 /** Refetches the queries whose keys start with these contracts' names. */
 export async function refresh(...contracts: string[]): Promise<void> {
@@ -140,13 +144,13 @@ export function follow(height: number): () => void {
   function receive({ data, lastEventId }: MessageEvent<string>): void {
     from = lastEventId;
     const event = JSON.parse(data) as LedgerEvent;
-    advance(event);
+    advanceHead(event);
     for (const query of cache.getAll()) {
-      if (sourceOf(query)?.concerns(event, query)) readingOf(query).limit.height = event.height;
-      if (sourceOf(query)?.awaits?.(event, query)) awaitRecord(readingOf(query));
+      if (sourceOf(query)?.concerns(event, query)) freshnessOf(query).limit.height = event.height;
+      if (sourceOf(query)?.awaits?.(event, query)) awaitRecord(freshnessOf(query));
     }
   }
-  function adjust(): void {
+  function openOrCloseStream(): void {
     if (document.hidden) stream?.close();
     else if (!stream || stream.readyState === EventSource.CLOSED) {
       stream = new EventSource(`${baseUrl}/v1/events?from=${from}`);
@@ -163,22 +167,22 @@ export function follow(height: number): () => void {
     if (closed.code !== "cut-off") return;
     from = closed.resume;
     stream?.close();
-    adjust();
+    openOrCloseStream();
   }
-  const reopening = setInterval(adjust, REOPEN_MS);
+  const reopening = setInterval(openOrCloseStream, REOPEN_MS);
   const batching = setInterval(() => {
     if (document.hidden || stream?.readyState === EventSource.OPEN) lastOpen = Date.now();
     interrupted = Date.now() - lastOpen > REOPEN_MS;
-    void queries.invalidateQueries({ predicate: isDue });
-    cache.getAll().forEach(lookForRecord);
+    void queries.invalidateQueries({ predicate: needsRefetch });
+    cache.getAll().forEach(pollForRecord);
     for (const listener of listeners) listener();
   }, BATCH_MS);
-  document.addEventListener("visibilitychange", adjust);
-  adjust();
+  document.addEventListener("visibilitychange", openOrCloseStream);
+  openOrCloseStream();
   return () => {
     clearInterval(reopening);
     clearInterval(batching);
-    document.removeEventListener("visibilitychange", adjust);
+    document.removeEventListener("visibilitychange", openOrCloseStream);
     stream?.close();
   };
 }

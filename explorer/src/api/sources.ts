@@ -6,10 +6,10 @@ import type { Query } from "@tanstack/react-query";
 import type { Schemas } from "./client";
 
 export type LedgerEvent = Schemas["EventData"];
-type Concerns = (event: LedgerEvent, query: Query) => boolean;
+type EventMatcher = (event: LedgerEvent, query: Query) => boolean;
 
 export interface Source {
-  concerns: Concerns;
+  concerns: EventMatcher;
   /**
    * Whether the query is refetched automatically. Do not set this for a list whose rows would move, or for a query that
    * reads many records.
@@ -19,17 +19,17 @@ export interface Source {
    * Matches the events after which the query polls for a partner's record, because the arrival itself has no event. Set
    * this only for a query that reads no private records.
    */
-  awaits?: Concerns;
+  awaits?: EventMatcher;
 }
 
-const any: Concerns = () => true;
+const anyEvent: EventMatcher = () => true;
 
 /**
  * Matches the events of these contracts. Governance proposals match too, because removing a member ends its
  * arrangements and agreements.
  */
-const events =
-  (...contracts: string[]): Concerns =>
+const eventsOf =
+  (...contracts: string[]): EventMatcher =>
   ({ contract, topic }) =>
     contracts.includes(contract) || topic === "governance.proposal";
 
@@ -40,19 +40,19 @@ const changesSharing = ({ contract, topic }: LedgerEvent): boolean =>
  * Matches the events that affect private records: those of these contracts, and changes of sharing agreements. If the
  * query key contains a record's id, events about other records do not match.
  */
-const records =
-  (...contracts: string[]): Concerns =>
+const recordEventsOf =
+  (...contracts: string[]): EventMatcher =>
   (event, query) => {
     const id = query.queryKey.find((it) => typeof it === "string" && /^[0-9a-f]{32}$/.test(it));
     if (id && event.record) return id === event.record.id;
-    return events(...contracts)(event, query) || changesSharing(event);
+    return eventsOf(...contracts)(event, query) || changesSharing(event);
   };
 
 /**
  * Matches the events that can change an operator's visible name: changes of its record, its consent or the sharing
  * agreements.
  */
-const details: Concerns = (event, query) => {
+const changesDetails: EventMatcher = (event, query) => {
   const shown = (query.state.data as Schemas["NumberAnswer"] | undefined)?.authorization;
   if (event.member !== (shown?.member ?? event.member)) return changesSharing(event);
   if (event.record?.type === "aeo") return !shown?.details || shown.details.record === event.record.id;
@@ -64,33 +64,33 @@ const details: Concerns = (event, query) => {
  * Matches the events that can change the account's notices. A new authorization causes no notice, and a record matters
  * only if it is among the shown results.
  */
-const changesNotices: Concerns = (event, query) => {
+const changesNotices: EventMatcher = (event, query) => {
   const results = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.results;
   if (event.withholding) return true;
   if (event.transition) return event.transition.action !== "certify";
   if (event.mra) return event.topic !== "aeo.mra-proposed";
-  return results?.some((it) => it.id === event.record?.id) || events()(event, query) || changesSharing(event);
+  return results?.some((it) => it.id === event.record?.id) || eventsOf()(event, query) || changesSharing(event);
 };
 
 /**
  * Matches the events that can create a finding. A finding needs a control result, an agreement, and an identifier that
  * resolves to an authorization.
  */
-const changesFindings: Concerns = (event, query) =>
+const changesFindings: EventMatcher = (event, query) =>
   event.transition?.action === "certify" ||
   Boolean(event.alias) ||
-  records("control-results", "aeo-details")(event, query);
+  recordEventsOf("control-results", "aeo-details")(event, query);
 
 /**
  * Matches the events that affect an operator's other authorizations. The query key names the shown authorization and
  * its operator, and the query's result lists the others.
  */
-const otherAuthorizations: Concerns = (event, query) => {
+const changesOtherAuthorizations: EventMatcher = (event, query) => {
   const shown = query.queryKey[1] as { member: string; number: string; operator: string };
   const others = (query.state.data as { rows: Schemas["RegisterRow"][] } | undefined)?.rows ?? [];
   if (event.withholding) return others.some((it) => it.operator === event.withholding?.operator);
   const changed = event.transition?.authorization;
-  if (!changed) return Boolean(event.alias) || (others.length > 0 && (Boolean(event.mra) || events()(event, query)));
+  if (!changed) return Boolean(event.alias) || (others.length > 0 && (Boolean(event.mra) || eventsOf()(event, query)));
   const isShown = changed.member === shown.member && changed.number === shown.number;
   return !isShown && [shown, ...others].some((it) => it.operator === changed.operator);
 };
@@ -99,45 +99,45 @@ const otherAuthorizations: Concerns = (event, query) => {
  * Matches the events that affect a list of withholdings. The rows show the status of each operator's authorizations,
  * and a new authorization or alias can extend a withholding to another operator.
  */
-const withholdings: Concerns = (event, query) => {
+const changesWithholdings: EventMatcher = (event, query) => {
   const rows = (query.state.data as Schemas["WithholdingRow"][] | undefined) ?? [];
   const { party, operator, same_firm } = query.queryKey[1] as Record<string, string | undefined>;
   const { withholding: decision, transition } = event;
-  if (same_firm && !transition) return events("aeo")(event, query);
+  if (same_firm && !transition) return eventsOf("aeo")(event, query);
   if (decision) return decision.party === party || decision.operator === operator || rows.some((it) => it.extends);
-  if (!transition || transition.action === "certify") return rows.length > 0 && events("aeo")(event, query);
+  if (!transition || transition.action === "certify") return rows.length > 0 && eventsOf("aeo")(event, query);
   return rows.some((it) => it.operator === transition.authorization.operator);
 };
 
 const SOURCES: Record<string, Source> = {
-  aeo: { concerns: events("aeo"), follows: true },
-  agreements: { concerns: events("agreements"), follows: true },
-  documents: { concerns: events("documents"), follows: true },
-  governance: { concerns: events("governance"), follows: true },
-  grants: { concerns: events(), follows: true },
-  "reference-tables": { concerns: events("reference-tables"), follows: true },
-  "tables/labels": { concerns: events("reference-tables"), follows: true },
-  "control-results": { concerns: records("control-results"), follows: true },
-  "reference-data": { concerns: records("reference-data"), follows: true },
-  "controls/holders": { concerns: records("agreements"), follows: true },
-  "library/holders": { concerns: records("agreements"), follows: true },
-  "controls/versions": { concerns: records(), follows: true },
-  candidates: { concerns: events("models"), follows: true },
-  "model-health": { concerns: (event, query) => changesSharing(event) || events()(event, query), follows: true },
-  authorizations: { concerns: records("aeo", "aeo-details") },
-  "list-check": { concerns: records("aeo", "aeo-details") },
+  aeo: { concerns: eventsOf("aeo"), follows: true },
+  agreements: { concerns: eventsOf("agreements"), follows: true },
+  documents: { concerns: eventsOf("documents"), follows: true },
+  governance: { concerns: eventsOf("governance"), follows: true },
+  grants: { concerns: eventsOf(), follows: true },
+  "reference-tables": { concerns: eventsOf("reference-tables"), follows: true },
+  "tables/labels": { concerns: eventsOf("reference-tables"), follows: true },
+  "control-results": { concerns: recordEventsOf("control-results"), follows: true },
+  "reference-data": { concerns: recordEventsOf("reference-data"), follows: true },
+  "controls/holders": { concerns: recordEventsOf("agreements"), follows: true },
+  "library/holders": { concerns: recordEventsOf("agreements"), follows: true },
+  "controls/versions": { concerns: recordEventsOf(), follows: true },
+  candidates: { concerns: eventsOf("models"), follows: true },
+  "model-health": { concerns: (event, query) => changesSharing(event) || eventsOf()(event, query), follows: true },
+  authorizations: { concerns: recordEventsOf("aeo", "aeo-details") },
+  "list-check": { concerns: recordEventsOf("aeo", "aeo-details") },
   "status-changes": { concerns: changesNotices, follows: true },
   "status-changes/0": { concerns: changesNotices, follows: true, awaits: changesFindings },
-  "other-authorizations": { concerns: otherAuthorizations, follows: true },
-  withholdings: { concerns: withholdings, follows: true },
-  "details-record": { concerns: records() },
-  cards: { concerns: events("models") },
-  controls: { concerns: records("control-results") },
-  details: { concerns: details },
-  "issued-documents": { concerns: records("documents", "document-details") },
-  library: { concerns: records("reference-data") },
-  mentions: { concerns: (event, query) => Boolean(event.record) || events("agreements")(event, query) },
-  "table-list": { concerns: events("reference-tables") },
+  "other-authorizations": { concerns: changesOtherAuthorizations, follows: true },
+  withholdings: { concerns: changesWithholdings, follows: true },
+  "details-record": { concerns: recordEventsOf() },
+  cards: { concerns: eventsOf("models") },
+  controls: { concerns: recordEventsOf("control-results") },
+  details: { concerns: changesDetails },
+  "issued-documents": { concerns: recordEventsOf("documents", "document-details") },
+  library: { concerns: recordEventsOf("reference-data") },
+  mentions: { concerns: (event, query) => Boolean(event.record) || eventsOf("agreements")(event, query) },
+  "table-list": { concerns: eventsOf("reference-tables") },
 };
 
 /** Queries that poll, or whose results never change or are not on the ledger. */
@@ -153,7 +153,7 @@ export function sourceOf({ queryKey: [first, second] }: Query): Source | undefin
   const short = String(first);
   const long = `${String(first)}/${String(second)}`;
   if (UNRELATED.has(short) || UNRELATED.has(long)) return undefined;
-  return SOURCES[long] ?? SOURCES[short] ?? { concerns: any };
+  return SOURCES[long] ?? SOURCES[short] ?? { concerns: anyEvent };
 }
 
 const DEADLINE = /^(changes|effective|expires|not_before|valid_from|\w*until)_ms$/;
@@ -164,7 +164,7 @@ export function nextDeadline(data: unknown, since: number): number {
   return Object.entries(data).reduce((first, [name, value]: [string, unknown]) => {
     // In an object that also has `known_ms`, `effective_ms` is the time of the query and not a deadline.
     const ahead = typeof value === "number" && value >= since && DEADLINE.test(name);
-    const counts = ahead && !(name === "effective_ms" && "known_ms" in data);
-    return Math.min(first, counts ? value : nextDeadline(value, since));
+    const isDeadline = ahead && !(name === "effective_ms" && "known_ms" in data);
+    return Math.min(first, isDeadline ? value : nextDeadline(value, since));
   }, Infinity);
 }

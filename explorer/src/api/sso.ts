@@ -3,8 +3,8 @@
  */
 import { api, ApiError, ok } from "./client";
 
-const CALLBACK = "/sso/callback";
-const ATTEMPT = "sso-attempt";
+const CALLBACK_PATH = "/sso/callback";
+const ATTEMPT_KEY = "sso-attempt";
 const node = { baseUrl: location.origin };
 
 /** The login that this tab started. */
@@ -33,7 +33,7 @@ export class ProviderError extends Error {
 export const currentPath = (): string => location.pathname + location.search + location.hash;
 
 /** The query for the login page: the node's member, and its identity provider, which is null without single sign-on. */
-export const ENTRANCE = {
+export const LOGIN_OPTIONS = {
   queryKey: ["sso"],
   async queryFn() {
     const { enabled, name, public_url, ...others } = await ok(api.GET("/v1/sso", node));
@@ -47,7 +47,7 @@ export const ENTRANCE = {
 export async function startLogin(): Promise<void> {
   const url = new URL((await ok(api.POST("/v1/sso/start", node))).url);
   const attempt: Attempt = { state: url.searchParams.get("state"), path: currentPath() };
-  sessionStorage.setItem(ATTEMPT, JSON.stringify(attempt));
+  sessionStorage.setItem(ATTEMPT_KEY, JSON.stringify(attempt));
   location.assign(url);
 }
 
@@ -57,10 +57,10 @@ export async function startLogin(): Promise<void> {
  * code again.
  */
 export function finishLogin(): Promise<Error | undefined> | undefined {
-  if (location.pathname !== CALLBACK) return undefined;
+  if (location.pathname !== CALLBACK_PATH) return undefined;
   const params = new URLSearchParams(location.search);
-  const attempt = JSON.parse(sessionStorage.getItem(ATTEMPT) ?? "null") as Attempt | null;
-  sessionStorage.removeItem(ATTEMPT);
+  const attempt = JSON.parse(sessionStorage.getItem(ATTEMPT_KEY) ?? "null") as Attempt | null;
+  sessionStorage.removeItem(ATTEMPT_KEY);
   // With the origin in front, even a path that starts with two slashes stays on this node.
   history.replaceState(null, "", location.origin + (attempt?.path.startsWith("/") ? attempt.path : "/"));
 

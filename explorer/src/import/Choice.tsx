@@ -4,7 +4,7 @@ import { useText } from "../text";
 import type { Options } from "../ui/fields";
 import css from "./import.module.css";
 
-export const Proposed = (): ReactElement => <mark className={css.proposed}>{useText("import")("proposed")}</mark>;
+export const ProposedBadge = (): ReactElement => <mark className={css.proposed}>{useText("import")("proposed")}</mark>;
 
 interface Props {
   label: string;

@@ -8,17 +8,17 @@ import { Button } from "../ui/fields";
 import { Section, Stack } from "../ui/layout";
 import { Table } from "../ui/tables";
 import { errorsOf, useCause } from "./causes";
-import { Proposed } from "./Choice";
+import { ProposedBadge } from "./Choice";
 import { Conversion } from "./Conversion";
 import { useFieldWords } from "./fields";
 import css from "./import.module.css";
 import { columnsOf, hasSteps, type Mapping, type Rule, ruleOf, withColumns, withRule } from "./mapping";
 import { OtherFields } from "./OtherFields";
 import type { MappedKind, RowError } from "./reading";
-import { type Facts, type FileColumn, fileColumns, isNamed, type Source, sourcesOf } from "./sources";
+import { type MappingState, type FileColumn, fileColumns, isNamed, type Source, sourcesOf } from "./sources";
 import { Translations } from "./Translations";
 
-interface Props extends Facts {
+interface Props extends MappingState {
   kind: MappedKind;
   /** A field whose errors no longer apply, because an option outside the mapping has changed. */
   outdated?: string;
@@ -86,14 +86,14 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
           {group(t("requiredFields"), true)}
           {group(t("optionalFields"), false)}
         </select>
-        {source?.isProposed && <Proposed />}
+        {source?.isProposed && <ProposedBadge />}
         {source && conversion(source)}
       </div>
     );
   }
 
   /** Shows the first error of a column, until the user changes how the column or the file is read. */
-  function refusal(column: FileColumn): ReactElement | undefined {
+  function firstError(column: FileColumn): ReactElement | undefined {
     const options = (it: Mapping): string => JSON.stringify({ ...it, fields: undefined, draft: undefined });
     const steps = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
     const isCurrent = ({ field, rule }: Source): boolean =>
@@ -139,10 +139,10 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
           { title: t("column"), cell: (it) => <b>{it.label}</b> },
           {
             title: t("firstValues"),
-            cell: (it) => (
+            cell: (column) => (
               <>
-                <span className={css.samples}>{it.samples.join(" · ")}</span>
-                {refusal(it)}
+                <span className={css.samples}>{column.samples.join(" · ")}</span>
+                {firstError(column)}
               </>
             ),
           },
@@ -158,8 +158,8 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
     </div>
   );
   // A column stays in the upper table after its problem is resolved, so that no row moves while the user works.
-  const isOpen = (it: FileColumn): boolean => Boolean(filledBy(it).some((it) => it.isProposed) || refusal(it));
-  const opened = columns.filter((it) => !unfolded.includes(it.name) && isOpen(it)).map((it) => it.name);
+  const needsReview = (it: FileColumn): boolean => Boolean(filledBy(it).some((it) => it.isProposed) || firstError(it));
+  const opened = columns.filter((it) => !unfolded.includes(it.name) && needsReview(it)).map((it) => it.name);
   if (opened.length > 0) setUnfolded([...unfolded, ...opened]);
   const open = columns.filter((it) => unfolded.includes(it.name));
   const folded = columns.filter((it) => !open.includes(it));

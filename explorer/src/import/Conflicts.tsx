@@ -3,7 +3,7 @@
  * ledger has under another identifier.
  */
 import { type ReactElement, useState } from "react";
-import { api, ApiError, committed, ok, type Schemas, WAIT } from "../api/client";
+import { api, ApiError, requireCommitted, ok, type Schemas, WAIT } from "../api/client";
 import { useSession } from "../api/session";
 import { OperatorLink, useSchemeOptions } from "../shared/operators";
 import { useText } from "../text";
@@ -14,26 +14,26 @@ import { Actions, Section } from "../ui/layout";
 import { useIdentifier } from "./fields";
 import { Rows } from "./parts";
 import type { Answers } from "./Questions";
-import type { ReadRow } from "./reading";
+import type { PreviewRow } from "./reading";
 
 /** The preview options that carry the officer's decisions. Each is a list of authorization numbers. */
 const DECISIONS = ["keep_suspended", "reinstate"] as const;
 
-const numberOf = (row: ReadRow): string => row.understood?.number ?? "";
+const numberOf = (row: PreviewRow): string => row.understood?.number ?? "";
 
 /**
  * The rows that have no date and would end a manual suspension. A row stays visible after the officer's decision, so
  * that the officer can change the decision.
  */
-export function Undated(props: {
-  rows: ReadRow[];
+export function UndatedReinstatements(props: {
+  rows: PreviewRow[];
   answers: Answers;
   onChange: (changes: Answers) => void;
 }): ReactElement | false {
   const t = useText("importStatuses", "common");
   const { member } = useSession();
   const numbers = (option: string): string[] => (props.answers[option] as string[] | undefined) ?? [];
-  const decision = (row: ReadRow): string => DECISIONS.find((it) => numbers(it).includes(numberOf(row))) ?? "";
+  const decision = (row: PreviewRow): string => DECISIONS.find((it) => numbers(it).includes(numberOf(row))) ?? "";
   // A row whose decision was just removed has no error until the next preview.
   const [rows] = useState(() => props.rows.filter((it) => it.errors[0]?.code === "status-undated" || decision(it)));
   function decide(number: string, chosen: string): void {
@@ -74,20 +74,26 @@ export function Undated(props: {
   );
 }
 
-type TakenRow = ReadRow & { recorded: Schemas["ImportRecordedAnswer"] };
+type ConflictRow = PreviewRow & { recorded: Schemas["ImportRecordedAnswer"] };
 
 const ENDED = ["revoked", "withdrawn", "annulled"];
 
 /** The rows whose number the ledger has under another identifier. `onResolved` requests the preview again. */
-export function Taken({ rows, onResolved }: { rows: ReadRow[]; onResolved: () => void }): ReactElement | false {
+export function NumberConflicts({
+  rows,
+  onResolved,
+}: {
+  rows: PreviewRow[];
+  onResolved: () => void;
+}): ReactElement | false {
   const t = useText("importStatuses");
   const i = useText("import");
   const { member } = useSession();
   const identifier = useIdentifier();
-  const [merged, setMerged] = useState<TakenRow>();
-  const [mistyped, setMistyped] = useState<TakenRow>();
-  const taken = rows.filter((it): it is TakenRow => Boolean(it.recorded));
-  const remedies = (row: TakenRow): ReactElement => (
+  const [merged, setMerged] = useState<ConflictRow>();
+  const [mistyped, setMistyped] = useState<ConflictRow>();
+  const conflicts = rows.filter((it): it is ConflictRow => Boolean(it.recorded));
+  const remedies = (row: ConflictRow): ReactElement => (
     <Actions>
       {row.understood?.identifier && <Button onClick={() => setMerged(row)}>{t("sameFirm")}</Button>}
       {ENDED.includes(row.recorded.standing) ? (
@@ -98,12 +104,12 @@ export function Taken({ rows, onResolved }: { rows: ReadRow[]; onResolved: () =>
     </Actions>
   );
   return (
-    taken.length > 0 && (
+    conflicts.length > 0 && (
       <Section title={t("taken")}>
         <p>{t("takenHint")}</p>
         <Rows
           label={t("takenRows")}
-          rows={taken}
+          rows={conflicts}
           columns={[
             { title: i("field.number"), cell: (it) => <OperatorLink of={{ member, number: it.recorded.number }} /> },
             {
@@ -114,34 +120,42 @@ export function Taken({ rows, onResolved }: { rows: ReadRow[]; onResolved: () =>
             { title: t("decision"), cell: remedies },
           ]}
         />
-        {merged && <Merger row={merged} onDone={onResolved} onClose={() => setMerged(undefined)} />}
-        {mistyped && <Annulment row={mistyped} onClose={() => setMistyped(undefined)} />}
+        {merged && <AddAliasDialog row={merged} onDone={onResolved} onClose={() => setMerged(undefined)} />}
+        {mistyped && <AnnulDialog row={mistyped} onClose={() => setMistyped(undefined)} />}
       </Section>
     )
   );
 }
 
 /** Parses an identifier in the node's format, `<scheme> <identifier>`. */
-function split(written?: string | null): Schemas["IdentifierForm"] {
+function parseIdentifier(written?: string | null): Schemas["IdentifierForm"] {
   const [scheme = "", identifier = ""] = written?.split(" ") ?? [];
   return { scheme, identifier };
 }
 
-function Merger({ row, onDone, onClose }: { row: TakenRow; onDone: () => void; onClose: () => void }): ReactElement {
+function AddAliasDialog({
+  row,
+  onDone,
+  onClose,
+}: {
+  row: ConflictRow;
+  onDone: () => void;
+  onClose: () => void;
+}): ReactElement {
   const t = useText("importStatuses");
   const o = useText("operators", "common");
   const schemes = useSchemeOptions();
   const identifier = useIdentifier();
   const { number } = row.recorded;
-  const alias = split(row.understood?.identifier);
-  const [operator, setOperator] = useState(() => split(row.recorded.identifier ?? alias.scheme));
+  const alias = parseIdentifier(row.understood?.identifier);
+  const [operator, setOperator] = useState(() => parseIdentifier(row.recorded.identifier ?? alias.scheme));
   const [publish, setPublish] = useState(false);
   async function submit(): Promise<void> {
     // Check the typed identifier first. An alias that points to another operator would make the firm eligible through
     // the wrong authorization.
     const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
     if (tags[0] !== row.recorded.operator) throw new ApiError("other-identifier", t("notRecorded", { number }));
-    committed(
+    requireCommitted(
       await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } })),
     );
     announce(o("done"));
@@ -172,13 +186,13 @@ function Merger({ row, onDone, onClose }: { row: TakenRow; onDone: () => void; o
   );
 }
 
-function Annulment({ row, onClose }: { row: TakenRow; onClose: () => void }): ReactElement {
+function AnnulDialog({ row, onClose }: { row: ConflictRow; onClose: () => void }): ReactElement {
   const t = useText("importStatuses");
   const o = useText("operators");
   const { number, version } = row.recorded;
   async function submit(): Promise<void> {
     const body = { number, class: "correction", follows: version };
-    committed(await ok(api.POST("/v1/aeo/authorizations/annul", { params: WAIT, body })));
+    requireCommitted(await ok(api.POST("/v1/aeo/authorizations/annul", { params: WAIT, body })));
     announce(o("proposed"));
   }
   return (

@@ -70,8 +70,8 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
   async function apply(): Promise<void> {
     const all: Pair[] = pairs.map(([from, to]) => [from.trim(), to.trim()]);
     if (keepsOthers && all.length > 0) all.push([ANY, ANY]);
-    const twice = all.find(([from], at) => all.findIndex((it) => it[0] === from) !== at);
-    if (twice) throw new Error(t("twice", { value: twice[0] }));
+    const duplicate = all.find(([from], at) => all.findIndex((it) => it[0] === from) !== at);
+    if (duplicate) throw new Error(t("twice", { value: duplicate[0] }));
     onChange({ ...rule, codes: all.length > 0 ? Object.fromEntries(all) : undefined });
   }
   const count = (step: "pad" | "take" | "scale" | "round"): ReactElement => (

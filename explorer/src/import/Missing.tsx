@@ -14,13 +14,19 @@ const MAX_SHOWN = 200;
  * A table with more rows starts collapsed, because it would hide the preview. It starts expanded if the import will
  * suspend authorizations.
  */
-const FEW = 10;
+const MAX_EXPANDED_ROWS = 10;
 
 /**
  * Lists the missing authorizations. Calls `onConfirm` with their number when the user confirms that the file is
  * complete.
  */
-export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: number) => void }): ReactElement | false {
+export function MissingAuthorizations({
+  of,
+  onConfirm,
+}: {
+  of: Absence;
+  onConfirm: (count: number) => void;
+}): ReactElement | false {
   const t = useText("importStatuses");
   const c = useText("common");
   const i = useText("import");
@@ -39,7 +45,7 @@ export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: num
             <Button onClick={() => onConfirm(rows.length)}>{t("isComplete", counts)}</Button>
           )}
         </Note>
-        <details open={rows.length <= FEW || suspends}>
+        <details open={rows.length <= MAX_EXPANDED_ROWS || suspends}>
           <summary>{t("showMissing")}</summary>
           <Table
             label={t("missing")}
@@ -48,11 +54,11 @@ export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: num
             columns={[
               {
                 title: c("status"),
-                cell: (it) =>
-                  it.request ? (
+                cell: (authorization) =>
+                  authorization.request ? (
                     <Status tone="suspended">{i("row.suspend")}</Status>
                   ) : (
-                    <Standing standing={it.standing} />
+                    <Standing standing={authorization.standing} />
                   ),
               },
               { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },

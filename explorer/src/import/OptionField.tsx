@@ -36,12 +36,12 @@ interface Props {
   values?: string[];
   value: Answer;
   /** Whether the file requires this option. If so, the empty choice prompts for a value instead of naming a default. */
-  isAsked?: boolean;
+  isRequired?: boolean;
   error?: string;
   onChange: (value: Answer) => void;
 }
 
-export function OptionField({ option, values = [], value, isAsked, error, onChange }: Props): ReactElement {
+export function OptionField({ option, values = [], value, isRequired, error, onChange }: Props): ReactElement {
   const t = useText("import", "common");
   const label = useOptionLabel()(option);
   const id = useId();
@@ -67,7 +67,7 @@ export function OptionField({ option, values = [], value, isAsked, error, onChan
     return (
       <Select
         {...field}
-        blank={isAsked ? t("choose") : unset}
+        blank={isRequired ? t("choose") : unset}
         options={isListed ? options : [[text, text], ...options]}
       />
     );

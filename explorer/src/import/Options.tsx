@@ -23,7 +23,7 @@ const OPTIONS = [
 ] as const;
 
 /** The options that are shown only after they have a value. The node prompts for them when a file needs them. */
-const ANSWERED = ["typed_dates", "typed_numbers", "harmless"] as const;
+const PROMPTED_OPTIONS = ["typed_dates", "typed_numbers", "harmless"] as const;
 
 /**
  * The form of file options. `errors` are the row errors of the last preview. An unset option that would fix some of
@@ -52,7 +52,7 @@ export function Options(props: Props & { kind: MappedKind; errors: RowError[]; c
       <div className={css.options}>
         {OPTIONS.filter((it) => it !== "equal_rows" || kind !== "authorizations").map(field)}
       </div>
-      {ANSWERED.filter((it) => mapping[it]).map(field)}
+      {PROMPTED_OPTIONS.filter((it) => mapping[it]).map(field)}
       {children}
     </Stack>
   );

@@ -4,7 +4,7 @@ import { useFormat, useText } from "../text";
 import { Button, Check, Checks, type Options, Select } from "../ui/fields";
 import { Row, Section } from "../ui/layout";
 import { Table } from "../ui/tables";
-import { CodeSelect, Proposed } from "./Choice";
+import { CodeSelect, ProposedBadge } from "./Choice";
 import type { FieldWords } from "./fields";
 import css from "./import.module.css";
 import { columnsOf, type Rule } from "./mapping";
@@ -20,16 +20,17 @@ interface Props {
 }
 
 /** The fields that differ in every row, so that a constant cannot fill them. */
-const KEYS = ["identifier", "number", "reference"];
+const UNIQUE_FIELDS = ["identifier", "number", "reference"];
 
 export function OtherFields({ sources, columns, words, conversion, onChange }: Props): ReactElement {
   const t = useText("import", "common");
   const format = useFormat();
   // A field that the user has added or edited here stays, so that its control keeps the focus.
-  const [kept, setKept] = useState<string[]>([]);
-  const keep = (field: string): void => setKept([...new Set([...kept, field])]);
+  const [pinned, setPinned] = useState<string[]>([]);
+  const pin = (field: string): void => setPinned([...new Set([...pinned, field])]);
   const isFilled = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
-  const isListed = (it: Source): boolean => kept.includes(it.field) || (!isFilled(it) && (it.isRequired || !!it.rule));
+  const isListed = (it: Source): boolean =>
+    pinned.includes(it.field) || (!isFilled(it) && (it.isRequired || !!it.rule));
   const listed = sources.filter(isListed);
   const others = sources.filter((it) => !it.rule && !isListed(it));
 
@@ -67,10 +68,10 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
 
   function constant({ field, rule, isRequired, drafted }: Source): ReactNode {
     if (rule?.digest) return derivation(field, rule.digest);
-    if (KEYS.includes(field) && !rule) {
-      return ((drafted?.offers ?? []) as Rule[]).map((it, at) => (
-        <Button key={at} onClick={() => onChange(field, it)}>
-          {it.column ? t("useColumn", { column: it.column }) : t("derive")}
+    if (UNIQUE_FIELDS.includes(field) && !rule) {
+      return ((drafted?.offers ?? []) as Rule[]).map((offer, at) => (
+        <Button key={at} onClick={() => onChange(field, offer)}>
+          {offer.column ? t("useColumn", { column: offer.column }) : t("derive")}
         </Button>
       ));
     }
@@ -79,7 +80,7 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     const options = words.choices(field, drafted?.allowed);
     const value = rule?.value?.toString();
     function set(value: string | undefined): void {
-      if (!drafted?.condition) keep(field);
+      if (!drafted?.condition) pin(field);
       onChange(field, value === undefined ? undefined : { when: drafted?.when ?? undefined, ...rule, value });
     }
     if (field === "roles") {
@@ -115,7 +116,7 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     const { field, rule } = source;
     const absent = columnsOf(rule).find((name) => !columns.some((it) => isNamed(it, name)));
     function choose(name: string): void {
-      keep(field);
+      pin(field);
       const steps = columnsOf(rule).length > 0 ? rule : {};
       onChange(field, name ? { ...steps, columns: undefined, join: undefined, column: name } : undefined);
     }
@@ -128,9 +129,9 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
       >
         <option value="">{t("noColumn")}</option>
         {absent && <option value={absent}>{t("notInFile", { column: absent })}</option>}
-        {columns.map((it) => (
-          <option key={it.name} value={it.name}>
-            {it.label}
+        {columns.map((column) => (
+          <option key={column.name} value={column.name}>
+            {column.label}
           </option>
         ))}
       </select>
@@ -138,7 +139,7 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
   }
 
   const add = others.length > 0 && (
-    <AddField options={others.map((it) => [it.field, words.title(it.field)])} onAdd={keep} />
+    <AddField options={others.map((it) => [it.field, words.title(it.field)])} onAdd={pin} />
   );
   if (listed.length === 0) return <>{add}</>;
   return (
@@ -153,12 +154,12 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
             { title: t("field"), cell: title },
             {
               title: t("constant"),
-              cell: (it) => (
+              cell: (source) => (
                 <div className={css.choice}>
-                  {it.rule?.digest && it.isProposed && <Proposed />}
-                  {constant(it)}
-                  {it.rule?.value !== undefined && it.isProposed && <Proposed />}
-                  {it.rule?.value !== undefined && conversion(it)}
+                  {source.rule?.digest && source.isProposed && <ProposedBadge />}
+                  {constant(source)}
+                  {source.rule?.value !== undefined && source.isProposed && <ProposedBadge />}
+                  {source.rule?.value !== undefined && conversion(source)}
                 </div>
               ),
             },

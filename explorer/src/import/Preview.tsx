@@ -4,7 +4,7 @@ import { Changes } from "../records/Changes";
 import { get, type JsonObject, listAt, textAt } from "../records/json";
 import { fieldsOf } from "../records/schema";
 import { useWords } from "../records/words";
-import { useKeptText } from "../shared/operators";
+import { useUnchangedPeriodText } from "../shared/operators";
 import { type Key, useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button, Check } from "../ui/fields";
@@ -12,31 +12,31 @@ import { Dialog, Form } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Day, Status, type Tone, Verdict } from "../ui/marks";
 import { errorsOf } from "./causes";
-import { Taken, Undated } from "./Conflicts";
+import { NumberConflicts, UndatedReinstatements } from "./Conflicts";
 import { useIdentifier } from "./fields";
 import css from "./import.module.css";
 import { columnsOf, fieldKey, type Mapping, ruleOf } from "./mapping";
-import { Missing } from "./Missing";
+import { MissingAuthorizations } from "./Missing";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
-import { type Answers, Questions, questionsOf, stopOf } from "./Questions";
-import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
+import { type Answers, Questions, questionsOf, problemOfRow } from "./Questions";
+import { countRows, isBad, type FilePreview, type PreviewRow, type RowKind } from "./reading";
 import { CHANGE_CODES, StatusPreview, statusTone } from "./Statuses";
-import { isEarlier, isOpen, plan } from "./writing";
+import { isEarlier, isPending, plan } from "./writing";
 
 interface Props {
   kind: RowKind;
-  reading: Reading;
+  reading: FilePreview;
   /** The reason class that is recorded with the status changes of this import. */
   statuses?: string;
   /** The options with which the node parsed the file. */
   answers: object;
   /** Requests the preview again, with changed options. */
-  onSettle: (changes: Answers) => void;
+  onUpdatePreview: (changes: Answers) => void;
   onBack: () => void;
   onImport: (restore: boolean) => void;
 }
 
-function changeOf(row: ReadRow): string {
+function changeOf(row: PreviewRow): string {
   if (isEarlier(row)) return "earlier";
   const status = row.status_change;
   if (status && (status.request || row.verdict === "status")) return status.code;
@@ -45,7 +45,7 @@ function changeOf(row: ReadRow): string {
 }
 
 /** The kinds of rows that the summary counts, in display order. */
-const COUNTED = [
+const COUNTED_KINDS = [
   ...CHANGE_CODES,
   ...["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"],
   ...["proposal-pending", "already-recorded", "kept", "expired", "not-granted"],
@@ -53,8 +53,8 @@ const COUNTED = [
 
 type Count = [kind: string, rows: number];
 
-function countChanges(rows: ReadRow[]): Count[] {
-  const counts = COUNTED.map((name): Count => [name, countRows(rows.filter((it) => changeOf(it) === name))]);
+function countChanges(rows: PreviewRow[]): Count[] {
+  const counts = COUNTED_KINDS.map((name): Count => [name, countRows(rows.filter((it) => changeOf(it) === name))]);
   return counts.filter(([, count]) => count > 0);
 }
 
@@ -65,16 +65,19 @@ const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended"
 
 /** The import options that may fix the rows' errors. */
 function Remedies(
-  props: Pick<Props, "reading" | "answers" | "onSettle"> & { changes?: Answers; setChanges: (it: Answers) => void },
+  props: Pick<Props, "reading" | "answers" | "onUpdatePreview"> & {
+    changes?: Answers;
+    setChanges: (it: Answers) => void;
+  },
 ): ReactElement {
-  const { reading, answers, onSettle, changes, setChanges } = props;
+  const { reading, answers, onUpdatePreview, changes, setChanges } = props;
   const t = useText("import");
   const questions = useMemo(
     () =>
       questionsOf(
         errorsOf(reading)
           .filter((it) => it.remedy)
-          .map(stopOf),
+          .map(problemOfRow),
       ),
     [reading],
   );
@@ -87,14 +90,14 @@ function Remedies(
       />
       {changes && (
         <Actions>
-          <Button onClick={() => onSettle(changes)}>{t("updatePreview")}</Button>
+          <Button onClick={() => onUpdatePreview(changes)}>{t("updatePreview")}</Button>
         </Actions>
       )}
     </>
   );
 }
 
-export function Preview({ kind, reading, statuses, answers, onSettle, onBack, onImport }: Props): ReactElement {
+export function Preview({ kind, reading, statuses, answers, onUpdatePreview, onBack, onImport }: Props): ReactElement {
   const { rows, unread, unknown = [], notices = [] } = reading;
   const t = useText("import");
   const format = useFormat();
@@ -105,21 +108,21 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   const [isOwn, setOwn] = useState(false);
   const repeated = rows.filter((it) => it.partner);
   const [harmless, setHarmless] = useState(false);
-  const asked = rows.some((it) => it.verdict === "new") ? unknown : [];
+  const unknownColumns = rows.some((it) => it.verdict === "new") ? unknown : [];
   const tasks = useMemo(() => plan(reading, restore), [reading, restore]);
-  const writes = countRows(tasks.filter(isOpen));
+  const writes = countRows(tasks.filter(isPending));
   const absent = tasks.length - rows.length;
-  const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
+  const omitted = countRows(tasks.filter((it) => it.omitted && !isPending(it)));
   const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
   // The summary, the button and the result all count the valid rows that change something.
-  const isDue = tasks.map(isOpen);
+  const willWrite = tasks.map(isPending);
   const bad = rows.filter(isBad);
-  const due = rows.filter((it, at) => !isBad(it) && isDue[at]);
+  const rowsToWrite = rows.filter((it, at) => !isBad(it) && willWrite[at]);
   const total = countRows(rows);
   const good = total - countRows(bad);
-  const left = countChanges(rows.filter((it, at) => !isBad(it) && !isDue[at]));
-  if (bad.length > 0) left.unshift(["bad", total - good]);
+  const skippedCounts = countChanges(rows.filter((it, at) => !isBad(it) && !willWrite[at]));
+  if (bad.length > 0) skippedCounts.unshift(["bad", total - good]);
   const list = (counts: Count[]): string =>
     counts.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
   const hasExample = rows.some((it) => (it.understood?.number ?? textAt(documentOf(it), "/reference")) === EXAMPLE);
@@ -130,29 +133,35 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   return (
     <>
       <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
-        {due.length > 0
-          ? t("summary", { good: countRows(due), total, list: list(countChanges(due)) })
+        {rowsToWrite.length > 0
+          ? t("summary", { good: countRows(rowsToWrite), total, list: list(countChanges(rowsToWrite)) })
           : t(writes > 0 ? "onlySuspensions" : good === omitted ? "noneGood" : "nothingToImport")}
       </Verdict>
-      {left.length > 0 && <p>{t("summarySkipped", { list: list(left) })}</p>}
+      {skippedCounts.length > 0 && <p>{t("summarySkipped", { list: list(skippedCounts) })}</p>}
       {statuses && <StatusPreview rows={rows} reason={statuses} />}
-      {reading.absence && <Missing of={reading.absence} onConfirm={(count) => onSettle({ expect_missing: count })} />}
+      {reading.absence && (
+        <MissingAuthorizations of={reading.absence} onConfirm={(count) => onUpdatePreview({ expect_missing: count })} />
+      )}
       {hasExample && <Note tone="suspended">{t("hasExample", { example: EXAMPLE })}</Note>}
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
       <Notices notices={notices} />
-      <Taken rows={rows} onResolved={() => onSettle(changes ?? {})} />
-      <Undated rows={rows} answers={{ ...answers, ...changes }} onChange={(it) => setChanges({ ...changes, ...it })} />
+      <NumberConflicts rows={rows} onResolved={() => onUpdatePreview(changes ?? {})} />
+      <UndatedReinstatements
+        rows={rows}
+        answers={{ ...answers, ...changes }}
+        onChange={(it) => setChanges({ ...changes, ...it })}
+      />
       <Remedies
         {...{ reading, answers, changes, setChanges }}
-        onSettle={(it) => {
+        onUpdatePreview={(it) => {
           setChanges(undefined);
-          onSettle(it);
+          onUpdatePreview(it);
         }}
       />
-      {[...warnings].map((it) => (
-        <Note key={it} tone="suspended">
-          {t("warning")} <span lang="en">{it}</span>
+      {[...warnings].map((warning) => (
+        <Note key={warning} tone="suspended">
+          {t("warning")} <span lang="en">{warning}</span>
         </Note>
       ))}
       {earlier > 0 && (
@@ -165,19 +174,19 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
         <Form
           submit={
             writes > absent
-              ? t("import", { count: countRows(due) || writes - absent })
+              ? t("import", { count: countRows(rowsToWrite) || writes - absent })
               : t("suspendMissing", { count: absent })
           }
           onSubmit={async () => onImport(restore)}
           cancel={t("back")}
           onCancel={onBack}
         >
-          {asked.length > 0 && (
+          {unknownColumns.length > 0 && (
             <>
-              <Facts items={asked.map((it) => [it.heading, it.samples.join(" · ")])} />
+              <Facts items={unknownColumns.map((it) => [it.heading, it.samples.join(" · ")])} />
               <Check
                 required
-                label={t("harmless", { count: asked.length })}
+                label={t("harmless", { count: unknownColumns.length })}
                 checked={harmless}
                 onChange={setHarmless}
               />
@@ -200,18 +209,18 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
           <Button onClick={onBack}>{t("back")}</Button>
         </Actions>
       )}
-      <ReadRows rows={rows} bad={bad} columns={columns} />
+      <PreviewRows rows={rows} bad={bad} columns={columns} />
     </>
   );
 }
 
-export interface Understood {
+export interface PreviewColumn {
   title: string;
-  cell: (row: ReadRow) => ReactNode;
+  cell: (row: PreviewRow) => ReactNode;
 }
 
 /** All rows, or only the bad ones. A bad row shows its errors in place of its values. */
-export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Understood[] }): ReactElement {
+export function PreviewRows(props: { rows: PreviewRow[]; bad: PreviewRow[]; columns: PreviewColumn[] }): ReactElement {
   const t = useText("import");
   const c = useText("common");
   const [onlyBad, setOnlyBad] = useState(false);
@@ -220,7 +229,7 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
     (it) => ["amend", "correction", "earlier", "withdrawn", "conflict"].includes(changeOf(it)) || it.status_change,
   );
   const filtered = [...new Set([...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])])];
-  const status = (row: ReadRow): ReactElement =>
+  const status = (row: PreviewRow): ReactElement =>
     isBad(row) ? (
       <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
     ) : (
@@ -239,12 +248,12 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
         </Actions>
       )}
       {changed.length > 0 && <Check label={t("onlyChanged")} checked={onlyChanged} onChange={setOnlyChanged} />}
-      <Rows<ReadRow>
+      <Rows<PreviewRow>
         key={`${onlyBad} ${onlyChanged}`}
         label={t("step.preview")}
         rows={onlyBad || onlyChanged ? filtered : props.rows}
         columns={[{ title: c("status"), cell: status }, ...props.columns]}
-        span={{ from: 2, cell: (row) => isBad(row) && <Refused row={row} /> }}
+        span={{ from: 2, cell: (row) => isBad(row) && <RowErrors row={row} /> }}
       />
     </>
   );
@@ -253,7 +262,7 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
 /**
  * The errors of a row. If the row was parsed but contradicts the ledger, the operator's name and number are shown too.
  */
-function Refused({ row }: { row: ReadRow }): ReactElement {
+function RowErrors({ row }: { row: PreviewRow }): ReactElement {
   const t = useText("importStatuses");
   const { name, number } = row.understood ?? {};
   return (
@@ -265,7 +274,7 @@ function Refused({ row }: { row: ReadRow }): ReactElement {
   );
 }
 
-function useAuthorizationColumns(): Understood[] {
+function useAuthorizationColumns(): PreviewColumn[] {
   const t = useText("import");
   const c = useText("common");
   const o = useText("operators");
@@ -281,11 +290,11 @@ function useAuthorizationColumns(): Understood[] {
       .map((it) => o.code("role", it))
       .join(", ");
   }
-  const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
+  const text = (row: PreviewRow, field: string): string => row.understood?.[field] ?? "";
   const identifier = useIdentifier();
-  const keptText = useKeptText();
-  const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
-  const answer = (field: "consent" | "publish"): Understood => ({
+  const keptText = useUnchangedPeriodText();
+  const day = (row: PreviewRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
+  const answer = (field: "consent" | "publish"): PreviewColumn => ({
     title: t(`short.${field}`),
     // An XML file has neither `consent` nor `publish`.
     cell: (row) => (text(row, field) ? shown(field, text(row, field)) : t("unstated")),
@@ -338,15 +347,18 @@ function useAuthorizationColumns(): Understood[] {
 }
 
 const MAX_GOODS_SHOWN = 3;
-const SHOWN = /^(reference|controlled|result|lines\/(hs|origin|netmass|value\/.*))$/;
-const documentOf = (row: ReadRow): JsonObject => (row.document ?? {}) as JsonObject;
+const SHOWN_FIELDS = /^(reference|controlled|result|lines\/(hs|origin|netmass|value\/.*))$/;
+const documentOf = (row: PreviewRow): JsonObject => (row.document ?? {}) as JsonObject;
 
-function useRecordColumns(mapping: Mapping, { fields }: Reading): Understood[] {
+function useRecordColumns(mapping: Mapping, { fields }: FilePreview): PreviewColumn[] {
   const t = useText("import");
   const words = useWords();
-  const value = (row: ReadRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
-  const field = (pointer: string): Understood => ({ title: words.label(pointer), cell: (row) => value(row, pointer) });
-  function goods(row: ReadRow): ReactNode {
+  const value = (row: PreviewRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
+  const field = (pointer: string): PreviewColumn => ({
+    title: words.label(pointer),
+    cell: (row) => value(row, pointer),
+  });
+  function goods(row: PreviewRow): ReactNode {
     const lines = listAt(documentOf(row), "/lines");
     return lines.slice(0, MAX_GOODS_SHOWN).map((_, at) => {
       const [hs, origin, mass, worth] = ["hs", "origin", "net_mass", "value"].map((it) =>
@@ -358,9 +370,9 @@ function useRecordColumns(mapping: Mapping, { fields }: Reading): Understood[] {
   }
   // The fields that the mapping takes from columns, except those that the other cells show.
   const mapped = Object.keys(mapping.fields ?? {})
-    .filter((it) => columnsOf(ruleOf(mapping, it)).length > 0 && !SHOWN.test(fieldKey(it)))
+    .filter((it) => columnsOf(ruleOf(mapping, it)).length > 0 && !SHOWN_FIELDS.test(fieldKey(it)))
     .map((it) => `/${fields.find(({ name }) => fieldKey(name) === fieldKey(it))?.name ?? it}`);
-  const others = (row: ReadRow): ReactNode =>
+  const others = (row: PreviewRow): ReactNode =>
     mapped.map((it) => value(row, it) && <div key={it}>{`${words.label(it)}: ${value(row, it)}`}</div>);
   return [
     ...["/reference", "/controlled", "/result"].map(field),

@@ -7,10 +7,10 @@ import { ApiError } from "../api/client";
 import { type Key, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { useOptionLabel } from "./causes";
-import { Proposed } from "./Choice";
+import { ProposedBadge } from "./Choice";
 import css from "./import.module.css";
 import { type Answer, hasControl, OptionField } from "./OptionField";
-import type { Reading, Remedy, RowError } from "./reading";
+import type { FilePreview, Remedy, RowError } from "./reading";
 
 export interface Question {
   code?: string;
@@ -21,10 +21,10 @@ export interface Question {
 
 export type Answers = Partial<Record<string, Answer>>;
 
-type Stop = Omit<Question, "remedy"> & { remedy?: Remedy | null };
+type ImportProblem = Omit<Question, "remedy"> & { remedy?: Remedy | null };
 
 /** The options that need no question, because the column step has controls for them. */
-const SOURCES = ["fields", "defaults"];
+const COLUMN_STEP_OPTIONS = ["fields", "defaults"];
 
 const MAX_ENTRIES = 50;
 
@@ -32,14 +32,17 @@ const MAX_ENTRIES = 50;
  * Returns one question for each option that would fix one of the problems. If the option takes a list, the values from
  * all of its problems are merged.
  */
-export function questionsOf(stops: (Stop | Error | null | undefined)[]): Question[] {
+export function questionsOf(problems: (ImportProblem | Error | null | undefined)[]): Question[] {
   const questions = new Map<string, Question>();
-  for (const it of stops) {
-    const stop = it instanceof Error ? it instanceof ApiError && { detail: "", remedy: it.mistake.remedy } : it;
-    if (!stop || !stop.remedy || SOURCES.includes(stop.remedy.option)) continue;
-    const { option, values, all } = stop.remedy;
+  for (const problem of problems) {
+    const candidate =
+      problem instanceof Error
+        ? problem instanceof ApiError && { detail: "", remedy: problem.fieldError.remedy }
+        : problem;
+    if (!candidate || !candidate.remedy || COLUMN_STEP_OPTIONS.includes(candidate.remedy.option)) continue;
+    const { option, values, all } = candidate.remedy;
     const known = questions.get(option);
-    if (!known) questions.set(option, { ...stop, remedy: stop.remedy });
+    if (!known) questions.set(option, { ...candidate, remedy: candidate.remedy });
     else if (all && known.remedy.values.length < MAX_ENTRIES) {
       known.remedy = { option, all, values: [...new Set([...known.remedy.values, ...values])] };
     }
@@ -48,14 +51,14 @@ export function questionsOf(stops: (Stop | Error | null | undefined)[]): Questio
 }
 
 /** Converts a row's error to the input of `questionsOf`. */
-export const stopOf = ({ code, cause, field, value, reason, line, remedy }: RowError): Stop => ({
+export const problemOfRow = ({ code, cause, field, value, reason, line, remedy }: RowError): ImportProblem => ({
   code: cause ? `${code}.${cause}` : code,
   detail: [`line ${line}:`, field, value && JSON.stringify(value), reason].filter(Boolean).join(" "),
   remedy,
 });
 
 /** Whether a preview's problem is shown as a question. */
-export const isAsked = (problem: Reading["problem"]): boolean => questionsOf([problem]).length > 0;
+export const isQuestion = (problem: FilePreview["problem"]): boolean => questionsOf([problem]).length > 0;
 
 /** Converts answers to strings, for a form that stores its options as text. */
 export const asTexts = (answers: Answers): Record<string, string> =>
@@ -102,8 +105,8 @@ export function Questions({ questions, answers, proposed = [], onChange }: Props
             )}
             {hasControl(option) ? (
               <div className={css.answer}>
-                <OptionField isAsked {...{ option, values, value }} onChange={(it) => answer(question, it)} />
-                {proposed.includes(option) && <Proposed />}
+                <OptionField isRequired {...{ option, values, value }} onChange={(it) => answer(question, it)} />
+                {proposed.includes(option) && <ProposedBadge />}
               </div>
             ) : (
               <p>{t("setOption", { option: labelOf(option) })}</p>

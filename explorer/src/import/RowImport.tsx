@@ -14,14 +14,14 @@ import { errorsOf } from "./causes";
 import { Columns } from "./Columns";
 import { useDrafting } from "./drafting";
 import { useFieldWords } from "./fields";
-import { browserZone, forAnyFile, type Mapping } from "./mapping";
+import { browserZone, withoutFileOptions, type Mapping } from "./mapping";
 import { OptionField } from "./OptionField";
 import { MappingFile, Options } from "./Options";
-import { FileField, HowRead, Problem, type Step, Steps } from "./parts";
+import { FileField, FileFormatSummary, Problem, type Step, Steps } from "./parts";
 import { Preview } from "./Preview";
 import { confirmed, withProposals } from "./proposals";
-import { type Answers, isAsked, Questions, questionsOf } from "./Questions";
-import { preview as read, type Reading, type RowKind, type Upload } from "./reading";
+import { type Answers, isQuestion, Questions, questionsOf } from "./Questions";
+import { preview as read, type FilePreview, type RowKind, type Upload } from "./reading";
 import { Run } from "./Run";
 import { SavedMappings, Template } from "./Saved";
 import { StatusOption } from "./Statuses";
@@ -51,13 +51,13 @@ interface Settings extends Switches {
 }
 
 /** The node's preview, with the file and the settings that produced it. */
-interface Read extends Settings {
+interface PreviewState extends Settings {
   file: Upload;
-  reading: Reading;
+  reading: FilePreview;
 }
 
 const SWITCHES = ["accept_irregular_rfc", "restore"] as const;
-const OF_REQUEST: string[] = [
+const REQUEST_OPTIONS: string[] = [
   ...SWITCHES,
   "first_day",
   "suspend_missing",
@@ -68,15 +68,15 @@ const OF_REQUEST: string[] = [
 const INITIAL = { mapping: {} as Mapping };
 
 /** Splits the user's answers into request options and mapping options. */
-function divide(answers: Answers): { switches: Switches; options: Mapping } {
+function splitAnswers(answers: Answers): { switches: Switches; options: Mapping } {
   const part = (isSwitch: boolean): object =>
-    Object.fromEntries(Object.entries(answers).filter(([key]) => OF_REQUEST.includes(key) === isSwitch));
+    Object.fromEntries(Object.entries(answers).filter(([key]) => REQUEST_OPTIONS.includes(key) === isSwitch));
   return { switches: part(true), options: part(false) };
 }
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
 
-function ColumnProblem({ kind, reading }: { kind: RowKind; reading: Reading }): ReactElement {
+function ColumnProblem({ kind, reading }: { kind: RowKind; reading: FilePreview }): ReactElement {
   const t = useText("import");
   const format = useFormat();
   const words = useFieldWords(kind);
@@ -102,16 +102,16 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   // These counters are React keys. A new file or preview remounts the components that remember the user's answers.
   const [files, setFiles] = useState(0);
   const [previews, setPreviews] = useState(0);
-  const [previewed, setPreviewed] = useState<Read>();
+  const [previewed, setPreviewed] = useState<PreviewState>();
   const [step, setStep] = useState<Step>("file");
   const [isTyping, setTyping] = useState(false);
 
   // Only the callbacks of the latest call run, so a late response for an earlier file is ignored.
-  const reader = useMutation({
+  const previewRequest = useMutation({
     gcTime: 0,
-    mutationFn: ({ file, ...settings }: Omit<Read, "reading">) => read(kind, file, settings),
+    mutationFn: ({ file, ...settings }: Omit<PreviewState, "reading">) => read(kind, file, settings),
   });
-  const drafting = useDrafting(kind, file, mapping, step === "columns" && !reader.isPending && !isTyping);
+  const drafting = useDrafting(kind, file, mapping, step === "columns" && !previewRequest.isPending && !isTyping);
   const { drafted } = drafting;
   const draft = drafted?.reading.draft ?? undefined;
   // Authorizations need no time zone, because their days are always in UTC.
@@ -119,11 +119,11 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, zone);
 
   function change(mapping: Mapping): void {
-    reader.reset();
+    previewRequest.reset();
     stored.set({ mapping });
   }
   function answer(answers: Answers): void {
-    const changes = divide(answers);
+    const changes = splitAnswers(answers);
     setSwitches({ ...switches, ...changes.switches });
     change({ ...mapping, ...changes.options });
   }
@@ -137,20 +137,20 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     setTyping(false);
     setStep(chosen ? "columns" : "file");
     // Reset the sheet. Otherwise the node would not ask which sheet of the new workbook to read.
-    change({ ...forAnyFile(mapping), sheet: undefined });
+    change({ ...withoutFileOptions(mapping), sheet: undefined });
   }
-  function preview(request: Omit<Read, "reading">): void {
-    function onSuccess(reading: Reading): void {
+  function preview(request: Omit<PreviewState, "reading">): void {
+    function onSuccess(reading: FilePreview): void {
       setPreviewed({ ...request, reading });
       setPreviews((it) => it + 1);
       setStep(reading.problem ? "columns" : "preview");
     }
-    reader.mutate(request, { onSuccess, onError: () => setStep("columns") });
+    previewRequest.mutate(request, { onSuccess, onError: () => setStep("columns") });
   }
   function submit(): void {
-    const lacks = statuses === "" || switches.suspend_missing === "";
-    setLacksReason(lacks);
-    if (!file || reader.isPending || lacks) return;
+    const isReasonMissing = statuses === "" || switches.suspend_missing === "";
+    setLacksReason(isReasonMissing);
+    if (!file || previewRequest.isPending || isReasonMissing) return;
     // A changed mapping may produce different rows, so the user's decisions on single rows are reset.
     const undecided = { ...switches, reinstate: undefined, keep_suspended: undefined };
     setSwitches(undecided);
@@ -160,8 +160,8 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
    * Repeats a preview with additional answers. It reuses that preview's mapping, so that no unconfirmed proposal of a
    * newer draft is included.
    */
-  function settle({ file, mapping, statuses }: Read, answers: Answers): void {
-    const changes = divide(answers);
+  function repeatPreview({ file, mapping, statuses }: PreviewState, answers: Answers): void {
+    const changes = splitAnswers(answers);
     answer(answers);
     preview({ file, ...switches, ...changes.switches, statuses, mapping: { ...mapping, ...changes.options } });
   }
@@ -170,11 +170,11 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     announce(t("proposalsConfirmed"));
   }
 
-  const isCurrent = (it?: Read): boolean => JSON.stringify(it?.mapping) === JSON.stringify(confirmed(shown));
-  const last: Read | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
-  const error = reader.error ?? drafting.error;
+  const isCurrent = (it?: PreviewState): boolean => JSON.stringify(it?.mapping) === JSON.stringify(confirmed(shown));
+  const last: PreviewState | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
+  const error = previewRequest.error ?? drafting.error;
   // A problem applies only to the mapping with which the node read the file.
-  const problem = !reader.isPending && !error && isCurrent(last) ? last?.reading.problem : undefined;
+  const problem = !previewRequest.isPending && !error && isCurrent(last) ? last?.reading.problem : undefined;
   const questions = questionsOf([error, ...(draft?.questions ?? []), problem]);
   // A half-typed option would fail, so the next draft waits until the text field loses the focus.
   const onFocus = ({ target }: FocusEvent): void => setTyping(target.matches("input:not([type=checkbox])"));
@@ -185,7 +185,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
         <FileField value={file} hint={kind === "authorizations" ? t("xmlHint") : undefined} onChange={choose} />
       )}
       {step === "file" && <Template kind={kind} />}
-      {last && <HowRead {...last} zone={last.mapping.zone} />}
+      {last && <FileFormatSummary {...last} zone={last.mapping.zone} />}
       {step === "columns" && (
         <>
           {error && (
@@ -197,9 +197,9 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
               )}
             </div>
           )}
-          {last && problem && (last === previewed || !isAsked(problem)) && (
+          {last && problem && (last === previewed || !isQuestion(problem)) && (
             <div ref={reveal} key={`problem ${previews}`}>
-              {isAsked(problem) ? (
+              {isQuestion(problem) ? (
                 <Problem detail="">{t("needsDecision")}</Problem>
               ) : (
                 <ColumnProblem kind={kind} reading={last.reading} />
@@ -211,7 +211,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
           ) : (
             <fieldset
               key={`file ${files}`}
-              disabled={reader.isPending}
+              disabled={previewRequest.isPending}
               aria-busy={drafting.isStale && !isTyping}
               onFocus={onFocus}
               onBlur={() => setTyping(false)}
@@ -256,12 +256,12 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                   <summary>{t("options")}</summary>
                   <Options kind={kind} errors={errorsOf(last?.reading)} mapping={mapping} onChange={change}>
                     {kind === "authorizations" &&
-                      SWITCHES.map((it) => (
+                      SWITCHES.map((option) => (
                         <OptionField
-                          key={it}
-                          option={it}
-                          value={switches[it]}
-                          onChange={(on) => answer({ [it]: on })}
+                          key={option}
+                          option={option}
+                          value={switches[option]}
+                          onChange={(on) => answer({ [option]: on })}
                         />
                       ))}
                   </Options>
@@ -270,21 +270,21 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             </fieldset>
           )}
           <Actions>
-            <Button kind="primary" aria-disabled={reader.isPending} onClick={submit}>
-              {t(reader.isPending ? "working" : shown.draft ? "confirmAndPreview" : "preview")}
+            <Button kind="primary" aria-disabled={previewRequest.isPending} onClick={submit}>
+              {t(previewRequest.isPending ? "working" : shown.draft ? "confirmAndPreview" : "preview")}
             </Button>
           </Actions>
         </>
       )}
       {step === "preview" && previewed && (
-        <fieldset key={previews} disabled={reader.isPending}>
+        <fieldset key={previews} disabled={previewRequest.isPending}>
           <Stack>
             <Preview
               kind={kind}
               reading={previewed.reading}
               statuses={previewed.statuses ?? previewed.suspend_missing}
               answers={{ ...previewed.mapping, ...switches }}
-              onSettle={(answers) => settle(previewed, answers)}
+              onUpdatePreview={(answers) => repeatPreview(previewed, answers)}
               onBack={() => setStep("columns")}
               onImport={(restore) => {
                 setRestoresRecords(restore);

@@ -7,17 +7,17 @@ import { Button, LinkButton } from "../ui/fields";
 import { Actions, Section } from "../ui/layout";
 import { Status, Verdict } from "../ui/marks";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
-import { countRows, type Reading, type RowKind } from "./reading";
+import { countRows, type FilePreview, type RowKind } from "./reading";
 import { StatusResult } from "./Statuses";
-import { compare, isOpen, plan, type Task, write } from "./writing";
+import { reconcile, isPending, plan, type Task, write } from "./writing";
 
 interface Props {
   kind: RowKind;
-  reading: Reading;
+  reading: FilePreview;
   /** Whether rows that repeat an earlier version are imported. */
   restore: boolean;
   /** Compares the file with the ledger again. */
-  readAgain: () => Promise<Reading>;
+  readAgain: () => Promise<FilePreview>;
   /** The page that lists what was imported. */
   list: string;
   onRestart: () => void;
@@ -42,18 +42,19 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
   const t = useText("import", "common");
   const [[tasks, total]] = useState(() => {
     const tasks = plan(reading, restore);
-    return [tasks, countRows(tasks.filter(isOpen))] as const;
+    return [tasks, countRows(tasks.filter(isPending))] as const;
   });
   const [{ open, running, error }, setState] = useState<State>({ open: total, running: true });
   const controller = useRef<AbortController>(null);
   const run = useCallback(
-    async (compareFirst?: () => Promise<Reading>): Promise<void> => {
+    async (compareFirst?: () => Promise<FilePreview>): Promise<void> => {
       const { signal } = (controller.current = new AbortController());
       const report = (running: boolean, error?: Error): void =>
-        setState({ open: countRows(tasks.filter(isOpen)), running, error });
+        setState({ open: countRows(tasks.filter(isPending)), running, error });
       try {
         report(true);
-        if (compareFirst && tasks.some((it) => it.request ?? it.status?.request)) compare(tasks, await compareFirst());
+        if (compareFirst && tasks.some((it) => it.request ?? it.status?.request))
+          reconcile(tasks, await compareFirst());
         await write(kind, tasks, signal, () => report(true));
         report(false);
       } catch (error) {
@@ -141,9 +142,9 @@ function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
           columns={[
             {
               title: c("status"),
-              cell: (it) => (
-                <Status tone={it.outcome === "refused" ? "ended" : "suspended"}>
-                  {t.code("failure", it.errors.length > 0 ? it.outcome : "skipped")}
+              cell: (task) => (
+                <Status tone={task.outcome === "refused" ? "ended" : "suspended"}>
+                  {t.code("failure", task.errors.length > 0 ? task.outcome : "skipped")}
                 </Status>
               ),
             },

@@ -9,11 +9,11 @@ import { announce, ErrorNote, Note } from "../ui/feedback";
 import { Button, Input, Select } from "../ui/fields";
 import { FormDialog } from "../ui/forms";
 import { Actions, Row } from "../ui/layout";
-import { checked, forAnyFile, type Mapping } from "./mapping";
+import { validateMapping, withoutFileOptions, type Mapping } from "./mapping";
 import { Problem } from "./parts";
 import type { MappedKind } from "./reading";
 
-type Saved = Schemas["SavedMapping"];
+type SavedMapping = Schemas["SavedMapping"];
 
 export function Template({ kind }: { kind: MappedKind }): ReactElement {
   const t = useText("import");
@@ -46,20 +46,20 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
   const all = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
   const [choice, setChoice] = useState("");
-  const [dialog, setDialog] = useState<"save" | Saved>();
+  const [dialog, setDialog] = useState<"save" | SavedMapping>();
   const [name, setName] = useState("");
   /** The saved version from which the page's mapping comes. Replacing any other version needs a confirmation. */
-  const [base, setBase] = useState<Saved>();
+  const [base, setBase] = useState<SavedMapping>();
   /**
    * The conflicting version that the last attempt found under the same name. The next attempt replaces or deletes this
    * version.
    */
-  const [conflict, setConflict] = useState<Saved>();
+  const [conflict, setConflict] = useState<SavedMapping>();
   const chosen = all.find((it) => it.name === choice);
-  const origin = (it: Saved): string => t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
+  const origin = (it: SavedMapping): string => t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
   const use = useMutation({
-    async mutationFn(saved: Saved): Promise<void> {
-      onChange(forAnyFile(checked(saved.mapping)));
+    async mutationFn(saved: SavedMapping): Promise<void> {
+      onChange(withoutFileOptions(validateMapping(saved.mapping)));
       setBase(saved);
       announce(t("loaded", { name: saved.name }));
     },
@@ -74,7 +74,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
    * Awaits a change, and returns the updated list of mappings. After a version conflict, shows the stored version and
    * throws.
    */
-  async function send(name: string, request: Promise<Schemas["MappingsAnswer"]>): Promise<Saved[] | undefined> {
+  async function send(name: string, request: Promise<Schemas["MappingsAnswer"]>): Promise<SavedMapping[] | undefined> {
     try {
       const list = await request;
       queries.setQueryData(queryKey, list);
@@ -92,7 +92,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   const found = conflict?.name === name.trim() ? conflict : undefined;
   async function save(): Promise<void> {
     if (mapping.draft) throw new Error(t("unconfirmed"));
-    const body = { name: name.trim(), mapping: forAnyFile(mapping) as never };
+    const body = { name: name.trim(), mapping: withoutFileOptions(mapping) as never };
     const post = (follows?: number) =>
       send(body.name, ok(api.POST("/v1/mappings/{kind}", { params, body: { ...body, follows } })));
     const follows = (found ?? (base?.name === body.name ? base : undefined))?.version;
@@ -102,7 +102,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
     setChoice(body.name);
     announce(t("saved", { name: body.name }));
   }
-  async function remove({ name, version }: Saved): Promise<void> {
+  async function remove({ name, version }: SavedMapping): Promise<void> {
     await send(name, ok(api.POST("/v1/mappings/{kind}/delete", { params, body: { name, follows: version } })));
     announce(t("deleted", { name }));
   }

@@ -8,7 +8,7 @@ import { Row, Section } from "../ui/layout";
 import { Status, type Tone } from "../ui/marks";
 import { useIdentifier } from "./fields";
 import { Rows } from "./parts";
-import { changedNumber, type ReadRow } from "./reading";
+import { changedNumber, type PreviewRow } from "./reading";
 import type { Task } from "./writing";
 
 /** The codes of the changes that an import makes, in the order of the preview. */
@@ -57,7 +57,7 @@ export function StatusOption({ kind, value, onChange, isRefused }: OptionProps):
 }
 
 /** The suspensions, reinstatements and proposed revocations of a preview. */
-export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: string }): ReactElement {
+export function StatusPreview({ rows, reason }: { rows: PreviewRow[]; reason: string }): ReactElement {
   const t = useText("importStatuses");
   const c = useText("common");
   const i = useText("import");
@@ -103,13 +103,13 @@ export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
   const t = useText("importStatuses");
   const format = useFormat();
   const count = (...codes: string[]): number =>
-    tasks.filter(({ status }) => status?.isMade && codes.includes(status.code)).length;
+    tasks.filter(({ status }) => status?.isCommitted && codes.includes(status.code)).length;
   const counts = { suspended: count("suspend", "grant-suspended"), reinstated: count("reinstate") };
   const proposed = count("revoke");
   // A new authorization may be on the ledger even if the node has not confirmed it.
-  const exposed = tasks.flatMap(({ status, request, doubtful, outcome }) => {
-    const mayBeGranted = request ? doubtful : status?.isGranted || outcome === "imported";
-    return status?.code === "grant-suspended" && !status.isMade && mayBeGranted ? [status.number] : [];
+  const exposed = tasks.flatMap(({ status, request, isUnconfirmed, outcome }) => {
+    const mayBeGranted = request ? isUnconfirmed : status?.isGranted || outcome === "imported";
+    return status?.code === "grant-suspended" && !status.isCommitted && mayBeGranted ? [status.number] : [];
   });
   return (
     <>

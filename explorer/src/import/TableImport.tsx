@@ -1,7 +1,7 @@
 /** Publishes a version of a reference table. The file is published byte for byte, and the node finds its layout. */
 import { type ReactElement, useState } from "react";
 import { useLocation } from "wouter";
-import { api, ApiError, committed, ok, WAIT } from "../api/client";
+import { api, ApiError, requireCommitted, ok, WAIT } from "../api/client";
 import { upload } from "../api/files";
 import { useSession } from "../api/session";
 import { isoDay, useFormat, useText } from "../text";
@@ -13,12 +13,12 @@ import { useMembers, Verdict } from "../ui/marks";
 import { useDraft } from "../ui/state";
 import css from "./import.module.css";
 import { hasControl } from "./OptionField";
-import { FileField, HowRead, Notices, Steps } from "./parts";
-import { ReadRows } from "./Preview";
+import { FileField, FileFormatSummary, Notices, Steps } from "./parts";
+import { PreviewRows } from "./Preview";
 import { asTexts, type Question, Questions, questionsOf } from "./Questions";
-import { countRows, isBad, read, type Reading, type Upload } from "./reading";
+import { countRows, isBad, read, type FilePreview, type Upload } from "./reading";
 
-const DETECTED = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
+const AUTOMATIC_LAYOUT = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
 
 export default function TableImport(): ReactElement {
   const t = useText("import", "common");
@@ -32,8 +32,8 @@ export default function TableImport(): ReactElement {
     common: !can("officer"),
   });
   const [file, setFile] = useState<Upload>();
-  const [reading, setReading] = useState<Reading>();
-  const [layout, setLayout] = useState(DETECTED);
+  const [reading, setReading] = useState<FilePreview>();
+  const [layout, setLayout] = useState(AUTOMATIC_LAYOUT);
   const [refused, setRefused] = useState(false);
   const [questions, setQuestions] = useState<Question[]>([]);
   const [files, setFiles] = useState(0);
@@ -43,7 +43,7 @@ export default function TableImport(): ReactElement {
   const label = draft.value.label.trim();
   const isAnswerable = questions.some((it) => hasControl(it.remedy.option));
 
-  async function publish(file: Upload, { digest, source, total_rows }: Reading): Promise<void> {
+  async function publish(file: Upload, { digest, source, total_rows }: FilePreview): Promise<void> {
     if (!digest) throw new ApiError("internal");
     // The file goes first, so that the node can check records as soon as the version exists.
     setSent(0);
@@ -51,7 +51,7 @@ export default function TableImport(): ReactElement {
     const body = { ...draft.value, label, digest, source: source ?? draft.value.source, rows: total_rows };
     let outcome = t("published");
     try {
-      committed(await ok(api.POST("/v1/tables", { params: WAIT, body })));
+      requireCommitted(await ok(api.POST("/v1/tables", { params: WAIT, body })));
     } catch (error) {
       // The version may already exist: it was published earlier, or the response to a previous attempt was lost.
       if (!(error instanceof ApiError && error.code === "already-published")) throw error;
@@ -94,7 +94,7 @@ export default function TableImport(): ReactElement {
       throw error;
     }
   }
-  const option = (key: keyof typeof DETECTED) => ({
+  const option = (key: keyof typeof AUTOMATIC_LAYOUT) => ({
     placeholder: t("automatic"),
     value: layout[key],
     onChange: (it: string) => setLayout({ ...layout, [key]: it }),
@@ -104,13 +104,13 @@ export default function TableImport(): ReactElement {
     setSent(undefined);
   }
 
-  function preview(file: Upload, reading: Reading): ReactElement {
+  function preview(file: Upload, reading: FilePreview): ReactElement {
     const { rows, columns, total_rows: total, remedy } = reading;
     const bad = rows.filter(isBad);
     const fields = [...new Set(rows.flatMap((it) => Object.keys(it.understood ?? {})))];
     return (
       <>
-        <HowRead file={file} reading={reading} />
+        <FileFormatSummary file={file} reading={reading} />
         <Notices notices={reading.notices} />
         {bad.length === 0 ? (
           <>
@@ -141,7 +141,7 @@ export default function TableImport(): ReactElement {
           <Facts items={[[t("step.columns"), format.list(columns.map((it) => it.heading).filter(Boolean))]]} />
         )}
         {rows.length > 0 && (
-          <ReadRows
+          <PreviewRows
             rows={rows}
             bad={bad}
             columns={(fields.length > 0 ? fields : [t("cause")]).map((title) => ({
@@ -185,7 +185,7 @@ export default function TableImport(): ReactElement {
             answers={Object.fromEntries(Object.entries(layout).filter(([, it]) => it))}
             onChange={(changes) => setLayout({ ...layout, ...asTexts(changes) })}
           />
-          <details open={!isAnswerable && (refused || layout !== DETECTED)}>
+          <details open={!isAnswerable && (refused || layout !== AUTOMATIC_LAYOUT)}>
             <summary>{table("layout")}</summary>
             <p>{table("chooseLayout")}</p>
             <div className={css.options}>

@@ -4,7 +4,7 @@ import { useText } from "../text";
 import { Button } from "../ui/fields";
 import { Actions, Section } from "../ui/layout";
 import { Table } from "../ui/tables";
-import { CodeSelect, Proposed } from "./Choice";
+import { CodeSelect, ProposedBadge } from "./Choice";
 import type { FieldWords } from "./fields";
 import css from "./import.module.css";
 import { type Mapping, type Rule, ruleOf } from "./mapping";
@@ -71,7 +71,7 @@ function Values({ source, words, mapping, onChange }: Props & { source: Source }
         ) : (
           <input aria-label={label} autoComplete="off" value={value ?? ""} onChange={(it) => set(it.target.value)} />
         )}
-        {isProposed && <Proposed />}
+        {isProposed && <ProposedBadge />}
       </div>
     );
   }

@@ -1,6 +1,6 @@
 /** The causes of row errors in the page's language, and the labels of the options that fix them. */
 import { type Key, useText } from "../text";
-import type { Reading, RowError } from "./reading";
+import type { FilePreview, RowError } from "./reading";
 
 /**
  * The errors that occur when a spreadsheet writes an identifier or a code in scientific notation, such as `2.1E+11`.
@@ -8,7 +8,7 @@ import type { Reading, RowError } from "./reading";
 const CODE_ERRORS = ["bad-identifier", "check-digit", "changed-by-spreadsheet"];
 const SCIENTIFIC = /^\s*\d([.,]\d+)?E\+\d+\s*$/i;
 
-export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
+export const errorsOf = (reading?: FilePreview): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
 
 /** Returns a function that gives the form label of an import option. */
 export function useOptionLabel(): (option: string) => string {

@@ -2,8 +2,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 import type { Mapping } from "./mapping";
-import { confirmed, outline } from "./proposals";
-import { read, type Reading, type RowKind, type Upload } from "./reading";
+import { confirmed, draftKey } from "./proposals";
+import { read, type FilePreview, type RowKind, type Upload } from "./reading";
 
 interface Request {
   file: Upload;
@@ -12,7 +12,7 @@ interface Request {
 
 interface Drafting {
   /** The newest preview of the file, with the mapping that produced it. */
-  drafted?: Request & { reading: Reading };
+  drafted?: Request & { reading: FilePreview };
   /** The error of the newest request. */
   error?: Error;
   /** Whether the mapping has changed since the newest request. */
@@ -34,7 +34,7 @@ export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Ma
   const failure = failed?.file === file ? failed : undefined;
   const newest = failure ?? current;
   const draft = current?.reading.draft ?? undefined;
-  const isStale = Boolean(file) && (!newest || outline(newest.mapping, draft) !== outline(mapping, draft));
+  const isStale = Boolean(file) && (!newest || draftKey(newest.mapping, draft) !== draftKey(mapping, draft));
   const isDue = isWanted && isStale && !(isPending && variables.file === file);
   const delay = newest ? DELAY_MS : 0;
   useEffect(() => {
@@ -42,7 +42,7 @@ export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Ma
     const request = { file, mapping };
     // Only the callbacks of the latest call run, so a late response for an earlier file is ignored.
     const callbacks = {
-      onSuccess(reading: Reading): void {
+      onSuccess(reading: FilePreview): void {
         setDrafted({ ...request, reading });
         setFailed(undefined);
       },

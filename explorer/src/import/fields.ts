@@ -5,7 +5,7 @@ import { useSchemeOptions } from "../shared/operators";
 import { useCountries, useFormat, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { useDeclarationWords } from "./declarations";
-import type { MappedKind, ReadRow } from "./reading";
+import type { MappedKind, PreviewRow } from "./reading";
 
 export interface FieldWords {
   title: (field: string) => string;
@@ -20,7 +20,7 @@ export interface FieldWords {
  * Returns a function that formats a row's identifier (`<scheme> <identifier>`), with the scheme's name in place of its
  * code.
  */
-export function useIdentifier(): (row: Pick<ReadRow, "understood">) => string {
+export function useIdentifier(): (row: Pick<PreviewRow, "understood">) => string {
   const format = useFormat();
   return ({ understood }) => (understood?.identifier ?? "").replace(/^\S+(?= )/, format.scheme);
 }

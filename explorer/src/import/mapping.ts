@@ -42,14 +42,14 @@ export interface Mapping {
 }
 
 /** Normalizes a heading or field name in the same way as the node does before a comparison. */
-export const fold = (text: string): string =>
+export const normalizeName = (text: string): string =>
   text
     .normalize("NFD")
     .replace(/[^\p{L}\p{N}]/gu, "")
     .toLowerCase() || text;
 
 export const sameColumn = (a: string, b: string): boolean =>
-  a.startsWith("#") || b.startsWith("#") ? a === b : fold(a) === fold(b);
+  a.startsWith("#") || b.startsWith("#") ? a === b : normalizeName(a) === normalizeName(b);
 
 /** Returns the name of each column in a mapping: its heading, or its position if the heading is empty or repeated. */
 export function columnNames(columns: { heading: string }[]): [name: string, label: string][] {
@@ -77,7 +77,7 @@ export const fieldKey = (name: string): string =>
   name
     .split(/[/.]/)
     .filter((it) => it && it !== "0")
-    .map(fold)
+    .map(normalizeName)
     .join("/");
 
 export function ruleOf({ fields = {} }: Mapping, field: string): Rule | undefined {
@@ -97,7 +97,7 @@ export function withRule(mapping: Mapping, field: string, rule: Rule | undefined
 }
 
 /** Removes the options that apply only to the rows and cells of one particular file. */
-export const forAnyFile = (mapping: Mapping): Mapping => ({
+export const withoutFileOptions = (mapping: Mapping): Mapping => ({
   ...mapping,
   hidden_rows: undefined,
   struck_rows: undefined,
@@ -109,7 +109,7 @@ export const forAnyFile = (mapping: Mapping): Mapping => ({
 export const browserZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** Proposes the browser's zone for times without an offset, unless the mapping names another. */
-export const zoned = (mapping: Mapping): Mapping => ({
+export const withBrowserZone = (mapping: Mapping): Mapping => ({
   zone: browserZone(),
   ...mapping,
 });
@@ -159,14 +159,18 @@ export async function fromToml(file: File): Promise<Mapping> {
   if (file.size > MAX_MAPPING_BYTES) throw new Error("the file is larger than 1 MiB");
   const text = new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer());
   // These two options apply to one particular data file, so they are never taken from a mapping file.
-  return { ...checked((await import("smol-toml")).parse(text)), typed_dates: undefined, typed_numbers: undefined };
+  return {
+    ...validateMapping((await import("smol-toml")).parse(text)),
+    typed_dates: undefined,
+    typed_numbers: undefined,
+  };
 }
 
 /**
  * Validates a mapping from a file or from the node, and returns it. Throws if it has an unknown key or an invalid
  * value.
  */
-export function checked(mapping: Mapping): Mapping {
+export function validateMapping(mapping: Mapping): Mapping {
   check(mapping, MAPPING, "");
   for (const [name, source] of Object.entries(mapping.fields ?? {})) {
     if (!isText(source)) check(source, RULE, `fields.${name}`);

@@ -11,7 +11,7 @@ import { Hint } from "../ui/manual";
 import { type Column, type Span, Table } from "../ui/tables";
 import { useCause, useOptionLabel } from "./causes";
 import css from "./import.module.css";
-import { MAX_FILE_MIB, type Reading, type ReadRow, type RowError, type Upload } from "./reading";
+import { MAX_FILE_MIB, type FilePreview, type PreviewRow, type RowError, type Upload } from "./reading";
 
 export type Step = "file" | "columns" | "preview" | "write" | "publish";
 
@@ -24,9 +24,9 @@ export function Steps({ steps, current }: { steps: Step[]; current: Step }): Rea
   }, [current, list]);
   return (
     <ol ref={list} className={css.steps} aria-label={t("steps")} tabIndex={-1}>
-      {steps.map((it) => (
-        <li key={it} aria-current={it === current ? "step" : undefined}>
-          {t(`step.${it}`)}
+      {steps.map((step) => (
+        <li key={step} aria-current={step === current ? "step" : undefined}>
+          {t(`step.${step}`)}
         </li>
       ))}
     </ol>
@@ -40,7 +40,7 @@ export function FileField(props: {
 }): ReactElement {
   const t = useText("import", "common");
   const [problem, setProblem] = useState<"tooLarge" | "unreadable">();
-  async function take(file: File | undefined): Promise<void> {
+  async function loadFile(file: File | undefined): Promise<void> {
     if (!file) return;
     const isTooLarge = file.size > MAX_FILE_MIB << 20;
     // The bytes are copied now, because a browser refuses to read a file that was saved again after it was chosen.
@@ -56,7 +56,11 @@ export function FileField(props: {
       error={problem && t(problem, limit)}
     >
       {(control) => (
-        <FileDrop {...control} onFile={take} ref={(it) => it?.setCustomValidity(props.value ? "" : t("chooseFile"))}>
+        <FileDrop
+          {...control}
+          onFile={loadFile}
+          ref={(it) => it?.setCustomValidity(props.value ? "" : t("chooseFile"))}
+        >
           <p role="status">{props.value && <strong>{props.value.name}</strong>}</p>
           <span>{t("drop")}</span>
         </FileDrop>
@@ -66,7 +70,15 @@ export function FileField(props: {
 }
 
 /** Says how the node read the file. */
-export function HowRead({ file, reading, zone }: { file: Upload; reading: Reading; zone?: string }): ReactElement {
+export function FileFormatSummary({
+  file,
+  reading,
+  zone,
+}: {
+  file: Upload;
+  reading: FilePreview;
+  zone?: string;
+}): ReactElement {
   const t = useText("import", "common");
   const { format, encoding, sheet, heading_line } = reading;
   return (
@@ -101,7 +113,7 @@ export function Problem({ detail, children }: { detail: string; children: ReactN
   );
 }
 
-export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElement {
+export function Notices({ notices = [] }: Pick<FilePreview, "notices">): ReactElement {
   const t = useText("import", "tables");
   const labelOf = useOptionLabel();
   return (
@@ -149,7 +161,7 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
   );
 }
 
-export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors" | "reference">[] }): ReactElement {
+export function DownloadErrors({ rows }: { rows: readonly Pick<PreviewRow, "errors" | "reference">[] }): ReactElement {
   const t = useText("import");
   const cause = useCause();
   function cells(): Cell[][] {
@@ -184,7 +196,7 @@ interface RowsProps<T> {
  * A paginated table of the file's rows. Each row shows its line numbers, or its position if several rows share one
  * line.
  */
-export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
+export function Rows<T extends Pick<PreviewRow, "lines" | "position">>({
   label,
   rows,
   columns,

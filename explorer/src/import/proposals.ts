@@ -8,7 +8,7 @@ import { columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn, withR
 export const draftField = (draft: Draft | undefined, field: string): DraftField | undefined =>
   draft?.fields.find((it) => fieldKey(it.name) === fieldKey(field));
 
-export const isOpen = ({ state }: DraftField): boolean => state === "required" || state === "conditional";
+export const needsSource = ({ state }: DraftField): boolean => state === "required" || state === "conditional";
 
 /**
  * Merges the draft's proposals into the user's mapping, and sets the flag `draft` if there are any. The draft may be
@@ -24,14 +24,14 @@ export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | un
     shown = { ...withRule(shown, field, rule), draft: true };
   }
   for (const { name, state } of draft.fields) {
-    const given = ruleOf(own, name);
+    const ownRule = ruleOf(own, name);
     const proposed = state === "proposed" ? ruleOf(draft.mapping as Mapping, name) : undefined;
-    if (proposed && !given) {
+    if (proposed && !ownRule) {
       if (!ruleOf(readWith, name) && !columnsOf(proposed).some(isTaken)) propose(name, proposed);
-    } else if (proposed && given?.column && sameColumn(given.column, proposed.column ?? "")) {
-      const codes = { ...proposed.codes, ...given.codes };
-      const hasNew = Object.keys(codes).length > Object.keys(given.codes ?? {}).length;
-      if (hasNew && given.codes?.["*"] === undefined) propose(name, { ...given, codes });
+    } else if (proposed && ownRule?.column && sameColumn(ownRule.column, proposed.column ?? "")) {
+      const codes = { ...proposed.codes, ...ownRule.codes };
+      const hasNew = Object.keys(codes).length > Object.keys(ownRule.codes ?? {}).length;
+      if (hasNew && ownRule.codes?.["*"] === undefined) propose(name, { ...ownRule, codes });
     }
   }
   const lacksZone = !own.zone && draft.questions.some((it) => it.remedy?.option === "zone");
@@ -52,11 +52,11 @@ export const confirmed = (mapping: Mapping): Mapping => ({ ...mapping, draft: un
  * current draft already covers: a constant for an unmapped field, and a translation in a column with untranslated
  * values.
  */
-export function outline(mapping: Mapping, draft: Draft | undefined): string {
+export function draftKey(mapping: Mapping, draft: Draft | undefined): string {
   const rules = Object.keys(mapping.fields ?? {}).flatMap((name) => {
     const rule = ruleOf(mapping, name);
     const field = draftField(draft, name);
-    if (field && isOpen(field) && rule?.value !== undefined) return [];
+    if (field && needsSource(field) && rule?.value !== undefined) return [];
     const isUntranslated = field?.codes.some((it) => typeof it.translation !== "string");
     return JSON.stringify([name, isUntranslated ? { ...rule, codes: undefined } : rule]);
   });

@@ -7,8 +7,8 @@ export type Absence = Schemas["MissingAnswer"];
  * The node's preview of a file. For authorizations, `absence` lists those that are on the ledger but missing from the
  * file.
  */
-export type Reading = Schemas["ImportPreviewAnswer"] & { absence?: Absence };
-export type ReadRow = Schemas["ImportRowAnswer"];
+export type FilePreview = Schemas["ImportPreviewAnswer"] & { absence?: Absence };
+export type PreviewRow = Schemas["ImportRowAnswer"];
 export type RowError = Schemas["ImportErrorAnswer"];
 export type Remedy = Schemas["RemedyAnswer"];
 export type Draft = Schemas["ImportDraftAnswer"];
@@ -39,14 +39,18 @@ function base64(bytes: Upload["bytes"]): Promise<string> {
   });
 }
 
-export async function read(kind: MappedKind | "table" | "entries", file: Upload, settings: Settings): Promise<Reading> {
+export async function read(
+  kind: MappedKind | "table" | "entries",
+  file: Upload,
+  settings: Settings,
+): Promise<FilePreview> {
   const body = { ...settings, file: await base64(file.bytes) };
   return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
     (error: unknown) => {
       // Append the hint, which says what to do, to the detail. For an error with a translation, pages do not show the
       // hint.
       throw error instanceof ApiError && error.code === "bad-file"
-        ? new ApiError(error.code, `${error.message}; ${error.hint}`, "", false, error.mistake)
+        ? new ApiError(error.code, `${error.message}; ${error.hint}`, "", false, error.fieldError)
         : error;
     },
   );
@@ -57,7 +61,7 @@ export async function preview(
   kind: RowKind,
   file: Upload,
   all: Settings & { expect_missing?: number },
-): Promise<Reading> {
+): Promise<FilePreview> {
   const { expect_missing, ...settings } = all;
   const reading = await read(kind, file, settings);
   if (kind !== "authorizations" || reading.problem) return reading;
@@ -68,10 +72,10 @@ export async function preview(
 }
 
 /** Returns the number of the authorization whose status a row changes, which may differ from the row's number. */
-export const changedNumber = (row: ReadRow): string =>
+export const changedNumber = (row: PreviewRow): string =>
   (row.status_change?.request as { number?: string } | undefined)?.number ?? "";
 
-export const isBad = (row: ReadRow): boolean => row.errors.length > 0;
+export const isBad = (row: PreviewRow): boolean => row.errors.length > 0;
 
 /** Counts the rows of the source file. One record may be merged from several rows. */
 export const countRows = (rows: readonly { lines: number[] }[]): number =>

@@ -1,7 +1,7 @@
 /** The source of each field, as the column step shows it. */
 import { columnNames, columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn } from "./mapping";
 import { draftField, isProposed } from "./proposals";
-import type { Draft, DraftField, Reading } from "./reading";
+import type { Draft, DraftField, FilePreview } from "./reading";
 
 export interface FileColumn {
   /** The name that a mapping uses. */
@@ -24,8 +24,8 @@ export interface Source {
   drafted?: DraftField;
 }
 
-export interface Facts {
-  reading: Reading;
+export interface MappingState {
+  reading: FilePreview;
   /** The mapping with which the node parsed the file. */
   readWith: Mapping;
   draft?: Draft;
@@ -39,7 +39,7 @@ export interface Facts {
 export const isNamed = (column: Pick<FileColumn, "name" | "position">, name: string): boolean =>
   name === `#${column.position}` || sameColumn(name, column.name);
 
-export function fileColumns({ reading, draft, mapping }: Facts): FileColumn[] {
+export function fileColumns({ reading, draft, mapping }: MappingState): FileColumn[] {
   const names = columnNames(reading.columns);
   const all = reading.columns.map(({ heading, samples: first }, at) => {
     // A draft examines only the first columns of a wide file.
@@ -52,7 +52,7 @@ export function fileColumns({ reading, draft, mapping }: Facts): FileColumn[] {
 }
 
 /** Returns every field of the import and of the mapping. */
-export function sourcesOf(facts: Facts, columns: FileColumn[]): Source[] {
+export function sourcesOf(facts: MappingState, columns: FileColumn[]): Source[] {
   const { reading, readWith, draft, mapping, shown = mapping } = facts;
   const find = (name: string): FileColumn | undefined =>
     columns.find((it) => it.name === name) ?? columns.find((it) => isNamed(it, name));
@@ -80,7 +80,7 @@ export function sourcesOf(facts: Facts, columns: FileColumn[]): Source[] {
         drafted,
       };
     });
-  return sources.map((it) => (it.drafted?.condition ? { ...it, isRequired: isMet(it.drafted, sources) } : it));
+  return sources.map((it) => (it.drafted?.condition ? { ...it, isRequired: isConditionMet(it.drafted, sources) } : it));
 }
 
 /** Returns the translation of a value, by the rule or else by the draft. */
@@ -88,7 +88,7 @@ export const translationOf = ({ rule }: Source, code: DraftField["codes"][number
   rule?.codes && Object.hasOwn(rule.codes, code.value) ? rule.codes[code.value] : (code.translation ?? undefined);
 
 /** Whether a conditional field is required, because at least one row may meet its condition. */
-function isMet({ condition }: DraftField, sources: Source[]): boolean {
+function isConditionMet({ condition }: DraftField, sources: Source[]): boolean {
   const cause = sources.find((it) => it.field === condition?.field);
   if (!condition || !cause?.rule) return false;
   if (cause.rule.value !== undefined) return condition.values.includes(String(cause.rule.value));

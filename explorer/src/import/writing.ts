@@ -1,6 +1,6 @@
 /** Writes the rows of an import in batches. An interrupted import continues with the rows that are not confirmed. */
 import { api, ApiError, ok, type Schemas, WAIT } from "../api/client";
-import { changedNumber, isBad, type Reading, type ReadRow, type RowError, type RowKind } from "./reading";
+import { changedNumber, isBad, type FilePreview, type PreviewRow, type RowError, type RowKind } from "./reading";
 
 export type Outcome = "imported" | "proposed" | "unchanged" | "refused" | "skipped";
 
@@ -9,7 +9,7 @@ interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "req
   number: string;
   /** Whether the request was sent, and the node has not refused it. */
   isSent?: boolean;
-  isMade?: boolean;
+  isCommitted?: boolean;
   /** Whether the row's own request was committed before the row was refused. */
   isGranted?: boolean;
   /**
@@ -20,7 +20,7 @@ interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "req
 }
 
 /** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
-export interface Task extends Pick<ReadRow, "lines" | "position" | "errors" | "request" | "document"> {
+export interface Task extends Pick<PreviewRow, "lines" | "position" | "errors" | "request" | "document"> {
   outcome: Outcome;
   /** The version of the record with which the preview compared `document`. */
   follows?: number;
@@ -28,7 +28,7 @@ export interface Task extends Pick<ReadRow, "lines" | "position" | "errors" | "r
   omitted?: "earlier" | "withdrawn" | "not-granted";
   status?: StatusChange;
   /** Whether the request was sent without a final result, so that the ledger may have the change. */
-  doubtful?: boolean;
+  isUnconfirmed?: boolean;
 }
 
 const BATCH_ROWS = 200;
@@ -38,18 +38,18 @@ const BATCH_CHARACTERS = 1_000_000;
 const ATTEMPTS = 5;
 const PAUSE_MS = 1_000;
 /** The error codes that can mean that an earlier attempt has already made the change. */
-const PERHAPS_DONE = ["number-taken", "nothing-to-amend", "duplicate"];
+const MAYBE_APPLIED_CODES = ["number-taken", "nothing-to-amend", "duplicate"];
 
-export const isOpen = (task: Task): boolean => Boolean(task.request ?? task.status?.request ?? task.document);
+export const isPending = (task: Task): boolean => Boolean(task.request ?? task.status?.request ?? task.document);
 
 /** Whether the row would undo a later change. */
-export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === "earlier";
+export const isEarlier = (row: PreviewRow): boolean => row.comparison?.verdict === "earlier";
 
 /**
  * Turns a preview into the tasks to write. `restore` says whether the user has agreed to import rows that repeat an
  * earlier version.
  */
-export const plan = ({ rows, absence }: Reading, restore: boolean): Task[] => [
+export const plan = ({ rows, absence }: FilePreview, restore: boolean): Task[] => [
   ...planRows(rows, restore),
   ...(absence?.authorizations ?? []).flatMap(({ number, request }): Task[] =>
     // This task has no row in the file. The placeholder line 0 makes `countRows` count it as one row.
@@ -57,9 +57,9 @@ export const plan = ({ rows, absence }: Reading, restore: boolean): Task[] => [
   ),
 ];
 
-const conflictOf = ({ errors }: ReadRow): string | undefined => errors[0]?.cause ?? errors[0]?.code;
+const conflictOf = ({ errors }: PreviewRow): string | undefined => errors[0]?.cause ?? errors[0]?.code;
 
-const planRows = (rows: ReadRow[], restore: boolean): Task[] =>
+const planRows = (rows: PreviewRow[], restore: boolean): Task[] =>
   rows.map((row) => {
     const { lines, position, errors, request, comparison, status_change: change } = row;
     const status = change?.request
@@ -87,7 +87,7 @@ const planRows = (rows: ReadRow[], restore: boolean): Task[] =>
  * Reconciles the tasks with a new preview: a request whose change is already on the ledger is marked as done. The
  * remaining requests still refer to the version of the original preview.
  */
-export function compare(tasks: Task[], { rows, problem, absence }: Reading): void {
+export function reconcile(tasks: Task[], { rows, problem, absence }: FilePreview): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
   for (const [at, task] of tasks.entries()) {
     // The same file gives the same rows in the same order. Lines do not identify rows: JSON may be one line.
@@ -96,17 +96,17 @@ export function compare(tasks: Task[], { rows, problem, absence }: Reading): voi
     if (!row) {
       const missing = absence?.authorizations.find((it) => it.number === task.status?.number);
       if (missing?.standing === "suspended") confirmStatus(task);
-      task.doubtful = false;
+      task.isUnconfirmed = false;
       continue;
     }
     if (isBad(row) && !(task.status?.conflict && task.status.conflict === conflictOf(row))) {
       // The row grants and then suspends an authorization, and the grant may already be on the ledger.
-      if (task.status && task.request && task.doubtful) task.outcome = "imported";
+      if (task.status && task.request && task.isUnconfirmed) task.outcome = "imported";
       refuse(task, row.errors);
       continue;
     }
-    if (task.request && task.doubtful && !row.request) task.outcome = "imported";
-    Object.assign(task, { request: row.request && task.request, doubtful: false });
+    if (task.request && task.isUnconfirmed && !row.request) task.outcome = "imported";
+    Object.assign(task, { request: row.request && task.request, isUnconfirmed: false });
     if (task.status?.request && !row.status_change?.request) {
       if (task.status.isSent) confirmStatus(task);
       // A colleague has made the change.
@@ -116,7 +116,7 @@ export function compare(tasks: Task[], { rows, problem, absence }: Reading): voi
 }
 
 function confirmStatus(task: Task): void {
-  Object.assign(task.status ?? {}, { request: undefined, isMade: true });
+  Object.assign(task.status ?? {}, { request: undefined, isCommitted: true });
   // A row in conflict stays skipped.
   if (task.errors.length === 0) task.outcome = task.status?.code === "revoke" ? "proposed" : "imported";
 }
@@ -150,7 +150,7 @@ async function sendBatch(
   requestOf: (task: Task) => unknown,
 ): Promise<Schemas["BatchAnswer"]["results"]> {
   if (tasks.length === 0) return [];
-  for (const task of tasks) task.doubtful = true;
+  for (const task of tasks) task.isUnconfirmed = true;
   const body = { mode: "skip-bad" as const, rows: tasks.map((it) => requestOf(it) as never) };
   return (await ok(api.POST("/v1/aeo/authorizations/batch", { params: WAIT, body }))).results;
 }
@@ -167,8 +167,8 @@ async function sendStatuses(tasks: Task[]): Promise<void> {
     if (!result || !task.status) return;
     if (!("error" in result)) {
       if (result.status === "committed") confirmStatus(task);
-    } else if (result.error.retryable) task.doubtful = task.status.isSent = false;
-    else if (!PERHAPS_DONE.includes(result.error.code)) refuseWith(task, result.error);
+    } else if (result.error.retryable) task.isUnconfirmed = task.status.isSent = false;
+    else if (!MAYBE_APPLIED_CODES.includes(result.error.code)) refuseWith(task, result.error);
   });
 }
 
@@ -179,8 +179,8 @@ async function sendRequests(tasks: Task[]): Promise<void> {
     if (!result) return;
     if (!("error" in result)) {
       if (result.status === "committed") Object.assign(task, { outcome: "imported", request: undefined });
-    } else if (result.error.retryable) task.doubtful = false;
-    else if (!PERHAPS_DONE.includes(result.error.code)) refuseWith(task, result.error);
+    } else if (result.error.retryable) task.isUnconfirmed = false;
+    else if (!MAYBE_APPLIED_CODES.includes(result.error.code)) refuseWith(task, result.error);
   });
 }
 
@@ -194,7 +194,7 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
     records: tasks.map((it) => it.document as never),
     follows: tasks.map((it) => it.follows ?? null),
   };
-  for (const task of tasks) task.doubtful = true;
+  for (const task of tasks) task.isUnconfirmed = true;
   const { results } = await ok(api.POST("/v1/records/{type}", { params, body }));
   tasks.forEach((task, at) => {
     const { outcome, faults = [], error, transaction } = results[at] ?? {};
@@ -203,7 +203,7 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
         task,
         faults.map((it) => errorAt(task, it.code, it.pointer.slice(1), it.hint)),
       );
-    else if (error?.retryable) task.doubtful = false;
+    else if (error?.retryable) task.isUnconfirmed = false;
     else if (error) refuseWith(task, error);
     else if (outcome === "proposed") Object.assign(task, { outcome, document: undefined });
     else if (outcome === "unchanged") task.document = undefined;
@@ -231,9 +231,9 @@ function* batches(tasks: Task[]): Generator<Task[]> {
  * Writes the pending tasks, status changes first, until `signal` aborts. Throws if the outcome of a batch is unknown.
  */
 export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, onProgress: () => void): Promise<void> {
-  const open = tasks.filter(isOpen).toSorted((a, b) => Number(!a.status) - Number(!b.status));
+  const open = tasks.filter(isPending).toSorted((a, b) => Number(!a.status) - Number(!b.status));
   for (const batch of batches(open)) {
-    for (let attempt = 1; batch.some(isOpen); attempt++) {
+    for (let attempt = 1; batch.some(isPending); attempt++) {
       if (signal.aborted) return;
       if (attempt > ATTEMPTS) throw new ApiError("overloaded");
       if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
@@ -246,7 +246,7 @@ export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, o
         batch.filter((it) => it.document && !it.request && !it.status?.request),
       );
       onProgress();
-      if (batch.some((it) => isOpen(it) && it.doubtful)) throw new ApiError("still-pending");
+      if (batch.some((it) => isPending(it) && it.isUnconfirmed)) throw new ApiError("still-pending");
     }
   }
 }

@@ -27,10 +27,10 @@ const split = (proof: Uint8Array): string[] =>
  * texts if more than `MAX_CODES` are needed.
  */
 function codesOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
-  const whole = split(proof);
+  const full = split(proof);
   const short = split(shorten(proof));
   if (short.length > MAX_CODES) return { texts: [], isShort: false };
-  return short.length < whole.length ? { texts: short, isShort: true } : { texts: whole, isShort: false };
+  return short.length < full.length ? { texts: short, isShort: true } : { texts: full, isShort: false };
 }
 
 function QrCode({ text, label }: { text: string; label: string }): ReactElement {

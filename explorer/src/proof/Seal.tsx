@@ -21,13 +21,13 @@ import { DownloadTrust, useFingerprints } from "./TrustFile";
  * The delay between attempts. Members sign a new block within a second or two. Until then, a proof may lack some
  * signatures or end at an earlier block.
  */
-const SIGNING_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 const ATTEMPTS = 6;
 
 /** Thrown if the proof is genuine, but does not match the page's content. */
 class Mismatch extends Error {}
 
-interface Verified {
+interface VerifiedProof {
   bytes: Uint8Array<ArrayBuffer>;
   proven: Proven;
 }
@@ -65,26 +65,26 @@ export function Seal(props: SealProps): ReactElement {
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);
-  async function verified(from: SealProps["load"]): Promise<Verified> {
+  async function loadAndVerify(from: SealProps["load"]): Promise<VerifiedProof> {
     const bytes = new Uint8Array((await from()) as ArrayBuffer);
     const proven = verify(bytes, (await pinnedTrust()).trust);
     // A proof from signers who have since been replaced says nothing about the current state.
     if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
     return { bytes, proven };
   }
-  const query = useQuery<Verified>({
+  const query = useQuery<VerifiedProof>({
     queryKey: ["proof", ...queryKey],
     gcTime: 0,
-    retryDelay: SIGNING_MS,
+    retryDelay: RETRY_DELAY_MS,
     retry: (count, error) =>
       count < ATTEMPTS && (error instanceof Mismatch || (error instanceof ApiError && error.retryable)),
     refetchInterval: ({ state }) =>
       state.data &&
       state.data.proven.signedBy.length < members.length &&
       state.dataUpdateCount + state.errorUpdateCount < ATTEMPTS
-        ? SIGNING_MS
+        ? RETRY_DELAY_MS
         : false,
-    queryFn: () => verified(load),
+    queryFn: () => loadAndVerify(load),
   });
   const { error } = query;
   const data = error ? undefined : query.data;
@@ -92,7 +92,8 @@ export function Seal(props: SealProps): ReactElement {
   const limits = disclosure?.limits ?? props.limits;
   const file = `${name}.precinto`;
   const save = useMutation({
-    mutationFn: async (shown: Verified) => download(file, (loadNamed ? await verified(loadNamed) : shown).bytes),
+    mutationFn: async (shown: VerifiedProof) =>
+      download(file, (loadNamed ? await loadAndVerify(loadNamed) : shown).bytes),
   });
   const signed = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data

@@ -5,7 +5,7 @@ import { api, channel, ok, queries } from "../api/client";
 
 const KEY = `trust:${channel ?? "main"}`;
 
-export interface Pinned {
+export interface PinnedTrust {
   trust: Trust;
   /** The trust file, for download. */
   text: string;
@@ -17,7 +17,7 @@ const write = (file: object): string => JSON.stringify(file, null, 2);
 const fetchCurrent = () => ok(api.GET("/v1/trust", { params: { query: { seals: true } } }));
 
 /** Adds the seals and contracts that are newer than the pinned file. A pinned seal, name or id never changes. */
-async function extended(text: string): Promise<string> {
+async function extendTrust(text: string): Promise<string> {
   const { channel, contracts } = read(text);
   // If the node is unreachable, the pinned file is used unchanged.
   const current = await fetchCurrent().catch(() => undefined);
@@ -34,9 +34,9 @@ async function extended(text: string): Promise<string> {
   return write({ ...file, contracts: Object.fromEntries([...contracts, ...added]), seals });
 }
 
-async function load(): Promise<Pinned> {
+async function load(): Promise<PinnedTrust> {
   const stored = localStorage.getItem(KEY);
-  const text = stored ? await extended(stored) : write(await fetchCurrent());
+  const text = stored ? await extendTrust(stored) : write(await fetchCurrent());
   const trust = read(text);
   if (text !== stored) {
     // Throws if a seal is invalid, so that such a seal is never pinned.
@@ -48,8 +48,8 @@ async function load(): Promise<Pinned> {
 
 const QUERY = { queryKey: ["governance", "trust"], queryFn: load };
 
-export const pinnedTrust = (): Promise<Pinned> => queries.fetchQuery(QUERY);
-export const useTrust = (): UseQueryResult<Pinned> => useQuery(QUERY);
+export const pinnedTrust = (): Promise<PinnedTrust> => queries.fetchQuery(QUERY);
+export const useTrust = (): UseQueryResult<PinnedTrust> => useQuery(QUERY);
 
 /** Deletes the pinned trust file and reloads the page, which pins the node's current file. */
 export function forgetTrust(): void {

@@ -1,6 +1,6 @@
 /** Four-eyes approval of filings, withdrawals and erasures, on nodes that require it. */
 import { type ComponentType, type ReactElement, useState } from "react";
-import { api, filed, ok, queries, type Schemas, WAIT } from "../api/client";
+import { api, requireFiled, ok, queries, type Schemas, WAIT } from "../api/client";
 import { usePerson, useSession } from "../api/session";
 import { useText } from "../text";
 import { announce, Note } from "../ui/feedback";
@@ -11,13 +11,13 @@ import { Time } from "../ui/marks";
 import { type Column, List } from "../ui/tables";
 import { type JsonObject, textAt } from "./json";
 import { recordPath } from "./paths";
-import { erasesReplaced, pending, type Subject } from "./proposals";
+import { erasesReplaced, pending, type RecordKind } from "./proposals";
 import { documentOf } from "./record";
 
 type Proposal = Schemas["WaitingProposal"];
 
 interface Props {
-  subject: Subject;
+  subject: RecordKind;
   /** The label for a proposal that files a new record. */
   filing: string;
   /** The column that summarizes a proposed document. */
@@ -47,13 +47,13 @@ export function Approvals(props: Props): ReactElement {
           { title: t("field.reference"), text: referenceOf },
           {
             title: c("proposal"),
-            text: (it) =>
-              erasesReplaced(it)
+            text: (proposal) =>
+              erasesReplaced(proposal)
                 ? t("replaced")
-                : it.withdrawal
-                  ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}`
-                  : it.changes_version
-                    ? t("correctionOf", { version: it.changes_version })
+                : proposal.withdrawal
+                  ? `${t("withdraw")}: ${t.code("withdrawal", proposal.withdrawal)}`
+                  : proposal.changes_version
+                    ? t("correctionOf", { version: proposal.changes_version })
                     : filing,
           },
           summary,
@@ -91,7 +91,9 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
   const present = of.changes_version ? recordPath(session, { type, member: session.member, id: of.id }) : undefined;
   async function approve(): Promise<void> {
     const body = { proposals: [{ id: of.id, proposal: of.proposal }] };
-    filed((await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0]);
+    requireFiled(
+      (await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0],
+    );
     announce(t("approved"));
     await queries.invalidateQueries({ queryKey: [section] });
     onClose();

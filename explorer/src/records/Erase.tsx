@@ -3,7 +3,7 @@
  * record from the ledger.
  */
 import { type ReactElement, type ReactNode, useState } from "react";
-import { api, committed, filed, ok, type Schemas, WAIT } from "../api/client";
+import { api, requireCommitted, requireFiled, ok, type Schemas, WAIT } from "../api/client";
 import { useSession } from "../api/session";
 import { useText } from "../text";
 import { announce, Note } from "../ui/feedback";
@@ -30,23 +30,23 @@ export function EraseReplaced(props: Props & { newest: number }): ReactElement {
   const [follows, setFollows] = useState(newest);
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { type, id } };
-    const { outcome } = filed(
+    const { outcome } = requireFiled(
       await ok(api.POST("/v1/records/{type}/{id}/erase-replaced", { params, body: { follows } })),
     );
     announce(t(outcome === "proposed" ? "proposed" : "ordered"));
     if (outcome !== "proposed") void onErased();
   }
   return (
-    <Confirmed action={t("replaced")} name={nameOf(props)} onOpen={() => setFollows(newest)} onSubmit={submit}>
+    <EraseButton action={t("replaced")} name={nameOf(props)} onOpen={() => setFollows(newest)} onSubmit={submit}>
       <p>
         {t("replacedHint")} {t("stays", { version: follows })}
       </p>
-    </Confirmed>
+    </EraseButton>
   );
 }
 
 async function eraseCopies(body: Schemas["EraseCopiesForm"], message: string): Promise<void> {
-  committed(await ok(api.POST("/v1/copies/erase", { params: WAIT, body })));
+  requireCommitted(await ok(api.POST("/v1/copies/erase", { params: WAIT, body })));
   announce(message);
 }
 
@@ -57,9 +57,9 @@ export function EraseCopy(props: Props & { member: string }): ReactElement {
   const { type, id, member, onErased } = props;
   const submit = (): Promise<void> => eraseCopies({ member, type, id }, t("ordered")).then(() => void onErased());
   return (
-    <Confirmed action={t("copy")} name={nameOf(props)} onSubmit={submit}>
+    <EraseButton action={t("copy")} name={nameOf(props)} onSubmit={submit}>
       <p>{t("copyHint", { owner: members.name(member) })}</p>
-    </Confirmed>
+    </EraseButton>
   );
 }
 
@@ -70,7 +70,7 @@ export function EraseAllCopies(): ReactElement {
   const own = useSession().member;
   const [member, setMember] = useState("");
   return (
-    <Confirmed
+    <EraseButton
       action={t("all")}
       onOpen={() => setMember("")}
       onSubmit={() => eraseCopies({ member, all: true }, t("ordered"))}
@@ -83,11 +83,11 @@ export function EraseAllCopies(): ReactElement {
         onChange={setMember}
       />
       <p>{t("allHint")}</p>
-    </Confirmed>
+    </EraseButton>
   );
 }
 
-interface ConfirmedProps {
+interface EraseButtonProps {
   action: string;
   name?: string;
   onOpen?: () => void;
@@ -96,7 +96,7 @@ interface ConfirmedProps {
   children: ReactNode;
 }
 
-function Confirmed({ action, name, onOpen, onSubmit, children }: ConfirmedProps): ReactElement {
+function EraseButton({ action, name, onOpen, onSubmit, children }: EraseButtonProps): ReactElement {
   const t = useText("erasure");
   const { can } = useSession();
   const [isOpen, setOpen] = useState(false);

@@ -11,13 +11,13 @@ import { Day, Member, Recorded } from "../ui/marks";
 import { allPages, Table } from "../ui/tables";
 import { EraseReplaced } from "./Erase";
 import { type Json, textAt } from "./json";
-import { documentOf, reload, type Shown } from "./record";
+import { documentOf, reload, type RecordProps } from "./record";
 import css from "./records.module.css";
 import { HolderReads, HolderState, isGone, State, useWithdrawn } from "./State";
 
 export type Version = Schemas["VersionAnswer"];
 
-interface Props extends Shown {
+interface Props extends RecordProps {
   /** Describes a version that is neither the first nor a withdrawal. */
   change: (version: Version, before: Version) => ReactNode;
 }
@@ -72,25 +72,25 @@ export function Versions({ subject, record, change }: Props): ReactElement {
             columns={[
               {
                 title: c("version"),
-                cell: (it) => (
+                cell: (version) => (
                   <>
                     <Link
                       className={css.reference}
-                      href={path + (it === versions.at(-1) ? "" : `?version=${it.version}`)}
+                      href={path + (version === versions.at(-1) ? "" : `?version=${version.version}`)}
                     >
-                      {c("versionNo", { version: it.version })}
+                      {c("versionNo", { version: version.version })}
                     </Link>
-                    {(it.state === "replaced" || isGone(it)) && <State of={{ state: it.state }} />}
+                    {(version.state === "replaced" || isGone(version)) && <State of={{ state: version.state }} />}
                   </>
                 ),
               },
               { title: c("change"), cell: (it) => describe(it, versions[versions.indexOf(it) - 1]) },
               {
                 title: c("recorded"),
-                cell: (it) => (
+                cell: (version) => (
                   <>
-                    <Recorded {...it} />
-                    <p>{author(it)}</p>
+                    <Recorded {...version} />
+                    <p>{author(version)}</p>
                   </>
                 ),
               },
@@ -102,7 +102,7 @@ export function Versions({ subject, record, change }: Props): ReactElement {
   );
 }
 
-export function Holders({ subject: { type, section }, record: { id } }: Shown): ReactElement {
+export function Holders({ subject: { type, section }, record: { id } }: RecordProps): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const query = useQuery({

@@ -5,7 +5,7 @@ import { useFieldNames } from "../shared/fieldNames";
 import { useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
-import { reload, type Shown } from "./record";
+import { reload, type RecordProps } from "./record";
 import { isGone } from "./State";
 
 export function Notices({
@@ -13,7 +13,7 @@ export function Notices({
   record,
   version,
   children,
-}: Shown & { version?: number; children: ReactNode }): ReactElement {
+}: RecordProps & { version?: number; children: ReactNode }): ReactElement {
   const t = useText("records");
   const c = useText("common");
   const [path] = useLocation();

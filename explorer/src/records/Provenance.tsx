@@ -8,10 +8,10 @@ import { Seal } from "../proof/Seal";
 import { useText } from "../text";
 import { Facts, TechnicalDetails } from "../ui/layout";
 import { Day, Member, Time, TransactionId } from "../ui/marks";
-import type { Shown } from "./record";
+import type { RecordProps } from "./record";
 
 /** Whether the proof has this version, with the facts that the page shows. */
-function supports({ claims }: Proven, shown: Shown["record"]): boolean {
+function supports({ claims }: Proven, shown: RecordProps["record"]): boolean {
   const versions = claims.flatMap((claim) => (claim.kind === "listing" && claim.versions) || []);
   const proven = versions.find((it) => it.member === shown.member && it.id === shown.id && it.number === shown.version);
   return (
@@ -33,7 +33,7 @@ interface Disclosure {
   usage: ReactNode;
 }
 
-interface Props extends Shown {
+interface Props extends RecordProps {
   /** A description of the page's content that the seal does not prove. */
   limits: string;
   /** The pseudonym of the person who entered the record. */
@@ -41,12 +41,16 @@ interface Props extends Shown {
   disclosure?: Disclosure;
 }
 
-function discloses({ disclosed }: Proven, shown: Shown["record"], disclosure?: Disclosure): boolean {
+function discloses({ disclosed }: Proven, shown: RecordProps["record"], disclosure?: Disclosure): boolean {
   if (!disclosed) return true;
   return toHex(disclosed.version.commitment) === shown.public.commitment && Boolean(disclosure?.supports(disclosed));
 }
 
-async function loadProof(type: string, { member, id, version }: Shown["record"], fields?: string): Promise<unknown> {
+async function loadProof(
+  type: string,
+  { member, id, version }: RecordProps["record"],
+  fields?: string,
+): Promise<unknown> {
   const parseAs = "arrayBuffer";
   if (fields) {
     const params = { path: { type, id }, query: { member, version, fields } };
@@ -66,9 +70,9 @@ export function Provenance({ subject: { type }, record, limits, author, disclosu
   const c = useText("common");
   const person = usePerson();
   const { member, id, sharing } = record;
-  const agreements = sharing?.agreements.map((it) => (
-    <p key={it}>
-      <Link href={`/sharing/agreements/${it}`}>{it}</Link>
+  const agreements = sharing?.agreements.map((agreement) => (
+    <p key={agreement}>
+      <Link href={`/sharing/agreements/${agreement}`}>{agreement}</Link>
     </p>
   ));
   return (

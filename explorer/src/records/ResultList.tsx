@@ -75,9 +75,9 @@ export function ResultList({
             title: t("field.reference"),
             sort: "reference",
             text: (it) => it.reference ?? it.id,
-            cell: (it) => (
-              <Link className={css.reference} href={pathOf(it)}>
-                {it.reference ?? `${it.id.slice(0, 8)}…`}
+            cell: (result) => (
+              <Link className={css.reference} href={pathOf(result)}>
+                {result.reference ?? `${result.id.slice(0, 8)}…`}
               </Link>
             ),
           },
@@ -92,11 +92,11 @@ export function ResultList({
             sort: "administration",
             rank: (it) => members.name(it.member),
             text: (it) => it.member,
-            cell: (it) => (
+            cell: (result) => (
               <>
-                <Member id={it.member} />
+                <Member id={result.member} />
                 <div className={css.wrapping}>
-                  <Uncovered sharing={it.sharing} />
+                  <Uncovered sharing={result.sharing} />
                 </div>
               </>
             ),
@@ -105,10 +105,10 @@ export function ResultList({
             title: t("finding"),
             sort: "finding",
             text: finding,
-            cell: (it) => (
+            cell: (result) => (
               <div className={css.marks}>
-                <Status tone={toneOf(it)}>{finding(it)}</Status>
-                {it.replaces_held && <Corrected />}
+                <Status tone={toneOf(result)}>{finding(result)}</Status>
+                {result.replaces_held && <Corrected />}
               </div>
             ),
           },
@@ -116,10 +116,12 @@ export function ResultList({
             title: t("category"),
             sort: "category",
             text: categories,
-            cell: (it) => (
+            cell: (result) => (
               <>
-                {categories(it)}
-                {it.subject && !it.withdrawn && <small className={css.line}>{outline.found(it.subject)}</small>}
+                {categories(result)}
+                {result.subject && !result.withdrawn && (
+                  <small className={css.line}>{outline.found(result.subject)}</small>
+                )}
               </>
             ),
           },

@@ -9,18 +9,24 @@ import { useFormat, useText } from "../text";
 import { Section } from "../ui/layout";
 import { Day, Member, Status } from "../ui/marks";
 import { List } from "../ui/tables";
-import { type Consignment, CONTAINER_DAYS, type Listed, ofConsignment, usable } from "./consignment";
+import {
+  type Consignment,
+  CONTAINER_DAYS,
+  type RelatedRecord,
+  findByConsignment,
+  searchableIdentifiers,
+} from "./consignment";
 import { recordPath } from "./paths";
 import { useWithdrawn } from "./State";
 
 interface Props {
   consignment: Consignment;
   /** The source of the linked records. `key` must change when the links change. */
-  linked?: { key: string; load: () => Promise<Listed[]> };
+  linked?: { key: string; load: () => Promise<RelatedRecord[]> };
   /** Advice for a linked record that is withdrawn. */
   ifWithdrawn?: string;
   action?: ReactNode;
-  rowAction?: (row: Listed) => ReactNode;
+  rowAction?: (row: RelatedRecord) => ReactNode;
 }
 
 export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowAction }: Props): ReactElement | null {
@@ -30,14 +36,14 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
   const session = useSession();
   const withdrawn = useWithdrawn();
   const { type, at } = consignment;
-  const isEmpty = usable(consignment).length === 0 && !linked && !action;
+  const isEmpty = searchableIdentifiers(consignment).length === 0 && !linked && !action;
   if (isEmpty || !recordPath(session, { type, member: "", id: "" })) return null;
   const ofScans = type === "reference-data";
 
-  async function load(): Promise<{ rows: Listed[] }> {
-    const rows = new Map<string, Listed>();
+  async function load(): Promise<{ rows: RelatedRecord[] }> {
+    const rows = new Map<string, RelatedRecord>();
     for (const it of (await linked?.load()) ?? []) rows.set(`${it.member}/${it.id}`, { ...it, isLinked: true });
-    for (const it of await ofConsignment(consignment)) {
+    for (const it of await findByConsignment(consignment)) {
       const key = `${it.member}/${it.id}`;
       rows.set(key, { ...rows.get(key), ...it });
     }
@@ -45,34 +51,41 @@ export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowA
   }
   return (
     <Section title={t(ofScans ? "scans" : "results")} actions={action} screenOnly>
-      <List<Listed>
+      <List<RelatedRecord>
         label={t("linked")}
-        queryKey={[ofScans ? "library" : "controls", "consignment", usable(consignment), { at, link: linked?.key }]}
+        queryKey={[
+          ofScans ? "library" : "controls",
+          "consignment",
+          searchableIdentifiers(consignment),
+          { at, link: linked?.key },
+        ]}
         load={load}
         empty={t("noneLinked")}
         columns={[
           {
             title: c("reference"),
-            cell: (it) => (
+            cell: (row) => (
               <>
-                <Link href={recordPath(session, { ...it, type }) ?? ""}>{it.reference ?? `${it.id.slice(0, 8)}…`}</Link>
-                {it.withdrawn && (
+                <Link href={recordPath(session, { ...row, type }) ?? ""}>
+                  {row.reference ?? `${row.id.slice(0, 8)}…`}
+                </Link>
+                {row.withdrawn && (
                   <p>
-                    <Status tone="ended">{withdrawn(it.withdrawn)}</Status>
+                    <Status tone="ended">{withdrawn(row.withdrawn)}</Status>
                   </p>
                 )}
-                {it.withdrawn && ifWithdrawn && <p>{ifWithdrawn}</p>}
+                {row.withdrawn && ifWithdrawn && <p>{ifWithdrawn}</p>}
               </>
             ),
           },
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },
           {
             title: t("shared"),
-            cell: (it) => (
+            cell: (row) => (
               <>
-                {it.isLinked && <Status tone="valid">{t("confirmedLink")}</Status>}
+                {row.isLinked && <Status tone="valid">{t("confirmedLink")}</Status>}
                 <p>
-                  <code>{it.shared}</code>
+                  <code>{row.shared}</code>
                 </p>
               </>
             ),

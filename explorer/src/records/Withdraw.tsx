@@ -3,7 +3,7 @@
  * already withdrawn.
  */
 import { type ReactElement, useState } from "react";
-import { api, filed, ok, WAIT } from "../api/client";
+import { api, requireFiled, ok, WAIT } from "../api/client";
 import { useSession } from "../api/session";
 import { useText } from "../text";
 import { announce, Note } from "../ui/feedback";
@@ -11,11 +11,11 @@ import { Button, Select } from "../ui/fields";
 import { FormDialog } from "../ui/forms";
 import { useDraft } from "../ui/state";
 import { type Json, textAt } from "./json";
-import { reload, type Shown } from "./record";
+import { reload, type RecordProps } from "./record";
 
 const REASONS = ["mistake", "duplicate", "overturned", "rights"];
 
-export function Withdraw({ subject, record }: Shown): ReactElement {
+export function Withdraw({ subject, record }: RecordProps): ReactElement {
   const t = useText("records", "common");
   const { can } = useSession();
   // The version that the page showed when the dialog opened.
@@ -28,7 +28,7 @@ export function Withdraw({ subject, record }: Shown): ReactElement {
     const params = { ...WAIT, path: { type: subject.type, id: record.id } };
     const sent = api.POST("/v1/records/{type}/{id}/withdraw", { params, body: { ...draft.value, follows } });
     if ((await sent.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
-    const { outcome } = filed(await ok(sent));
+    const { outcome } = requireFiled(await ok(sent));
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "withdrew"));
     await reload(subject);

@@ -23,7 +23,7 @@ export interface Consignment {
 export type Row = Result & { shared: string };
 
 /** A scan that is listed on a control result's page, or a control result that is listed on a scan's page. */
-export type Listed = Pick<Result, "member" | "id" | "reference" | "happened" | "withdrawn"> & {
+export type RelatedRecord = Pick<Result, "member" | "id" | "reference" | "happened" | "withdrawn"> & {
   fileName?: string | null;
   /** The identifier that it shares with the page's record. */
   shared?: string;
@@ -31,22 +31,22 @@ export type Listed = Pick<Result, "member" | "id" | "reference" | "happened" | "
   isLinked?: boolean;
 };
 
-export function listedScan({ member, id, reference, captured, file_name }: Schemas["ScanOutline"]): Listed {
+export function listedScan({ member, id, reference, captured, file_name }: Schemas["ScanOutline"]): RelatedRecord {
   return { member, id, reference, happened: captured, fileName: file_name };
 }
 
-export function usable({ identifiers, at = "" }: Consignment): { scheme: string; value: string }[] {
+export function searchableIdentifiers({ identifiers, at = "" }: Consignment): { scheme: string; value: string }[] {
   return identifiers
     .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
     .filter(({ scheme, value }) => scheme && value && (scheme !== "container" || Date.parse(at)));
 }
 
 /** Returns the outlines of the records of a consignment, also of withdrawn ones. */
-export async function ofConsignment(consignment: Consignment): Promise<Row[]> {
+export async function findByConsignment(consignment: Consignment): Promise<Row[]> {
   const time = Date.parse(consignment.at ?? "");
   const rows = new Map<string, Row>();
   const near = { from: String(time - CONTAINER_DAYS * DAY_MS), until: String(time + CONTAINER_DAYS * DAY_MS) };
-  for (const { scheme, value } of usable(consignment)) {
+  for (const { scheme, value } of searchableIdentifiers(consignment)) {
     const query = { identifier: `${scheme} ${value}`, outline: true, ...(scheme === "container" && near) };
     const found = await allPages(async (cursor) => {
       const params = { path: { type: consignment.type }, query: { ...query, cursor } };

@@ -43,7 +43,7 @@ function prune(name: string, value: Json | undefined): Json | undefined {
 }
 
 /** Returns the document without blank values, which the node refuses. A dismissal needs its empty list of controls. */
-export function tidy(draft: JsonObject): JsonObject {
+export function withoutBlanks(draft: JsonObject): JsonObject {
   const document = prune("", draft) as JsonObject;
   return { ...document, controls: document.controls ?? [] };
 }
@@ -63,7 +63,7 @@ export interface Edit {
 /** Moves an edit onto the newest version. */
 export function rebased(edit: Edit, version: number, newest: JsonObject): Edit {
   if (version <= edit.follows) return edit;
-  const merged = merge(tidy(edit.base), tidy(edit.document), tidy(newest));
+  const merged = merge(withoutBlanks(edit.base), withoutBlanks(edit.document), withoutBlanks(newest));
   const clashes = [...new Set([...edit.clashes, ...merged.clashes])];
   return { ...edit, document: withRows(merged.document), follows: version, base: newest, clashes };
 }

@@ -4,12 +4,12 @@ import { useFormat, useText } from "../text";
 import { useWords } from "./words";
 
 type Outline = Schemas["ResultOutline"];
-type Found = Schemas["FoundIrregularity"];
+type Irregularity = Schemas["FoundIrregularity"];
 
 export interface OutlineWords {
   /** The drug, or else the type of irregularity. */
-  goods: (of: Pick<Found, "type" | "drug">) => string;
-  quantity: (of: Pick<Found, "amount" | "unit">) => string;
+  goods: (of: Pick<Irregularity, "type" | "drug">) => string;
+  quantity: (of: Pick<Irregularity, "amount" | "unit">) => string;
   unit: (code: string) => string;
   concealment: (code: string) => string;
   /** The goods that were found and their quantity, such as "Cocaine or crack, 251 kg". */
@@ -19,7 +19,7 @@ export interface OutlineWords {
 }
 
 /** The maximum number of irregularities that a row lists. */
-const SHOWN = 2;
+const MAX_SHOWN = 2;
 
 export function useOutlineWords(): OutlineWords {
   const t = useText("resultLinks");
@@ -30,7 +30,7 @@ export function useOutlineWords(): OutlineWords {
   const quantity: OutlineWords["quantity"] = (it) =>
     it.amount ? `${value("quantity/amount", it.amount)} ${value("quantity/unit", it.unit)}`.trim() : "";
   function found({ found: all = [], irregularities = 0 }: Outline): string {
-    const named = all.slice(0, SHOWN).map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
+    const named = all.slice(0, MAX_SHOWN).map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
     const others = irregularities - named.length;
     return [...named, others > 0 && t("moreFound", { count: others })].filter(Boolean).join("; ");
   }

@@ -5,7 +5,7 @@ import { type Role, useSession } from "../api/session";
 import { allPages } from "../ui/tables";
 
 /** A record type, with the explorer section that shows it. */
-export interface Subject {
+export interface RecordKind {
   type: string;
   /** The first element of the section's query keys. */
   section: string;
@@ -31,7 +31,7 @@ export async function isProposed(type: string, reference: string): Promise<boole
 }
 
 /** Whether any proposal awaits approval. The API does not say whether the node requires approvals. */
-export function useHasProposals({ type, section, authors }: Subject): boolean {
+export function useHasProposals({ type, section, authors }: RecordKind): boolean {
   const { can } = useSession();
   const { data } = useQuery({
     queryKey: [section, "has-proposals"],

@@ -1,14 +1,14 @@
 /** The props with which a record's page passes one version of the record to the shared components. */
 import { queries, type Schemas } from "../api/client";
 import { isObject, type JsonObject } from "./json";
-import type { Subject } from "./proposals";
+import type { RecordKind } from "./proposals";
 
-export interface Shown {
-  subject: Subject;
+export interface RecordProps {
+  subject: RecordKind;
   record: Schemas["RecordAnswer"];
 }
 
 export const documentOf = ({ record }: { record?: unknown }): JsonObject | undefined =>
   isObject(record) ? record : undefined;
 
-export const reload = ({ section }: Subject): Promise<void> => queries.invalidateQueries({ queryKey: [section] });
+export const reload = ({ section }: RecordKind): Promise<void> => queries.invalidateQueries({ queryKey: [section] });

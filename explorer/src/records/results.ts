@@ -2,11 +2,11 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, queries, type Schemas } from "../api/client";
 import type { Tone } from "../ui/marks";
-import type { Subject } from "./proposals";
+import type { RecordKind } from "./proposals";
 import { isGone } from "./State";
 
 export const type = "control-result";
-export const RESULTS: Subject = { type, section: "controls", authors: ["inspector", "officer"] };
+export const RESULTS: RecordKind = { type, section: "controls", authors: ["inspector", "officer"] };
 export const FINDINGS = ["conforming", "minor", "discrepancy", "not-verified"] as const;
 
 export type Id = { member: string; id: string };
@@ -20,7 +20,7 @@ const TONES: Record<string, Tone> = { conforming: "valid", minor: "suspended", d
 export const toneOf = (result: Result): Tone =>
   (result.withdrawn ? undefined : TONES[factsOf(result).finding]) ?? "neutral";
 
-const ARRIVAL_MS = 2_000;
+const POLL_MS = 2_000;
 const MAX_READS = 10;
 
 /**
@@ -36,7 +36,7 @@ export function useResult({ member, id }: Id, version?: number, follows = false)
     meta: { follows },
     // A partner's new version arrives shortly after its event. A response without content is not reported as a read.
     refetchInterval: ({ state: { data, dataUpdateCount } }) =>
-      Boolean(data && !data.record && !data.withdrawn && !isGone(data) && dataUpdateCount < MAX_READS) && ARRIVAL_MS,
+      Boolean(data && !data.record && !data.withdrawn && !isGone(data) && dataUpdateCount < MAX_READS) && POLL_MS,
   });
 }
 

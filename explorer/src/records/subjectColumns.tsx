@@ -10,12 +10,12 @@ import { factsOf, type Result } from "./results";
 import { useWords } from "./words";
 
 /** The maximum number of HS codes, origins or operators in a cell. An export includes all of them. */
-const SHOWN = 2;
+const MAX_SHOWN = 2;
 
 type Operator = NonNullable<Result["subject"]>["operators"][number];
 
 /** Marks an empty cell whose field the owner withholds. */
-function Absent({ of, pointer }: { of: Result; pointer: string }): ReactElement | false {
+function WithheldMark({ of, pointer }: { of: Result; pointer: string }): ReactElement | false {
   return isWithheld(of.withheld ?? [], pointer) && <Withheld />;
 }
 
@@ -46,12 +46,12 @@ export function useSubjectColumns(): Column<Result>[] {
         }
         return (
           <div className={css.goods}>
-            {subject.hs.length === 0 && <Absent of={result} pointer="/lines/0/hs" />}
+            {subject.hs.length === 0 && <WithheldMark of={result} pointer="/lines/0/hs" />}
             {subject.hs
-              .slice(0, SHOWN)
+              .slice(0, MAX_SHOWN)
               .map((it) => words.value("/lines/0/hs", it))
               .join(", ")}{" "}
-            {subject.hs.length > SHOWN && l("moreCodes", { count: subject.hs.length - SHOWN })}
+            {subject.hs.length > MAX_SHOWN && l("moreCodes", { count: subject.hs.length - MAX_SHOWN })}
             <small className={css.clipped} title={subject.description ?? undefined}>
               {subject.description}
             </small>
@@ -66,11 +66,13 @@ export function useSubjectColumns(): Column<Result>[] {
         subject?.operators.map((it) => [role(it), coded(it)].filter(Boolean).join(": ")).join(", "),
       cell(result) {
         const { subject } = result;
-        if (subject?.operators.length === 0) return <Absent of={result} pointer="/operators/0/value" />;
-        return subject?.operators.slice(0, SHOWN).map((it, at) => (
-          <small key={at} className={css.operator} title={role(it)}>
-            {format.identifier(it)}
-            {at === SHOWN - 1 && subject.operators.length > SHOWN && ` (+${subject.operators.length - SHOWN})`}
+        if (subject?.operators.length === 0) return <WithheldMark of={result} pointer="/operators/0/value" />;
+        return subject?.operators.slice(0, MAX_SHOWN).map((operator, at) => (
+          <small key={at} className={css.operator} title={role(operator)}>
+            {format.identifier(operator)}
+            {at === MAX_SHOWN - 1 &&
+              subject.operators.length > MAX_SHOWN &&
+              ` (+${subject.operators.length - MAX_SHOWN})`}
           </small>
         ));
       },
@@ -82,10 +84,10 @@ export function useSubjectColumns(): Column<Result>[] {
         const { subject } = result;
         if (!subject) return null;
         const names = subject.origins.map((it) => format.country(it));
-        const origins = [...names.slice(0, SHOWN), ...(names.length > SHOWN ? ["…"] : [])].join(", ");
+        const origins = [...names.slice(0, MAX_SHOWN), ...(names.length > MAX_SHOWN ? ["…"] : [])].join(", ");
         return (
           <>
-            {outline.route(subject) || <Absent of={result} pointer="/route/departure" />}
+            {outline.route(subject) || <WithheldMark of={result} pointer="/route/departure" />}
             {origins && <small className={css.line}>{l("origins", { origins })}</small>}
           </>
         );

@@ -1,7 +1,7 @@
 /** Four-eyes approval of revocations and annulments. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { api, committed, ok, type Schemas, WAIT } from "../api/client";
+import { api, requireCommitted, ok, type Schemas, WAIT } from "../api/client";
 import { refresh } from "../api/live";
 import { usePerson, useSession } from "../api/session";
 import { useText } from "../text";
@@ -34,8 +34,8 @@ export function Approvals({ number }: { number?: string }): ReactElement {
         return { rows: page.pending, next: page.next };
       }),
   });
-  const decisions = (it: Proposal): Decision[] => [
-    ...(can("supervisor") && !it.expired && it.proposed_by.pseudonym !== account.pseudonym
+  const decisions = (proposal: Proposal): Decision[] => [
+    ...(can("supervisor") && !proposal.expired && proposal.proposed_by.pseudonym !== account.pseudonym
       ? (["approve"] as const)
       : []),
     ...(can("supervisor", "officer") ? (["decline"] as const) : []),
@@ -97,7 +97,7 @@ function Decide({
   const person = usePerson();
   async function submit(): Promise<void> {
     const body = { number: proposal.number, proposal: proposal.proposal };
-    committed(await ok(api.POST(`/v1/aeo/authorizations/${decision}`, { params: WAIT, body })));
+    requireCommitted(await ok(api.POST(`/v1/aeo/authorizations/${decision}`, { params: WAIT, body })));
     announce(t("done"));
     await refresh("aeo");
   }

@@ -13,11 +13,11 @@ import { Member, Status, useMembers } from "../ui/marks";
 import { proposalPath } from "./governance";
 import { operatorPath } from "./operators";
 
-export type Listed = Schemas["ListedTransaction"];
+export type ListedTransaction = Schemas["ListedTransaction"];
 type Call = { contract: string; method: string };
 
 /** Returns what a call does, such as "suspends an authorization". The member's name goes before it. */
-export function usePredicate(): (call: Call) => string {
+export function useCallText(): (call: Call) => string {
   const t = useText("methods");
   return ({ contract, method }) => {
     const key = `${contract}/${method}`;
@@ -25,7 +25,7 @@ export function usePredicate(): (call: Call) => string {
   };
 }
 
-type Subject = NonNullable<Listed["subject"]>;
+type Subject = NonNullable<ListedTransaction["subject"]>;
 
 /** Returns the page of a transaction's subject, if the account may open one. */
 function subjectPath(session: Session, { kind, id, member, number, type }: Subject): string | undefined {
@@ -51,9 +51,9 @@ const SUBJECT = "\uFFFC";
  * Returns a function that describes a transaction in three parts: the text before the subject's name, the name, and the
  * text after it.
  */
-function useParts(): (of: Listed) => [before: string, subject: string, after: string] {
+function useParts(): (of: ListedTransaction) => [before: string, subject: string, after: string] {
   const t = useText("subjects");
-  const predicate = usePredicate();
+  const predicate = useCallText();
   return (of) => {
     if (!of.subject) return [predicate(of), "", ""];
     const { id, number, name } = of.subject;
@@ -65,14 +65,14 @@ function useParts(): (of: Listed) => [before: string, subject: string, after: st
 }
 
 /** Returns a transaction as a sentence, such as "Uruguay suspends Lanas del Este S.A." */
-export function useSentence(): (of: Listed) => string {
+export function useSentence(): (of: ListedTransaction) => string {
   const members = useMembers();
   const parts = useParts();
   return (of) => `${members.name(of.member)} ${parts(of).join("")}`;
 }
 
 /** A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. */
-export function Sentence({ of }: { of: Listed }): ReactElement {
+export function Sentence({ of }: { of: ListedTransaction }): ReactElement {
   const [before, subject, after] = useParts()(of);
   const session = useSession();
   const href = of.subject && subjectPath(session, of.subject);

@@ -19,7 +19,7 @@ export function useSchemeOptions(): Options {
 }
 
 /** Returns the country of the node's member, and its tax register; empty if there is none. */
-export function useHome(): { country: string; scheme: string } {
+export function useHomeCountry(): { country: string; scheme: string } {
   const { member, members } = useSession();
   const country = members.find((it) => it.id === member)?.country ?? "";
   return { country, scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "" };
@@ -69,9 +69,9 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
 export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const text = useDecisionText();
-  const withheld = [of.withheld ?? [], of.withheld_by ?? []].flat().map((it) => (
-    <div key={it.party}>
-      <small>{text(it)}</small>
+  const withheld = [of.withheld ?? [], of.withheld_by ?? []].flat().map((decision) => (
+    <div key={decision.party}>
+      <small>{text(decision)}</small>
     </div>
   ));
   if (of.reason === "own-authorization")
@@ -121,7 +121,7 @@ export const identifierText = (it: { scheme: string; value: string }): string =>
  * Returns a function that describes a period which keeps its earlier status although the last day of validity was
  * changed.
  */
-export function useKeptText(): (kept: Schemas["KeptStatusAnswer"]) => string {
+export function useUnchangedPeriodText(): (kept: Schemas["KeptStatusAnswer"]) => string {
   const t = useText("operators");
   const format = useFormat();
   return ({ standing, from_ms, until_ms }) =>

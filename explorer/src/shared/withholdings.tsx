@@ -38,11 +38,11 @@ export function useGrounds(): (of: Decision) => string {
   const t = useText("withholding", "operators");
   const { member } = useSession();
   const isPrinting = usePrinting();
-  return (it) => {
-    if (it.extends) return t("linked");
+  return (decision) => {
+    if (decision.extends) return t("linked");
     if (isPrinting) return t("notPublished");
-    if (it.grounds === "unavailable") return t(it.party === member ? "notHere" : "notPublished");
-    return [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
+    if (decision.grounds === "unavailable") return t(decision.party === member ? "notHere" : "notPublished");
+    return [t.code("class", decision.class), decision.reference].filter(Boolean).join(", ");
   };
 }
 
@@ -53,11 +53,11 @@ export function useDecisionText(): (of: Decision) => string {
   const members = useMembers();
   const { member } = useSession();
   const grounds = useGrounds();
-  return (it) =>
-    t(it.action === "lift" ? "liftedBy" : it.party === member ? "byUs" : "by", {
-      party: members.name(it.party),
-      day: format.day(it.effective_ms),
-      grounds: grounds(it),
+  return (decision) =>
+    t(decision.action === "lift" ? "liftedBy" : decision.party === member ? "byUs" : "by", {
+      party: members.name(decision.party),
+      day: format.day(decision.effective_ms),
+      grounds: grounds(decision),
     });
 }
 

@@ -1,7 +1,7 @@
 /** Chooses between the login page and the application, and asks for a new login when the session ends. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useMemo, useState } from "react";
-import { advance, api, ApiError, ok, queries } from "../api/client";
+import { advanceHead, api, ApiError, ok, queries } from "../api/client";
 import { GOVERNANCE } from "../api/governance";
 import { follow } from "../api/live";
 import { type Session, SessionContext } from "../api/session";
@@ -9,13 +9,13 @@ import { useText } from "../text";
 import { Loaded, Toast } from "../ui/feedback";
 import { Dialog } from "../ui/forms";
 import { Frame } from "./Frame";
-import { Entrance, Login } from "./Login";
+import { LoginPage, Login } from "./Login";
 
 async function loadSession(): Promise<{ session: Session; height: number } | null> {
   try {
     const account = await ok(api.GET("/v1/session"));
     const [status, { members }] = await Promise.all([ok(api.GET("/v1/status")), ok(api.GET("/v1/members"))]);
-    advance(status);
+    advanceHead(status);
     const can: Session["can"] = (...roles) => roles.some((role) => account.roles.includes(role));
     return {
       session: { account, members, former: [], can, member: status.member, genesis: status.channel },
@@ -31,9 +31,9 @@ export function App(): ReactElement {
   const query = useQuery({ queryKey: ["session"], queryFn: loadSession, staleTime: Infinity });
   if (query.data) return <LoggedIn {...query.data} />;
   return (
-    <Entrance>
+    <LoginPage>
       <Loaded query={query}>{() => <Login onLogin={() => query.refetch()} />}</Loaded>
-    </Entrance>
+    </LoginPage>
   );
 }
 

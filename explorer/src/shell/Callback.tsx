@@ -3,7 +3,7 @@ import { type ReactElement, useEffect, useState } from "react";
 import { ProviderError } from "../api/sso";
 import { useText } from "../text";
 import { ErrorNote, Loading, Note } from "../ui/feedback";
-import { Entrance, Login } from "./Login";
+import { LoginPage, Login } from "./Login";
 
 /**
  * Opens the requested page, whose URL is already in the address bar. This needs a reload, because the channel is
@@ -15,7 +15,7 @@ export function Callback({ login }: { login: Promise<Error | undefined> }): Reac
   const [error, setError] = useState<Error>();
   useEffect(() => void login.then((it) => (it ? setError(it) : proceed())), [login]);
   return (
-    <Entrance>
+    <LoginPage>
       {error ? (
         <>
           {error instanceof ProviderError ? <Refusal error={error} /> : <ErrorNote error={error} />}
@@ -24,7 +24,7 @@ export function Callback({ login }: { login: Promise<Error | undefined> }): Reac
       ) : (
         <Loading />
       )}
-    </Entrance>
+    </LoginPage>
   );
 }
 

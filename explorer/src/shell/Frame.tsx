@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Component, type ReactElement, type ReactNode, Suspense, useEffect, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
-import { advance, api, ApiError, channel, ok, queries } from "../api/client";
+import { advanceHead, api, ApiError, channel, ok, queries } from "../api/client";
 import { useCutOff } from "../api/live";
 import { useSession } from "../api/session";
 import { Ring } from "../proof/Ring";
@@ -37,9 +37,9 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
       const who = await ok(api.GET("/v1/session"));
       if (who.name !== account.name) location.reload();
       const status = await ok(api.GET("/v1/status"));
-      advance(status);
+      advanceHead(status);
       // Expiries and scheduled changes take effect although no block arrives.
-      advance({ time_ms: status.cut_off?.now_ms });
+      advanceHead({ time_ms: status.cut_off?.now_ms });
       return { ready: (await api.GET("/readyz")).response.ok, seal: status.seal };
     },
   });
@@ -63,14 +63,14 @@ export function Frame(): ReactElement {
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
   const used = SECTIONS.filter(allowed).filter(({ usedBy }) => !usedBy || can(...usedBy));
   const others = SECTIONS.filter(allowed).filter((it) => !used.includes(it));
-  const link = (it: Section): ReactElement => (
+  const link = (section: Section): ReactElement => (
     <Link
-      key={it.path}
-      href={it.path}
-      aria-current={it === current ? "page" : undefined}
+      key={section.path}
+      href={section.path}
+      aria-current={section === current ? "page" : undefined}
       onClick={() => setOpen(undefined)}
     >
-      {t(it.name)}
+      {t(section.name)}
     </Link>
   );
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [path]);

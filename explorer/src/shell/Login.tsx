@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok } from "../api/client";
-import { currentPath, ENTRANCE, type Provider, startLogin } from "../api/sso";
+import { currentPath, LOGIN_OPTIONS, type Provider, startLogin } from "../api/sso";
 import { Ring } from "../proof/Ring";
 import { useFormat, useText } from "../text";
 import { ErrorNote, Loading, Note } from "../ui/feedback";
@@ -14,11 +14,11 @@ import css from "./shell.module.css";
 import { topicOf } from "./topics";
 
 /** The page around the login form. */
-export function Entrance({ children }: { children: ReactNode }): ReactElement {
+export function LoginPage({ children }: { children: ReactNode }): ReactElement {
   const t = useText("shell");
   const format = useFormat();
   // The login form below starts the query.
-  const member = useQuery({ ...ENTRANCE, enabled: false }).data?.member;
+  const member = useQuery({ ...LOGIN_OPTIONS, enabled: false }).data?.member;
   return (
     <div className={css.entrance}>
       <header>
@@ -58,7 +58,7 @@ interface LoginProps {
 /** The ways to log in: the identity provider, if the node has one, and always a local account. */
 export function Login(props: LoginProps): ReactElement {
   const t = useText("shell");
-  const { data, error, isFetched, refetch } = useQuery(ENTRANCE);
+  const { data, error, isFetched, refetch } = useQuery(LOGIN_OPTIONS);
   const provider = data?.provider;
   if (!isFetched) return <Loading />;
   return (

@@ -1,6 +1,6 @@
 /** The alarm on every page while a change of signers cannot be completed. */
 import type { ReactElement } from "react";
-import { PRECINTO, type Schemas } from "../api/client";
+import { CLI_PREFIX, type Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { useMembers } from "../ui/marks";
@@ -21,7 +21,7 @@ export function StuckSeal({ of: { needed, signing, offline, root_key_only } }: {
         </p>
         {signing.length + offline.length >= needed && <p>{t("stuck.offline", list(offline))}</p>}
         <p>
-          {t("stuck.rootKeys", list([...root_key_only, ...offline]))} <code>{PRECINTO} root seal --output FILE</code>
+          {t("stuck.rootKeys", list([...root_key_only, ...offline]))} <code>{CLI_PREFIX} root seal --output FILE</code>
         </p>
       </Note>
     </div>

@@ -1,6 +1,6 @@
 /** Translation and formatting. The messages are in `locales/`, in ICU MessageFormat. */
 import { IntlMessageFormat } from "intl-messageformat";
-import { type Messages, useLanguage, useLoaded } from "./language";
+import { type Messages, useLanguage, useLoadedLanguage } from "./language";
 
 export { useLanguage };
 
@@ -24,7 +24,7 @@ interface Translator<K extends string> {
 
 /** Returns the messages of the named sections. If several sections have a key, the first one applies. */
 export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
-  const { language, messages } = useLoaded();
+  const { language, messages } = useLoadedLanguage();
   const tables: Record<string, string>[] = sections.map((it) => messages[it]);
   const find = (key: string): string | undefined => tables.find((it) => Object.hasOwn(it, key))?.[key];
   const text = (key: string, values?: Values): string => {

@@ -15,14 +15,14 @@ export type Language = (typeof english)["language"] & { code: string; url: strin
 declare const LOCALES: [Language, ...Language[]];
 export const LANGUAGES = LOCALES;
 
-interface Loaded {
+interface LoadedLanguage {
   language: Language;
   messages: Messages;
   /** The messages with which the verifier describes a file. */
   verifier: VerifierMessages;
 }
 
-let current: Loaded;
+let current: LoadedLanguage;
 let requests = 0;
 const listeners = new Set<() => void>();
 
@@ -42,7 +42,7 @@ export async function loadLanguage(language: Language): Promise<boolean> {
   try {
     const response = await fetch(language.url);
     if (!response.ok) throw new Error(`failed to load ${language.url}: status ${response.status}`);
-    const texts = (await response.json()) as Omit<Loaded, "language">;
+    const texts = (await response.json()) as Omit<LoadedLanguage, "language">;
     if (request !== requests) return false;
     current = { language, ...texts };
   } catch (error) {
@@ -60,6 +60,6 @@ function subscribe(listener: () => void): () => void {
 }
 
 /** `main.tsx` renders the application only after a language is loaded. */
-export const useLoaded = (): Loaded => useSyncExternalStore(subscribe, () => current);
+export const useLoadedLanguage = (): LoadedLanguage => useSyncExternalStore(subscribe, () => current);
 
-export const useLanguage = (): Language => useLoaded().language;
+export const useLanguage = (): Language => useLoadedLanguage().language;

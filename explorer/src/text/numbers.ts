@@ -13,7 +13,7 @@ type Notation = Pick<Language, "decimalSigns">;
  * Parses `text` with `sign` as the decimal separator, and returns a plain decimal string. Any other separators must
  * form valid groups of thousands.
  */
-function withSign(text: string, sign: string): string | undefined {
+function parseWithSeparator(text: string, sign: string): string | undefined {
   const [whole = "", fraction, ...rest] = text.trim().split(sign);
   if (rest.length > 0 || (fraction === undefined ? !whole : !/^\d+$/.test(fraction))) return undefined;
   if (!/^(\d*|[1-9]\d{0,2}([.,\s'’])\d{3}(\2\d{3})*)$/.test(whole)) return undefined;
@@ -26,8 +26,8 @@ function withSign(text: string, sign: string): string | undefined {
  */
 export function readNumber(text: string, language?: Notation): string[] {
   const sign = language?.decimalSigns;
-  const own = sign?.length === 1 && text.includes(sign) && withSign(text, sign);
-  return own ? [own] : [...new Set([".", ","].flatMap((sign) => withSign(text, sign) ?? []))];
+  const own = sign?.length === 1 && text.includes(sign) && parseWithSeparator(text, sign);
+  return own ? [own] : [...new Set([".", ","].flatMap((sign) => parseWithSeparator(text, sign) ?? []))];
 }
 
 /** Writes a plain decimal for an input field: with the language's first decimal sign, and without groups. */

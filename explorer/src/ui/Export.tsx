@@ -1,6 +1,6 @@
 /** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
-import { cutOffSince, type Kept } from "../api/client";
+import { cutOffSince, type CachedResult } from "../api/client";
 import { useText } from "../text";
 import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
@@ -17,7 +17,7 @@ interface Props {
    * The cached result from which the rows come, if any. The export marks rows that were read while the node was cut
    * off.
    */
-  of?: Kept;
+  of?: CachedResult;
 }
 
 export function Export({ label, name, rows, of }: Props): ReactElement {

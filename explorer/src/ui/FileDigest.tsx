@@ -5,15 +5,15 @@ import { useText } from "../text";
 import { Field } from "./fields";
 import { FileDrop } from "./FileDrop";
 
-export interface Hashed {
+export interface HashedFile {
   name: string;
   digest: string;
 }
 
 interface Props {
   label: string;
-  value?: Hashed | null;
-  onChange: (file: Hashed) => void;
+  value?: HashedFile | null;
+  onChange: (file: HashedFile) => void;
   optional?: boolean;
 }
 
@@ -24,7 +24,7 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
   const running = useRef<AbortController>(null);
   useEffect(() => () => running.current?.abort(), []);
 
-  async function take(file: File | undefined): Promise<void> {
+  async function hashFile(file: File | undefined): Promise<void> {
     if (!file) return;
     running.current?.abort();
     const { signal } = (running.current = new AbortController());
@@ -41,7 +41,7 @@ export function FileDigest({ label, value, onChange, optional }: Props): ReactEl
       {(control) => (
         <FileDrop
           {...control}
-          onFile={take}
+          onFile={hashFile}
           ref={(input) => input?.setCustomValidity(incomplete ? t("chooseFile") : "")}
         >
           <p role="status">{share === undefined ? value && <strong>{value.name}</strong> : t("reading", { share })}</p>

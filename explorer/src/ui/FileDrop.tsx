@@ -9,7 +9,7 @@ type Props = ComponentProps<"input"> & { onFile?: (file: File | undefined) => vo
 
 export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactElement {
   const [over, setOver] = useState(false);
-  function take(files: FileList | null): void {
+  function handleFiles(files: FileList | null): void {
     for (const file of input.multiple ? (files ?? []) : [files?.[0]]) onFile?.(file);
     onFiles?.([...(files ?? [])]);
   }
@@ -25,7 +25,7 @@ export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactE
       onDrop={(event) => {
         event.preventDefault();
         setOver(false);
-        take(event.dataTransfer.files);
+        handleFiles(event.dataTransfer.files);
       }}
     >
       <input
@@ -33,7 +33,7 @@ export function FileDrop({ onFile, onFiles, children, ...input }: Props): ReactE
         title=""
         {...input}
         onChange={({ target }) => {
-          take(target.files);
+          handleFiles(target.files);
           // Otherwise choosing the same file again fires no event.
           target.value = "";
         }}

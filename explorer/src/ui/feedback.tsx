@@ -35,9 +35,9 @@ export function Progress({ label, done, total }: { label: string; done?: number;
 }
 
 /** Returns the translated cause of an invalid field or parameter, if the node names a common one. */
-export function useMistake(error: Error | null | undefined): string | undefined {
+export function useFieldErrorText(error: Error | null | undefined): string | undefined {
   const t = useText("causes");
-  const cause = error instanceof ApiError ? error.mistake.cause : undefined;
+  const cause = error instanceof ApiError ? error.fieldError.cause : undefined;
   return cause && t.has(cause) ? t(cause as Key<"causes">) : undefined;
 }
 
@@ -47,17 +47,17 @@ export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknow
   const c = useText("common");
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
   const known = t.has(`error.${code}`);
-  const mistake = useMistake(error);
+  const causeText = useFieldErrorText(error);
   // Hide the detail of `irregular-rfc`. It mentions an option of the API and the command line, for which the form has a
   // checkbox.
-  const detail = error instanceof ApiError && error.mistake.cause === "irregular-rfc" ? "" : error.message;
+  const detail = error instanceof ApiError && error.fieldError.cause === "irregular-rfc" ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">
-      <p>{mistake ?? (known ? t.code("error", code) : <Hint>{error.message}</Hint>)}</p>
+      <p>{causeText ?? (known ? t.code("error", code) : <Hint>{error.message}</Hint>)}</p>
       {code && (
         <p lang="en">
           <small>
-            <Hint>{known || mistake ? detail : hint}</Hint> <code>[{code}]</code>
+            <Hint>{known || causeText ? detail : hint}</Hint> <code>[{code}]</code>
           </small>
         </p>
       )}

@@ -80,7 +80,7 @@ export function Input(props: Props<"input">): ReactElement {
  * The prefix of a number field's value while its text cannot be parsed. The draft can then store the text, and the node
  * will never accept it as a number.
  */
-export const UNREAD = "?";
+export const UNPARSED_PREFIX = "?";
 
 /** Replaces the browser's number field, which parses in the browser's language and guesses at ambiguous input. */
 function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props }: Props<"input">): ReactElement {
@@ -91,16 +91,16 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
   const fits = (number: string): boolean => step === "any" || !number.includes(".");
   // A form that stores the value as a JavaScript number passes back "NaN" for unparsed text.
   const current = value === "NaN" ? (typed?.value ?? "") : value;
-  const unread = current.startsWith(UNREAD) ? current.slice(UNREAD.length) : undefined;
-  const choices = readNumber(unread ?? "").filter(fits);
+  const unparsed = current.startsWith(UNPARSED_PREFIX) ? current.slice(UNPARSED_PREFIX.length) : undefined;
+  const choices = readNumber(unparsed ?? "").filter(fits);
   function change(text: string): void {
     const [number, other] = readNumber(text, language).filter(fits);
-    const value = number && !other ? number : text.trim() && UNREAD + text;
+    const value = number && !other ? number : text.trim() && UNPARSED_PREFIX + text;
     setTyped({ text, value });
     onChange(value);
   }
   function problem(): string {
-    if (unread) return t(choices.length > 0 ? "ambiguous" : step === "any" ? "notDecimal" : "notWhole");
+    if (unparsed) return t(choices.length > 0 ? "ambiguous" : step === "any" ? "notDecimal" : "notWhole");
     if (current && Number(current) < Number(min)) return t("tooSmall", { min });
     return Number(current) > Number(max) ? t("tooLarge", { max }) : "";
   }
@@ -115,7 +115,7 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
         type="text"
         inputMode={step === "any" ? "decimal" : "numeric"}
         error={(!isUnfinished && problem()) || props.error}
-        value={unread ?? (typed?.value === current ? typed.text : writeNumber(current, language))}
+        value={unparsed ?? (typed?.value === current ? typed.text : writeNumber(current, language))}
         onChange={change}
         onInvalid={(event) => {
           // The browser's own message would cover the choices.
@@ -123,7 +123,7 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
           event.preventDefault();
           event.currentTarget.focus();
         }}
-        onBlur={() => setTyped(unread ? { text: unread, value: current } : undefined)}
+        onBlur={() => setTyped(unparsed ? { text: unparsed, value: current } : undefined)}
       />
       {choices.map((choice) => (
         <div key={choice}>

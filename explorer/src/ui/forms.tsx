@@ -3,7 +3,7 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, type Ref, useEffect, useId, useRef, useState } from "react";
 import { ApiError } from "../api/client";
 import { useText } from "../text";
-import { ErrorNote, Note, useMistake } from "./feedback";
+import { ErrorNote, Note, useFieldErrorText } from "./feedback";
 import { Button, FieldError } from "./fields";
 import { Actions } from "./layout";
 import type { Draft } from "./state";
@@ -89,10 +89,10 @@ export function Form({
     mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
   });
   const form = useRef<HTMLFormElement>(null);
-  const text = useMistake(error);
+  const text = useFieldErrorText(error);
   // The error whose field the user has edited since the submission. The field no longer shows this error.
   const [edited, setEdited] = useState<Error | null>(null);
-  const field = (error instanceof ApiError && error.mistake.field) || undefined;
+  const field = (error instanceof ApiError && error.fieldError.field) || undefined;
   useEffect(() => {
     if (field && text) form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
   }, [error, field, text, form]);

@@ -2,7 +2,7 @@
 import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
 import { useMemo } from "react";
 import { queries } from "../api/client";
-import { isOld } from "../api/live";
+import { isCacheStale } from "../api/live";
 
 /** The time for which a list's rows stay in memory after the user has left its page. */
 const KEEP_MS = 1_800_000;
@@ -15,9 +15,9 @@ interface Position {
   link?: string | null;
 }
 
-const here = (): string => location.pathname + location.search;
+const currentAddress = (): string => location.pathname + location.search;
 const positions = new Map<string, Position>();
-let address = here();
+let address = currentAddress();
 let returning = false;
 let frame = 0;
 
@@ -41,19 +41,19 @@ const stop = (): void => cancelAnimationFrame(frame);
  * Saves the position on the old page, and restores the new page's position after Back or Forward. This runs before the
  * router's listeners, so the window still shows the old page.
  */
-function move({ type }: Event): void {
+function onNavigate({ type }: Event): void {
   // A link to a fragment also causes `popstate`.
-  if (type === "popstate" && here() === address) return;
+  if (type === "popstate" && currentAddress() === address) return;
   stop();
   positions.set(address, { top: scrollY, link: document.activeElement?.getAttribute("href") });
-  address = here();
+  address = currentAddress();
   returning = type === "popstate";
   if (returning) restore(positions.get(address) ?? { top: 0 }, Date.now() + RESTORE_MS);
 }
 
 history.scrollRestoration = "manual";
 // `pushState` and `replaceState` are custom events that the router dispatches.
-for (const type of ["popstate", "pushState", "replaceState"]) addEventListener(type, move);
+for (const type of ["popstate", "pushState", "replaceState"]) addEventListener(type, onNavigate);
 for (const type of ["wheel", "pointerdown", "keydown"]) addEventListener(type, stop, { passive: true });
 
 /**
@@ -70,6 +70,6 @@ export function useListQuery(queryKey: QueryKey) {
     queryKey,
     gcTime: KEEP_MS,
     meta: { list: true },
-    staleTime: (query: unknown) => (isOld(query as Query) ? 0 : Infinity),
+    staleTime: (query: unknown) => (isCacheStale(query as Query) ? 0 : Infinity),
   };
 }

@@ -1,7 +1,7 @@
 /** Small display components that all pages share: statuses, verdicts, members, hashes and times. */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
-import type { Kept, Schemas } from "../api/client";
+import type { CachedResult, Schemas } from "../api/client";
 import { useCutOff } from "../api/live";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
@@ -40,7 +40,7 @@ interface VerdictProps {
   /** A second sentence, in the normal text colour. */
   then?: ReactNode;
   /** The result that the sentence describes, if the page does not keep it current. */
-  of?: Kept;
+  of?: CachedResult;
 }
 
 /** The main conclusion of a page, as one sentence. */

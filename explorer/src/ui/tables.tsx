@@ -43,7 +43,7 @@ interface TableProps<T> {
   rowKey?: (row: T) => string;
 }
 
-interface ShownProps<T> extends TableProps<T> {
+interface TableViewProps<T> extends TableProps<T> {
   rows: readonly T[];
   span?: Span<T>;
   /** Turns the headings of sortable columns into buttons. `rows` must already be in this order. */
@@ -54,7 +54,7 @@ interface ShownProps<T> extends TableProps<T> {
   grid?: boolean;
 }
 
-export function Table<T>(props: ShownProps<T>): ReactElement {
+export function Table<T>(props: TableViewProps<T>): ReactElement {
   const { label, columns, rows, empty, rowKey, span, sorting, pending, grid } = props;
   if (rows.length === 0 && !pending) return <Empty>{empty}</Empty>;
   const shown = columns.filter((it) => it !== false).filter((it) => !it.exportOnly);
@@ -75,9 +75,9 @@ export function Table<T>(props: ShownProps<T>): ReactElement {
             const cells = wide ? shown.slice(0, span?.from) : shown;
             return (
               <tr key={rowKey?.(row) ?? index}>
-                {cells.map((it, at) => (
-                  <td key={at} data-numeric={it.numeric} data-label={it.title}>
-                    {(it.cell ?? it.text)?.(row)}
+                {cells.map((column, at) => (
+                  <td key={at} data-numeric={column.numeric} data-label={column.title}>
+                    {(column.cell ?? column.text)?.(row)}
                   </td>
                 ))}
                 {wide && <td colSpan={shown.length - cells.length}>{wide}</td>}
@@ -90,7 +90,7 @@ export function Table<T>(props: ShownProps<T>): ReactElement {
   );
 }
 
-function Heading<T>({ column, sorting }: { column: Column<T> } & Pick<ShownProps<T>, "sorting">): ReactElement {
+function Heading<T>({ column, sorting }: { column: Column<T> } & Pick<TableViewProps<T>, "sorting">): ReactElement {
   const { title, sort, numeric } = column;
   const order = sorting?.order;
   const direction = order && order.sort === sort ? (order.descending ? "descending" : "ascending") : undefined;
@@ -257,14 +257,14 @@ interface TotalProps {
 /** The number of matching rows. While the total is unknown, the text states only how many rows are shown. */
 function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactElement {
   const c = useText("common");
-  const [isAsked, setAsked] = useState(automatic);
-  const isGiven = typeof total === "number";
+  const [isRequested, setRequested] = useState(automatic);
+  const hasTotal = typeof total === "number";
   const query = useQuery({
     ...useListQuery(queryKey),
     queryFn: ({ signal }) => count(signal),
-    enabled: isAsked && !isGiven,
+    enabled: isRequested && !hasTotal,
   });
-  const known = isGiven ? { count: total, exact: true } : query.data;
+  const known = hasTotal ? { count: total, exact: true } : query.data;
   function text(): string {
     // Rows may have entered the list since they were counted.
     if (!known || known.count < shown) return c("firstRows", { shown });
@@ -275,7 +275,10 @@ function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactE
     <>
       <small role="status">{text()}</small>
       {!known && (
-        <Button kind="link" onClick={() => (isAsked ? query.refetch({ cancelRefetch: false }) : setAsked(true))}>
+        <Button
+          kind="link"
+          onClick={() => (isRequested ? query.refetch({ cancelRefetch: false }) : setRequested(true))}
+        >
           <small>{c(query.isFetching ? "working" : query.error ? "countAgain" : "countRows")}</small>
         </Button>
       )}

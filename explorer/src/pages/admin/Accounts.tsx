@@ -41,11 +41,12 @@ export function Accounts(): ReactElement {
             columns={[
               {
                 title: c("account"),
-                cell: (it) => (
+                cell: (user) => (
                   <>
-                    <b>{it.name}</b>{" "}
+                    <b>{user.name}</b>{" "}
                     <small>
-                      {it.name === account.name && t("you")} {it.sso ? t("sso") : !it.has_password && t("tokensOnly")}
+                      {user.name === account.name && t("you")}{" "}
+                      {user.sso ? t("sso") : !user.has_password && t("tokensOnly")}
                     </small>
                   </>
                 ),

@@ -48,8 +48,8 @@ export function Tokens(): ReactElement {
               { title: t("validUntil"), cell: (it) => (it.expires_ms ? <Day at={it.expires_ms} /> : t("noExpiry")) },
               {
                 title: c("actions"),
-                cell: (it) => (
-                  <Button kind="link" onClick={() => setRevoking(it)}>
+                cell: (token) => (
+                  <Button kind="link" onClick={() => setRevoking(token)}>
                     {c("revoke")}
                   </Button>
                 ),

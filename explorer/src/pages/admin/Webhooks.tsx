@@ -51,8 +51,8 @@ export function Webhooks(): ReactElement {
               { title: t("nextEvent"), cell: (it) => <code>{it.cursor}</code> },
               {
                 title: c("actions"),
-                cell: (it) => (
-                  <Button kind="link" onClick={() => setRemoving(it)}>
+                cell: (webhook) => (
+                  <Button kind="link" onClick={() => setRemoving(webhook)}>
                     {t("remove")}
                   </Button>
                 ),

@@ -1,16 +1,16 @@
 /** The buttons with which a supervisor activates, approves and retires a model. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
-import { api, ApiError, committed, ok, queries, WAIT } from "../../api/client";
+import { api, ApiError, requireCommitted, ok, queries, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { isRiskModel, type Model, MODELS, type RiskCard, usable } from "./card";
+import { isRiskModel, type Model, MODELS, type RiskCard, scoringModels } from "./card";
 import { SameCases } from "./SameCases";
-import { CardWarnings, HealthWarnings, Standing } from "./Warnings";
+import { CardWarnings, HealthWarnings, HealthVerdict } from "./Warnings";
 
 /** The longest reason that the node accepts. */
 const MAX_REASON = 500;
@@ -30,7 +30,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
     const params = { ...WAIT, path: { id: model.id } };
     const body = outdated ? {} : draft.value;
     try {
-      committed(await ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body })));
+      requireCommitted(await ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body })));
     } catch (error) {
       if (error instanceof ApiError && error.code === "contract-outdated" && action === "activate") setOutdated(true);
       throw error;
@@ -56,7 +56,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
           onClose={() => setOpen(false)}
         >
           <CardWarnings model={model} />
-          <Standing model={model} />
+          <HealthVerdict model={model} />
           {isRiskModel(model) && <AgainstActive model={model} />}
           {/* The dialog scrolls down to the input field, so the most serious warnings come last, next to it. */}
           <HealthWarnings model={model} />
@@ -84,7 +84,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
  * blocks an activation.
  */
 function AgainstActive({ model }: { model: Model<RiskCard> }): ReactNode {
-  const active = usable(useQuery(MODELS).data ?? []).find((it) => it.status === "active" && it.id !== model.id);
+  const active = scoringModels(useQuery(MODELS).data ?? []).find((it) => it.status === "active" && it.id !== model.id);
   return active && <SameCases pair={[model, active]} brief />;
 }
 
@@ -93,7 +93,7 @@ export function Retire({ model: { id, status, card } }: { model: Model }): React
   const { can } = useSession();
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
-    committed(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
+    requireCommitted(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
     await queries.invalidateQueries({ queryKey: MODELS.queryKey });
     announce(t("done"));
   }

@@ -6,7 +6,7 @@ import { Row, Section } from "../../ui/layout";
 import { Member } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
-import { aucOf, type Classifier, NATURES, useFigures } from "./card";
+import { aucOf, type Classifier, NATURES, useMetricFormat } from "./card";
 import { FederatedRun } from "./FederatedRun";
 import { AgreementLink, Interval } from "./parts";
 
@@ -17,7 +17,7 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
   const c = useText("common");
   const words = useText("images");
   const format = useFormat();
-  const { decimal } = useFigures();
+  const { decimal } = useMetricFormat();
   return (
     <>
       {of.federation && <FederatedRun of={of.federation} />}
@@ -63,7 +63,7 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
 function Results({ of }: { of: Classifier }): ReactElement {
   const t = useText("analytics", "common");
   const words = useText("images");
-  const { decimal } = useFigures();
+  const { decimal } = useMetricFormat();
   const filters = useFilters("label");
   const labels = [...new Set(of.results.flatMap((it) => it.label ?? []))];
   const label = labels.find((it) => it === filters.value.label);

@@ -9,7 +9,7 @@ import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Status, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./analytics.module.css";
-import { findingsUnit, MODELS, TONES, usable } from "./card";
+import { findingsUnit, MODELS, TONES, scoringModels } from "./card";
 import { Activate } from "./Changes";
 import { BudgetSelect, useModelOptions } from "./parts";
 import { type Fact, type Pair, SameCases, SideBySide } from "./SameCases";
@@ -23,7 +23,7 @@ export function Compare(): ReactElement {
   return (
     <Loaded query={query}>
       {(all) => {
-        const models = usable(all);
+        const models = scoringModels(all);
         const named = (name: string | undefined) => models.find((it) => it.card.reference === name);
         const first =
           named(filters.value.model) ??

@@ -2,8 +2,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useRef, useState } from "react";
 import { ApiError } from "../../api/client";
-import { forAnyFile, zoned } from "../../import/mapping";
-import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../import/reading";
+import { withoutFileOptions, withBrowserZone } from "../../import/mapping";
+import { MAX_FILE_MIB, read, type FilePreview, type Upload } from "../../import/reading";
 import { Template } from "../../import/Saved";
 import type { Json } from "../../records/json";
 import { type Text, useText } from "../../text";
@@ -16,7 +16,7 @@ import { useDraft } from "../../ui/state";
 import css from "./analytics.module.css";
 import type { SourceProps } from "./DeclarationForm";
 import { entriesOf, type Entry } from "./requests";
-import { isReadWith, type Read, type Settings, Understood } from "./Understood";
+import { isReadWith, type PreviewState, type Settings, DeclarationMapping } from "./DeclarationMapping";
 
 /** The input is limited because the page holds all scores and their reasons in memory. */
 const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
@@ -33,8 +33,8 @@ const isJson = ({ bytes }: Upload): boolean =>
 /** Reads one declaration, a list, a request body, or JSON Lines. */
 function parse(text: string, t: Text<"analytics" | "common">): Json[] {
   try {
-    const whole = JSON.parse(text) as { declarations?: unknown };
-    return [whole.declarations ?? whole].flat() as Json[];
+    const parsed = JSON.parse(text) as { declarations?: unknown };
+    return [parsed.declarations ?? parsed].flat() as Json[];
   } catch {
     return text.split("\n").flatMap((line, at): Json[] => {
       try {
@@ -51,16 +51,16 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   const i = useText("import", "common");
   const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
   const { text, defaults } = draft.value;
-  const settings = { mapping: zoned(draft.value.mapping), defaults };
+  const settings = { mapping: withBrowserZone(draft.value.mapping), defaults };
   const [file, setFile] = useState<Upload>();
-  const [last, setLast] = useState<Read>();
+  const [last, setLast] = useState<PreviewState>();
   const [problem, setProblem] = useState<string>();
   const [inputs, setInputs] = useState(0);
   // The sequence number of the latest request. A late response for an earlier input is ignored.
   const latest = useRef(0);
-  const reader = useMutation({
+  const previewRequest = useMutation({
     gcTime: 0,
-    async mutationFn({ file, ...settings }: Omit<Read, "reading">): Promise<Reading> {
+    async mutationFn({ file, ...settings }: Omit<PreviewState, "reading">): Promise<FilePreview> {
       const number = ++latest.current;
       const reading = await read("declarations", file, settings).catch((error: unknown) => {
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooLarge", LIMITS)) : error;
@@ -73,15 +73,15 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
     onChange();
     latest.current++;
     setInputs((it) => it + 1);
-    reader.reset();
+    previewRequest.reset();
     setFile(chosen);
     setLast(undefined);
     setProblem(undefined);
-    const mapping = forAnyFile(settings.mapping);
+    const mapping = withoutFileOptions(settings.mapping);
     draft.set({ mapping });
-    if (chosen && !isJson(chosen)) reader.mutate({ file: chosen, mapping, defaults });
+    if (chosen && !isJson(chosen)) previewRequest.mutate({ file: chosen, mapping, defaults });
   }
-  async function take(chosen: File | undefined): Promise<void> {
+  async function loadFile(chosen: File | undefined): Promise<void> {
     if (!chosen) return;
     const isTooLarge = chosen.size > LIMITS.size << 20;
     const buffer = isTooLarge ? undefined : await chosen.arrayBuffer().catch(() => undefined);
@@ -93,7 +93,9 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   async function rowsOf(file: Upload): Promise<Entry[]> {
     const isCurrent = last?.file === file && isReadWith(last, settings);
     // The request's error is ignored here, because the page shows it above the options that may fix it.
-    const reading = isCurrent ? last.reading : await reader.mutateAsync({ file, ...settings }).catch(() => undefined);
+    const reading = isCurrent
+      ? last.reading
+      : await previewRequest.mutateAsync({ file, ...settings }).catch(() => undefined);
     if (!reading || reading.problem) throw new Error(t("fixColumns"));
     return reading.rows.map(({ lines, position, reference, document, errors }) => ({
       lines,
@@ -126,7 +128,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
         <Stack>
           <Field label={t("file")} hint={t("fileHint", LIMITS)} error={problem}>
             {(control) => (
-              <FileDrop {...control} onFile={take}>
+              <FileDrop {...control} onFile={loadFile}>
                 <p role="status">{file && <strong>{file.name}</strong>}</p>
                 <span>{i("drop")}</span>
               </FileDrop>
@@ -151,18 +153,18 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
           )}
         </Stack>
       </div>
-      {reader.error && <ErrorNote error={reader.error} />}
-      {reader.isPending && !last && <Loading />}
-      {(last ?? reader.error) && (
-        <fieldset key={`fields ${inputs}`} disabled={reader.isPending}>
-          <Understood
+      {previewRequest.error && <ErrorNote error={previewRequest.error} />}
+      {previewRequest.isPending && !last && <Loading />}
+      {(last ?? previewRequest.error) && (
+        <fieldset key={`fields ${inputs}`} disabled={previewRequest.isPending}>
+          <DeclarationMapping
             last={last}
-            error={reader.error}
+            error={previewRequest.error}
             settings={settings}
             onChange={change}
             onLoad={(mapping) => {
               change({ mapping });
-              reader.mutate({ file: file ?? pasted(text), mapping: zoned(mapping), defaults });
+              previewRequest.mutate({ file: file ?? pasted(text), mapping: withBrowserZone(mapping), defaults });
             }}
           />
         </fieldset>

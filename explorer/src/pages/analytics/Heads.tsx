@@ -3,21 +3,21 @@ import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { type Column, Table } from "../../ui/tables";
-import { atBudget, type Head, type Money, MONEY_RANKINGS, useBudget, useFigures } from "./card";
+import { atBudget, type ThreatHead, type Money, MONEY_RANKINGS, useBudget, useMetricFormat } from "./card";
 import { Interval } from "./parts";
 
-export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }): ReactElement {
+export function Threats({ of, basis }: { of: ThreatHead[]; basis: string | undefined }): ReactElement {
   const t = useText("analytics", "common");
   const format = useFormat();
-  const { percent, decimal } = useFigures();
+  const { percent, decimal } = useMetricFormat();
   const { budget } = useBudget();
-  const factors = ({ importance }: Head): string =>
+  const factors = ({ importance }: ThreatHead): string =>
     importance
       .toSorted((a, b) => Number(b.share) - Number(a.share))
       .slice(0, 2)
       .map((it) => t.code("feature", it.feature))
       .join("; ");
-  const recall = (kind: "metrics" | "single"): Column<Head> => ({
+  const recall = (kind: "metrics" | "single"): Column<ThreatHead> => ({
     title: t(`foundBy.${kind}`),
     numeric: true,
     cell: (it) => <Interval of={atBudget(it.evaluation?.[kind], budget)?.recall} show={percent} />,
@@ -34,11 +34,11 @@ export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }
         columns={[
           {
             title: t("threatAndFactors"),
-            cell: (it) => (
+            cell: (head) => (
               <>
-                <b>{t.code("threat", it.threat)}</b>
+                <b>{t.code("threat", head.threat)}</b>
                 <div>
-                  <small>{factors(it)}</small>
+                  <small>{factors(head)}</small>
                 </div>
               </>
             ),
@@ -58,9 +58,9 @@ export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }
   );
 }
 
-export function Recovered({ of }: { of: Money }): ReactElement {
+export function RecoveredMoney({ of }: { of: Money }): ReactElement {
   const t = useText("analytics");
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   return (
     <Section title={t("atStake")}>
       <p>{t("moneyHint", { findings: of.findings, currency: of.currency })}</p>

@@ -10,12 +10,12 @@ import { Empty, Loaded, Note } from "../../ui/feedback";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { useFigures } from "./card";
+import { useMetricFormat } from "./card";
 
 type Rate = Schemas["HitRateRow"];
 type Counts = Pick<Rate, "controls" | "findings">;
 
-const COUNTING_MS = 1_000;
+const INDEXING_POLL_MS = 1_000;
 /** The chart shows this many months; its table shows all. */
 const CHARTED_MONTHS = 12;
 
@@ -33,7 +33,7 @@ export default function HitRate(): ReactElement {
   const query = useQuery({
     queryKey: ["control-results", "hit-rates"],
     queryFn: () => ok(api.GET("/v1/records/control-result/summary", { params: { query: { member } } })),
-    refetchInterval: ({ state }) => (state.data?.indexing ? COUNTING_MS : false),
+    refetchInterval: ({ state }) => (state.data?.indexing ? INDEXING_POLL_MS : false),
   });
   return (
     <Loaded query={query}>
@@ -60,7 +60,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
   const t = useText("analytics");
   const k = useText("resultCharts", "common");
   const format = useFormat();
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   const figure = (it: Counts): string =>
     it.controls > 0 ? `${percent(share(it))} (${k("outOf", { part: it.findings, whole: it.controls })})` : "–";
   const name = (it: Rate): string => it.model ?? t("randomControls");
@@ -79,7 +79,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
     .map((it, at) => ({ ...it, x: share(it) || 0, y: at + charted.indexOf(it.month) / 2 }));
   const firsts = bars.filter((it, at) => it.month !== bars[at - 1]?.month);
   const units = (bars.at(-1)?.y ?? 0) + 1;
-  const names = 16 + 7 * Math.min(32, Math.max(...bars.map((it) => name(it).length)));
+  const nameWidth = 16 + 7 * Math.min(32, Math.max(...bars.map((it) => name(it).length)));
   const label = { y: "y", frameAnchor: "left", textAnchor: "start" } as const;
   return (
     <div className={css.narrow}>
@@ -92,7 +92,7 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
           height: 20 * units + 8,
           marginTop: 4,
           marginBottom: 4,
-          marginLeft: 88 + names,
+          marginLeft: 88 + nameWidth,
           marginRight: 136,
           x: { axis: null, domain: [0, Math.max(0.01, ...bars.map((it) => it.x))] },
           y: { axis: null, domain: [units - 0.5, -0.5] },
@@ -100,10 +100,10 @@ function Months({ rates, model }: { rates: Rate[]; model: string | undefined }):
             Plot.text(firsts, {
               ...label,
               text: (it: Rate) => format.month(it.month),
-              dx: -88 - names,
+              dx: -88 - nameWidth,
               fontWeight: 600,
             }),
-            Plot.text(bars, { ...label, text: name, dx: -names, lineWidth: 18, textOverflow: "ellipsis" }),
+            Plot.text(bars, { ...label, text: name, dx: -nameWidth, lineWidth: 18, textOverflow: "ellipsis" }),
             Plot.ruleY(bars, {
               y: "y",
               x1: 0,

@@ -25,13 +25,13 @@ import {
   riskCard,
   statusOf,
   TONES,
-  useFigures,
+  useMetricFormat,
 } from "./card";
 import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
 import { ExternalSections, recordsOf } from "./External";
 import { RunWarning } from "./FederatedRun";
-import { Recovered, Threats } from "./Heads";
+import { RecoveredMoney, Threats } from "./Heads";
 import { AgreementLink } from "./parts";
 import { Importance, Performance } from "./Performance";
 import { Segments } from "./Segments";
@@ -55,7 +55,7 @@ async function load(id: string): Promise<{ newest: Version; versions: Version[] 
 function useSentences(card: Card | undefined): { summary?: string; result?: string } {
   const t = useText("analytics");
   const format = useFormat();
-  const { percent, decimal } = useFigures();
+  const { percent, decimal } = useMetricFormat();
   if (!card) return {};
   if (card.classifier) {
     const pooled = aucOf(card.classifier, "pooled");
@@ -125,7 +125,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                 </Section>
               )}
               {risk?.threats?.length ? <Threats of={risk.threats} basis={risk.evaluation?.basis} /> : null}
-              {risk?.evaluation?.money && <Recovered of={risk.evaluation.money} />}
+              {risk?.evaluation?.money && <RecoveredMoney of={risk.evaluation.money} />}
               {risk && <Importance of={risk.importance} />}
               {risk?.evaluation && <Segments of={risk.evaluation} />}
               {risk && <TrainingData of={risk.data} unit={findingsUnit(risk)} />}
@@ -166,7 +166,7 @@ function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "resu
   const t = useText("analytics");
   const c = useText("common");
   const format = useFormat();
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   const { name } = useMembers();
   const ignored = (of.ignored_fields ?? []).map((it) => `${t.code("declared", it.field)} (${name(it.member)})`);
   return (

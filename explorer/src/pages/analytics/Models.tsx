@@ -23,7 +23,7 @@ import {
   recallOf,
   type RiskCard,
   TONES,
-  useFigures,
+  useMetricFormat,
 } from "./card";
 import { ExternalModels } from "./External";
 import { Training } from "./Training";
@@ -35,7 +35,7 @@ const SinceTraining = lazy(() => import("./SinceTraining"));
 export function Models(): ReactElement {
   const t = useText("analytics");
   const query = useQuery(MODELS);
-  const identity = useIdentity();
+  const identity = useModelColumns();
   const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
   return (
     <Loaded query={query}>
@@ -99,15 +99,15 @@ function ActiveModel({ active }: { active?: Model }): ReactElement {
 }
 
 /** Returns the leading columns that all tables of models share. */
-function useIdentity(): Column<Model>[] {
+function useModelColumns(): Column<Model>[] {
   const t = useText("analytics");
   const c = useText("common");
   return [
     {
       title: t("model"),
-      cell: (it) => (
-        <Link href={`/analytics/models/${it.id}`} className={css.unbroken}>
-          {it.card.reference}
+      cell: (model) => (
+        <Link href={`/analytics/models/${model.id}`} className={css.unbroken}>
+          {model.card.reference}
         </Link>
       ),
     },
@@ -124,9 +124,9 @@ const PAGE_MODELS = 10;
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const t = useText("analytics");
   const c = useText("common");
-  const identity = useIdentity();
+  const identity = useModelColumns();
   const format = useFormat();
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   const [limit, setLimit] = useState(PAGE_MODELS);
   const rows = models.filter((it, at) => at < limit || it.status === "active");
   const budget = percent(BUDGET / 100);
@@ -176,9 +176,9 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
 
 function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElement {
   const t = useText("analytics", "common");
-  const identity = useIdentity();
+  const identity = useModelColumns();
   const format = useFormat();
-  const { decimal } = useFigures();
+  const { decimal } = useMetricFormat();
   return (
     <Section title={t("classifiers")}>
       <Table

@@ -5,7 +5,7 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Facts, Row, Section, Stack } from "../../ui/layout";
 import { type Column, Table } from "../../ui/tables";
-import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useFigures } from "./card";
+import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useMetricFormat } from "./card";
 import { BudgetSelect, Interval } from "./parts";
 
 /**
@@ -26,7 +26,7 @@ export function Performance({ of, card }: { of: Evaluation; card?: RiskCard }): 
 
 function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCard }): ReactElement {
   const t = useText("analytics");
-  const { percent, decimal, score } = useFigures();
+  const { percent, decimal, score } = useMetricFormat();
   const { budget } = useBudget();
   const { cases = 0, findings = 0, mean_score, metrics } = of ?? {};
   const at = atBudget(metrics, budget);
@@ -58,7 +58,7 @@ function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCar
 function Methods({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
-  const { percent, decimal } = useFigures();
+  const { percent, decimal } = useMetricFormat();
   const { budget } = useBudget();
   const selected = of.basis !== "truth";
   return (
@@ -96,7 +96,7 @@ const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasha
 
 function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactElement {
   const t = useText("analytics");
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   const curves = of.methods.filter((it) => it.method in STROKES);
   const [pooled, local] = ["pooled", "local"].map((method) => recallOf(of, method, budget));
   const gain = atBudget(of.gain, budget)?.recall;
@@ -151,7 +151,7 @@ const CHARTED_FACTORS = 8;
 
 export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement | undefined {
   const t = useText("analytics");
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   const rows = of.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
   const charted = rows.sort((a, b) => b.share - a.share).slice(0, CHARTED_FACTORS);
   const place = { x: "share", y: "name" };

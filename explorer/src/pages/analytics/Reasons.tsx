@@ -5,10 +5,10 @@ import type { Schemas } from "../../api/client";
 import { type Json, listAt, textAt } from "../../records/json";
 import { useFormat, useText } from "../../text";
 import css from "./analytics.module.css";
-import type { Scored } from "./requests";
+import type { ScoredEntry } from "./requests";
 
 type Reason = Schemas["ScoreReason"];
-export type Threat = NonNullable<Scored["threats"]>[number];
+export type Threat = NonNullable<ScoredEntry["threats"]>[number];
 
 export const isRelative = (feature: string): boolean => feature.endsWith("_vs_median");
 
@@ -49,7 +49,7 @@ export function useWording(): Wording {
   }
   // Sentences are cached, because an export has up to a million reasons and most are equal. The node's sentence is part
   // of the key, since it contains every number that the translation uses.
-  const known = new Map<string, string>();
+  const sentenceCache = new Map<string, string>();
   return {
     reason(reason, of) {
       const threat = of?.threat ?? "overall";
@@ -57,8 +57,9 @@ export function useWording(): Wording {
       if (!(t.has(`feature.${feature}`) && t.has(`findingOf.${threat}`))) return text;
       const key = [feature, text, threat, members, irregularities].join();
       const sentence =
-        known.get(key) ?? t("reason", { factor: t.code("feature", feature), explanation: explain(reason, threat) });
-      known.set(key, sentence);
+        sentenceCache.get(key) ??
+        t("reason", { factor: t.code("feature", feature), explanation: explain(reason, threat) });
+      sentenceCache.set(key, sentence);
       return sentence;
     },
     fields: (names = []) => names.map((it) => t.code("declared", it)).join(", "),
@@ -76,7 +77,7 @@ function controlsOf({ feature, controls }: Reason, declaration?: Json): string |
 }
 
 /** The reasons of the overall score, or those of one threat. */
-export function Reasons({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
+export function Reasons({ of, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
   const t = useText("analytics");
   const l = useText("resultLinks");
   const wording = useWording();

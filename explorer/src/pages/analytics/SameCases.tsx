@@ -12,10 +12,10 @@ import {
   MONEY_RANKINGS,
   type RiskCard,
   useBudget,
-  useFigures,
+  useMetricFormat,
 } from "./card";
 import { Interval } from "./parts";
-import { type Review, type Reviewed, useReview } from "./review";
+import { type Review, type ModelReview, useReview } from "./review";
 import { ReviewNotes, VerdictMark } from "./Warnings";
 
 export type Pair = [Model<RiskCard>, Model<RiskCard>];
@@ -30,14 +30,14 @@ export function SameCases({ pair, brief }: { pair: Pair; brief?: boolean }): Rea
 function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: boolean }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
-  const { percent, decimal } = useFigures();
+  const { percent, decimal } = useMetricFormat();
   const { budget } = useBudget();
   const { cases, findings, from, until, difference } = review;
   const models = review.models.filter((it) => it !== undefined);
   const counts = (of: { cases: number; findings: number }): string =>
     t("casesAndFindings", { cases: of.cases, findings: of.findings });
-  function figures(metrics: (of: Reviewed) => Metrics | undefined): Fact<Reviewed>[] {
-    const at = (it: Reviewed) => atBudget(metrics(it), budget);
+  function figures(metrics: (of: ModelReview) => Metrics | undefined): Fact<ModelReview>[] {
+    const at = (it: ModelReview) => atBudget(metrics(it), budget);
     const top = { budget: percent(budget / 100) };
     return [
       ["AUC", (it) => metrics(it) && <Interval of={metrics(it)?.auc} show={decimal} />],
@@ -45,7 +45,7 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
       [t("precisionAt", top), (it) => at(it) && <Interval of={at(it)?.precision} show={percent} />],
     ];
   }
-  const sections: [title: string, facts: Fact<Reviewed>[]][] = [
+  const sections: [title: string, facts: Fact<ModelReview>[]][] = [
     [
       t("onSelected"),
       [

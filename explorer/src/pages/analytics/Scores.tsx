@@ -9,11 +9,11 @@ import type { Cell } from "../../ui/files";
 import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
 import css from "./analytics.module.css";
-import { type Model, type RiskCard, useFigures } from "./card";
+import { type Model, type RiskCard, useMetricFormat } from "./card";
 import { type Order, ordersOf, OVERALL, ranked, threatOf, threatsOf } from "./ranking";
 import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
-import type { Entry, Outcome, Scored } from "./requests";
-import { HealthWarnings, Standing } from "./Warnings";
+import type { Entry, Outcome, ScoredEntry } from "./requests";
+import { HealthWarnings, HealthVerdict } from "./Warnings";
 
 const MAX_PROBLEM_LENGTH = 1_000;
 
@@ -21,7 +21,7 @@ const reveal = (element: HTMLElement | null): void => void element?.scrollIntoVi
 
 export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): ReactElement {
   const t = useText("analytics");
-  const { score } = useFigures();
+  const { score } = useMetricFormat();
   const { scored, refused } = of;
   const { card } = model;
   const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
@@ -51,7 +51,7 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
           </Verdict>
         )}
         <HealthWarnings model={model} also={of.warnings} />
-        <Standing model={model} />
+        <HealthVerdict model={model} />
         {incomplete && <Note tone="suspended">{t("incomplete")}</Note>}
         {(["someAbsent", "someUnchecked", "someLater"] as const).map(
           (name) =>
@@ -76,7 +76,7 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
             </Actions>
           </Section>
         )}
-        {only ? <Single of={only} outcome={of} /> : scored.length > 0 && <Ranking of={of} />}
+        {only ? <SingleScore of={only} outcome={of} /> : scored.length > 0 && <Ranking of={of} />}
         {scored.length > 0 && (
           <small>
             ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: of.model, results: of.results })}{" "}
@@ -90,7 +90,7 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
   );
 }
 
-function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement {
+function SingleScore({ of, outcome }: { of: ScoredEntry; outcome: Outcome }): ReactElement {
   const t = useText("analytics", "common");
   return (
     <>
@@ -108,7 +108,7 @@ function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement
       {of.threats?.length ? (
         <Section title={t("threats")}>
           {of.threats.map((it) => (
-            <Head key={it.threat} of={of} threat={it} />
+            <ScoreWithReasons key={it.threat} of={of} threat={it} />
           ))}
         </Section>
       ) : null}
@@ -119,7 +119,7 @@ function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement
 
 function Ranking({ of }: { of: Outcome }): ReactElement {
   const t = useText("analytics", "common");
-  const { score } = useFigures();
+  const { score } = useMetricFormat();
   const { scored } = of;
   const orders = useMemo(() => ordersOf(scored), [scored]);
   const threats = useMemo(() => threatsOf(scored), [scored]);
@@ -144,17 +144,17 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
       {unranked > 0 && <Note tone="suspended">{t("unranked", { count: unranked })}</Note>}
       <ExportScores of={of} rows={rows} />
       <div className={css.scores}>
-        <Rows<Scored>
+        <Rows<ScoredEntry>
           key={order.key}
           label={t("score")}
           rows={rows}
           columns={[
             {
               title: t("reference"),
-              cell: (it) => (
+              cell: (entry) => (
                 <>
-                  <b className={css.reference}>{it.reference}</b>
-                  {it.random && <small>{t("drawn")}</small>}
+                  <b className={css.reference}>{entry.reference}</b>
+                  {entry.random && <small>{t("drawn")}</small>}
                 </>
               ),
             },
@@ -177,15 +177,15 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
 }
 
 /** The scores of all threats share one cell, because a column for each leaves no room for the reasons. */
-function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }): ReactElement {
+function ThreatScores({ of, sorted }: { of: ScoredEntry; sorted: string | undefined }): ReactElement {
   const t = useText("analytics");
-  const { score } = useFigures();
+  const { score } = useMetricFormat();
   return (
     <dl className={css.threats}>
-      {of.threats?.map((it) => (
-        <Fragment key={it.threat}>
-          <dt data-sorted={it.threat === sorted}>{t.code("threat", it.threat)}</dt>
-          <dd data-sorted={it.threat === sorted}>{score(it.score)}</dd>
+      {of.threats?.map((threat) => (
+        <Fragment key={threat.threat}>
+          <dt data-sorted={threat.threat === sorted}>{t.code("threat", threat.threat)}</dt>
+          <dd data-sorted={threat.threat === sorted}>{score(threat.score)}</dd>
         </Fragment>
       ))}
     </dl>
@@ -193,7 +193,7 @@ function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }
 }
 
 /** The reasons for the score by which the list is sorted. The user can expand the reasons for the other scores. */
-function Explanation({ of, threat }: { of: Scored; threat: string | undefined }): ReactElement {
+function Explanation({ of, threat }: { of: ScoredEntry; threat: string | undefined }): ReactElement {
   const t = useText("analytics");
   const [open, setOpen] = useState(false);
   const shown = threatOf(of, threat);
@@ -205,7 +205,7 @@ function Explanation({ of, threat }: { of: Scored; threat: string | undefined })
       {others.length > 0 && (
         <details onToggle={(it) => setOpen(it.currentTarget.open)}>
           <summary>{t("otherReasons")}</summary>
-          {open && others.map((it) => <Head key={it?.threat ?? ""} of={of} threat={it} />)}
+          {open && others.map((it) => <ScoreWithReasons key={it?.threat ?? ""} of={of} threat={it} />)}
         </details>
       )}
     </>
@@ -213,9 +213,9 @@ function Explanation({ of, threat }: { of: Scored; threat: string | undefined })
 }
 
 /** One score of a declaration with its name and reasons. */
-function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
+function ScoreWithReasons({ of, threat }: { of: ScoredEntry; threat?: Threat }): ReactElement {
   const t = useText("analytics");
-  const { score } = useFigures();
+  const { score } = useMetricFormat();
   return (
     <div>
       <b>
@@ -229,7 +229,7 @@ function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
   );
 }
 
-function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }): ReactElement | false {
+function Cautions({ of: { absent, unchecked, later_results } }: { of: ScoredEntry }): ReactElement | false {
   const t = useText("analytics");
   const { fields } = useWording();
   const cautions = [
@@ -240,21 +240,21 @@ function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }):
   return cautions.length > 0 && <p className={css.cautions}>{cautions.join(". ")}.</p>;
 }
 
-function Money({ of: { amount, currency } }: { of: NonNullable<Scored["at_stake"]> }): string {
+function Money({ of: { amount, currency } }: { of: NonNullable<ScoredEntry["at_stake"]> }): string {
   return useFormat().number(Number(amount), { style: "currency", currency, currencyDisplay: "code" });
 }
 
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
-function ExportScores({ of: outcome, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
+function ExportScores({ of: outcome, rows }: { of: Outcome; rows: ScoredEntry[] }): ReactElement {
   const { model, refused, warnings } = outcome;
   const t = useText("analytics");
   const c = useText("common");
   const i = useText("import");
   const wording = useWording();
   function cells(): Cell[][] {
-    const reasons = (of: Scored, threat?: Threat): string =>
+    const reasons = (of: ScoredEntry, threat?: Threat): string =>
       (threat ?? of).reasons.map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`).join(" ");
-    const columns: [title: string, cell: (of: Scored) => Cell][] = [
+    const columns: [title: string, cell: (of: ScoredEntry) => Cell][] = [
       [t("reference"), (it) => it.reference],
       [t("model"), () => model],
       [t("score"), (it) => it.score],
@@ -266,7 +266,7 @@ function ExportScores({ of: outcome, rows }: { of: Outcome; rows: Scored[] }): R
       [t("laterResults"), (it) => c(it.later_results ? "yes" : "no")],
     ];
     for (const name of threatsOf(rows)) {
-      const add = (title: string, cell: (threat: Threat, of: Scored) => Cell): unknown =>
+      const add = (title: string, cell: (threat: Threat, of: ScoredEntry) => Cell): unknown =>
         columns.push([
           t("reason", { factor: t.code("threat", name), explanation: title }),
           (of) => {

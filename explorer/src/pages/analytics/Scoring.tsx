@@ -7,14 +7,14 @@ import { Button, Select } from "../../ui/fields";
 import { Actions, Row, Stack } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
 import css from "./analytics.module.css";
-import { type Model, MODELS, type RiskCard, usable } from "./card";
+import { type Model, MODELS, type RiskCard, scoringModels } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
 import { DeclarationForm } from "./DeclarationForm";
 import { NoModels } from "./Models";
 import { useModelOptions } from "./parts";
-import { type Advance, type Entry, type Outcome, scoreAll } from "./requests";
+import { type ScoringProgress, type Entry, type Outcome, scoreAll } from "./requests";
 import { Scores } from "./Scores";
-import { HealthWarnings, Standing } from "./Warnings";
+import { HealthWarnings, HealthVerdict } from "./Warnings";
 
 export function Scoring(): ReactElement {
   const { value } = useFilters("model");
@@ -22,7 +22,7 @@ export function Scoring(): ReactElement {
   return (
     <Loaded query={query}>
       {(all) => {
-        const models = usable(all);
+        const models = scoringModels(all);
         const chosen =
           models.find((it) => it.card.reference === value.model) ??
           models.find((it) => it.status === "active") ??
@@ -40,7 +40,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
   const filters = useFilters("model", "input");
   const { card } = model;
   const [scores, setScores] = useState<{ of: Outcome; model: Model<RiskCard> }>();
-  const [advance, setAdvance] = useState<Advance>();
+  const [progress, setProgress] = useState<ScoringProgress>();
   const running = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
   const Source = input === "file" ? DeclarationFile : DeclarationForm;
@@ -51,7 +51,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
   function reset(): void {
     running.current?.abort();
     setScores(undefined);
-    setAdvance(undefined);
+    setProgress(undefined);
   }
   useEffect(() => reset, [card.reference, input]);
   async function submit(read: () => Promise<Entry[]>): Promise<void> {
@@ -60,12 +60,12 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
     try {
       const entries = await read();
       signal.throwIfAborted();
-      const of = await scoreAll(card.reference, entries, signal, setAdvance);
+      const of = await scoreAll(card.reference, entries, signal, setProgress);
       if (!signal.aborted) setScores({ of, model });
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {
-      if (!signal.aborted) setAdvance(undefined);
+      if (!signal.aborted) setProgress(undefined);
     }
   }
   return (
@@ -89,11 +89,11 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
             />
           </Row>
           <Source onSubmit={submit} onChange={reset} />
-          {advance && (advance.waiting || advance.total > 1) && (
+          {progress && (progress.waiting || progress.total > 1) && (
             <>
               <Progress
-                label={advance.waiting ? t("waitingForRates") : t("scoringProgress", { ...advance })}
-                {...advance}
+                label={progress.waiting ? t("waitingForRates") : t("scoringProgress", { ...progress })}
+                {...progress}
               />
               <Actions>
                 <Button onClick={reset}>{c("cancel")}</Button>
@@ -103,7 +103,7 @@ function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }):
           {!scores && (
             <>
               <HealthWarnings model={model} />
-              <Standing model={model} />
+              <HealthVerdict model={model} />
             </>
           )}
           <small>{t("notStored")}</small>

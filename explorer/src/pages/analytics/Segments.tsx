@@ -8,7 +8,7 @@ import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Section } from "../../ui/layout";
 import { Table } from "../../ui/tables";
-import { BUDGET, type Evaluation, useFigures } from "./card";
+import { BUDGET, type Evaluation, useMetricFormat } from "./card";
 
 const SERIES = [
   { key: "selected", stroke: "var(--action)", strokeWidth: 10, dy: -7 },
@@ -18,17 +18,17 @@ const SERIES = [
 export function Segments({ of }: { of: Evaluation }): ReactElement | false {
   const t = useText("analytics");
   const format = useFormat();
-  const { percent, decimal } = useFigures();
+  const { percent, decimal } = useMetricFormat();
   const times = (ratio: number): string => format.number(ratio, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
   const part = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
   // The two shares have different averages, so only their ratios to those averages can be compared.
   const selected = Math.ceil((of.cases * BUDGET) / 100);
-  const rows = of.segments.map((it) => ({
-    ...it,
-    name: it.origin ? format.country(it.origin) : t.code("segment", it.kind),
+  const rows = of.segments.map((segment) => ({
+    ...segment,
+    name: segment.origin ? format.country(segment.origin) : t.code("segment", segment.kind),
     ratio: {
-      selected: it.selected / it.cases / (selected / of.cases),
-      irregular: it.findings / it.cases / (of.findings / of.cases),
+      selected: segment.selected / segment.cases / (selected / of.cases),
+      irregular: segment.findings / segment.cases / (of.findings / of.cases),
     },
   }));
   type Row = (typeof rows)[number];

@@ -10,11 +10,11 @@ import { Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { atBudget, BUDGET, metricsOf, type TestedCard, useFigures } from "./card";
-import { Recovered, Threats } from "./Heads";
+import { atBudget, BUDGET, metricsOf, type TestedCard, useMetricFormat } from "./card";
+import { RecoveredMoney, Threats } from "./Heads";
 import { Interval } from "./parts";
 import { Performance } from "./Performance";
-import { type Portion, type Review, type Reviewed, toneOf, useReview } from "./review";
+import { type CaseGroup, type Review, type ModelReview, toneOf, useReview } from "./review";
 import { Segments } from "./Segments";
 import { ReviewNotes } from "./Warnings";
 
@@ -37,7 +37,7 @@ export default function SinceTraining({ card }: { card: TestedCard }): ReactElem
 function Results({ review, card }: { review: Review; card: TestedCard }): ReactElement {
   const t = useText("analytics");
   const format = useFormat();
-  const { percent, decimal } = useFigures();
+  const { percent, decimal } = useMetricFormat();
   const [of] = review.models;
   const [open, setOpen] = useState(false);
   const { verdict, evaluation, recent, selections } = of;
@@ -75,7 +75,7 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
               <Stack>
                 <Performance of={evaluation} />
                 {heads?.some((it) => it.evaluation) ? <Threats of={heads} basis={evaluation.basis} /> : null}
-                {evaluation.money && <Recovered of={evaluation.money} />}
+                {evaluation.money && <RecoveredMoney of={evaluation.money} />}
                 <Segments of={evaluation} />
               </Stack>
             )}
@@ -92,7 +92,7 @@ const KINDS = {
   selected: { sign: "○", dx: 3, stroke: "var(--suspended)", fill: "var(--paper)" },
 };
 type Kind = keyof typeof KINDS;
-type Point = Portion & { kind: Kind };
+type Point = CaseGroup & { kind: Kind };
 
 const kindsOf = (points: Point[]): Kind[] => [...new Set(points.map((it) => it.kind))];
 const pointsOf = <T,>(of: (kind: Kind) => T[]): (T & { kind: Kind })[] =>
@@ -123,11 +123,11 @@ function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Po
 /** The maximum number of month labels that fit on a phone. */
 const MONTH_LABELS = 3;
 
-function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement {
+function Months({ of, card }: { of: ModelReview; card: TestedCard }): ReactElement {
   const t = useText("analytics");
   const k = useText("resultCharts");
   const format = useFormat();
-  const { decimal } = useFigures();
+  const { decimal } = useMetricFormat();
   const rows = pointsOf((kind) => Object.entries(of[kind].months).map(([month, it]) => ({ ...it, month })));
   const points = rows.flatMap(({ auc, ...it }) =>
     auc ? [{ ...it, y: Number(auc.value), y1: Number(auc.low), y2: Number(auc.high) }] : [],
@@ -204,10 +204,10 @@ function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement 
   );
 }
 
-function Calibration({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement | undefined {
+function Calibration({ of, card }: { of: ModelReview; card: TestedCard }): ReactElement | undefined {
   const t = useText("analytics");
   const format = useFormat();
-  const { score } = useFigures();
+  const { score } = useMetricFormat();
   const points = pointsOf((kind) =>
     of[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),
   );

@@ -7,8 +7,8 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useLanguage, useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Status, type Tone } from "../../ui/marks";
-import { distinct, type Model, type Warning } from "./card";
-import { whenLoaded } from "./requests";
+import { mergeWarnings, type Model, type Warning } from "./card";
+import { retryWhileBusy } from "./requests";
 import { type Review, toneOf } from "./review";
 
 /** The node's own message is in English and has the figures. Other languages get a translation above it. */
@@ -36,7 +36,8 @@ function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
   const params = { path: { id: model.id } };
   return useQuery({
     queryKey: ["model-health", model.id],
-    queryFn: ({ signal }) => whenLoaded(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal),
+    queryFn: ({ signal }) =>
+      retryWhileBusy(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal),
     refetchInterval: ({ state: { data, error, dataUpdateCount } }) =>
       data?.since_training?.verdict === "pending" && !error && dataUpdateCount < PENDING.requests && PENDING.ms,
     enabled: hasHealth(model),
@@ -56,7 +57,7 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
 /** The card's warnings, without those that the health check also reports. */
 export function CardWarnings({ model }: { model: Model }): ReactElement {
   const present = useHealth(model).data?.warnings ?? [];
-  return <Warnings of={distinct(present, model.card.warnings).slice(present.length)} />;
+  return <Warnings of={mergeWarnings(present, model.card.warnings).slice(present.length)} />;
 }
 
 /**
@@ -75,7 +76,7 @@ export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warn
           <ErrorNote error={health.error} retry={() => health.refetch()} />
         </>
       )}
-      <Warnings of={distinct(also, health.data?.warnings ?? [])} />
+      <Warnings of={mergeWarnings(also, health.data?.warnings ?? [])} />
     </>
   );
 }
@@ -83,7 +84,7 @@ export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warn
 /**
  * The verdict on the model's performance since its training. Renders nothing if a warning already states the verdict.
  */
-export function Standing({ model }: { model: Model }): ReactNode {
+export function HealthVerdict({ model }: { model: Model }): ReactNode {
   const { verdict = "", summary = "" } = useHealth(model).data?.since_training ?? {};
   const tone = toneOf(verdict);
   return tone !== "suspended" && <Message tone={tone} name={["standing", verdict]} message={summary} />;
@@ -100,7 +101,7 @@ export function ReviewNotes({ of, cards }: { of: Review; cards: Warning[] }): Re
   return (
     <>
       {names.length > 0 && <Note>{t("holdout", { names: format.list(names), count: names.length })}</Note>}
-      <Warnings of={distinct(cards, of.warnings).slice(cards.length)} />
+      <Warnings of={mergeWarnings(cards, of.warnings).slice(cards.length)} />
     </>
   );
 }
@@ -121,7 +122,7 @@ export function VerdictCell({ model }: { model: Model }): ReactNode {
 export function WarningsCell({ model }: { model: Model }): ReactElement {
   const t = useText("analytics");
   const { data, isLoading, error } = useHealth(model);
-  const codes = distinct(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
+  const codes = mergeWarnings(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
   const named = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
   const notes = error ? [t("healthUnknown")] : named.map((it) => t.code("health", it));
   return (

@@ -41,7 +41,7 @@ export interface Evaluation {
 }
 
 /** The part of a model that scores one threat. */
-export interface Head {
+export interface ThreatHead {
   threat: string;
   findings: number;
   importance: RiskCard["importance"];
@@ -58,7 +58,7 @@ export interface Warning {
 }
 
 /** Returns `first`, followed by the warnings of `more` whose codes are not in `first`. */
-export const distinct = (first: Warning[], more: Warning[]): Warning[] => [
+export const mergeWarnings = (first: Warning[], more: Warning[]): Warning[] => [
   ...first,
   ...more.filter(({ code }) => !first.some((it) => it.code === code)),
 ];
@@ -94,7 +94,7 @@ export interface RiskCard extends CommonCard {
   evaluation?: Evaluation;
   currency?: string;
   calibration?: { controls: number; findings: number };
-  threats?: Head[];
+  threats?: ThreatHead[];
 }
 
 /** Returns the unit in which a card counts the findings of its training data. */
@@ -186,7 +186,7 @@ export const isClassifier = (model: Model): model is Model<ClassifierCard> => Bo
 export const isExternal = (model: Model): model is Model<ExternalCard> => Boolean(model.card.external);
 
 /** The models that can score. */
-export const usable = (models: Model[]): Model<RiskCard>[] =>
+export const scoringModels = (models: Model[]): Model<RiskCard>[] =>
   models.filter(isRiskModel).filter((it) => it.status !== "withdrawn");
 
 export function statusOf(version: Schemas["RecordAnswer"], card: Card | undefined): ModelStatus {
@@ -232,7 +232,7 @@ export function recallOf(evaluation: Evaluation | undefined, method: string, per
   return atBudget(metricsOf(evaluation, method), percent)?.recall.value;
 }
 
-export interface Figures {
+export interface MetricFormat {
   /** Formats a share as a whole percentage, or as a dash if the share is missing or not finite. */
   percent: (share: number | string | undefined) => string;
   /** A score with two significant digits, because the scores of a rare threat are all small. */
@@ -241,7 +241,7 @@ export interface Figures {
   decimal: (value: number | string | undefined) => string;
 }
 
-export function useFigures(): Figures {
+export function useMetricFormat(): MetricFormat {
   const format = useFormat();
   const figure = (value: unknown, options: Intl.NumberFormatOptions): string =>
     Number.isFinite(Number(value)) ? format.number(Number(value), options) : "–";

@@ -4,7 +4,7 @@ import { Link } from "wouter";
 import { useText } from "../../text";
 import { type Options, Select } from "../../ui/fields";
 import css from "./analytics.module.css";
-import { BUDGETS, type Estimate, type Model, useBudget, useFigures } from "./card";
+import { BUDGETS, type Estimate, type Model, useBudget, useMetricFormat } from "./card";
 
 export function Interval({ of, show }: { of: Estimate | undefined; show: (value: string) => string }): ReactNode {
   if (!of) return "–";
@@ -26,7 +26,7 @@ export function AgreementLink({ id }: { id?: string }): ReactNode {
 
 export function BudgetSelect(): ReactNode {
   const t = useText("analytics");
-  const { percent } = useFigures();
+  const { percent } = useMetricFormat();
   const { budget, filters } = useBudget();
   return (
     <Select

@@ -1,6 +1,6 @@
 /** The orders in which scores can be listed. */
 import type { Threat } from "./Reasons";
-import type { Scored } from "./requests";
+import type { ScoredEntry } from "./requests";
 
 export interface Order {
   key: string;
@@ -8,19 +8,19 @@ export interface Order {
   /** The currency, if this order ranks by the money at stake. Amounts in different currencies are never compared. */
   currency?: string;
   /** Returns a declaration's sort value; undefined if this order does not apply to the declaration. */
-  valueOf: (scored: Scored) => number | undefined;
+  valueOf: (scored: ScoredEntry) => number | undefined;
 }
 
-export const threatOf = (scored: Scored, name: string | undefined): Threat | undefined =>
+export const threatOf = (scored: ScoredEntry, name: string | undefined): Threat | undefined =>
   scored.threats?.find((it) => it.threat === name);
 
-export const threatsOf = (scored: Scored[]): string[] => [
+export const threatsOf = (scored: ScoredEntry[]): string[] => [
   ...new Set(scored.flatMap((it) => it.threats?.map(({ threat }) => threat) ?? [])),
 ];
 
 export const OVERALL: Order = { key: "overall", valueOf: (it) => it.score };
 
-export function ordersOf(scored: Scored[]): Order[] {
+export function ordersOf(scored: ScoredEntry[]): Order[] {
   const currencies = new Set(scored.flatMap((it) => it.at_stake?.currency ?? []));
   return [
     OVERALL,
@@ -37,7 +37,7 @@ export function ordersOf(scored: Scored[]): Order[] {
 }
 
 /** Sorts from the highest value down. Declarations without a value come last, by their overall score. */
-export const ranked = (scored: Scored[], { valueOf }: Order): Scored[] =>
+export const ranked = (scored: ScoredEntry[], { valueOf }: Order): ScoredEntry[] =>
   scored
     .map((it) => ({ it, value: valueOf(it) ?? -1 }))
     .sort((a, b) => b.value - a.value || b.it.score - a.it.score)

@@ -1,22 +1,26 @@
 /** Scores declarations in batches, and retries requests until the node has loaded its rates of findings. */
-import { api, ApiError, cutOffSince, type Kept, ok, type Schemas } from "../../api/client";
-import type { ReadRow, RowError } from "../../import/reading";
+import { api, ApiError, cutOffSince, type CachedResult, ok, type Schemas } from "../../api/client";
+import type { PreviewRow, RowError } from "../../import/reading";
 import { type Json, textAt } from "../../records/json";
-import { distinct, type Warning } from "./card";
+import { mergeWarnings, type Warning } from "./card";
 
 const RETRY_MS = 1_000;
 const MAX_WAIT_MS = 600_000;
-const WAITING = ["rates-loading", "evaluation-running"];
+const BUSY_CODES = ["rates-loading", "evaluation-running"];
 
 /**
  * Retries a request while the node is busy loading its rates, which happens after each start, or evaluating a model.
  */
-export async function whenLoaded<T>(request: () => Promise<T>, signal: AbortSignal, onWait?: () => void): Promise<T> {
+export async function retryWhileBusy<T>(
+  request: () => Promise<T>,
+  signal: AbortSignal,
+  onWait?: () => void,
+): Promise<T> {
   for (const deadline = Date.now() + MAX_WAIT_MS; ;) {
     try {
       return await request();
     } catch (error) {
-      if (!(error instanceof ApiError && WAITING.includes(error.code)) || Date.now() > deadline) throw error;
+      if (!(error instanceof ApiError && BUSY_CODES.includes(error.code)) || Date.now() > deadline) throw error;
     }
     onWait?.();
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
@@ -24,19 +28,19 @@ export async function whenLoaded<T>(request: () => Promise<T>, signal: AbortSign
   }
 }
 
-type Place = Pick<ReadRow, "lines" | "position">;
+type InputPosition = Pick<PreviewRow, "lines" | "position">;
 type Answer = Schemas["ScoresAnswer"]["scores"][number];
 
 /** A declaration with its position in the input. An entry with errors is not sent to the node. */
-export type Entry = Place & { reference?: string | null; declaration?: Json; errors: RowError[] };
-export type Scored = Omit<Answer, "score"> & Entry & { score: number };
+export type Entry = InputPosition & { reference?: string | null; declaration?: Json; errors: RowError[] };
+export type ScoredEntry = Omit<Answer, "score"> & Entry & { score: number };
 
-export interface Outcome extends Kept {
+export interface Outcome extends CachedResult {
   model: string;
   /** The number of control results from which the rates were computed. */
   results: number;
   warnings: Warning[];
-  scored: Scored[];
+  scored: ScoredEntry[];
   refused: Entry[];
 }
 
@@ -47,13 +51,13 @@ export const entriesOf = (declarations: Json[]): Entry[] =>
 /** The limits of one request. The node takes 4 MiB, and a UTF-16 unit has at most three bytes in UTF-8. */
 const BATCH = { declarations: 1_000, characters: 1_300_000 };
 
-function batches(entries: Entry[], most = BATCH.declarations): Entry[][] {
+function batches(entries: Entry[], maxEntries = BATCH.declarations): Entry[][] {
   const all: Entry[][] = [];
   let characters = 0;
   for (const entry of entries) {
     const last = all.at(-1);
     const size = JSON.stringify(entry.declaration).length + 1;
-    const fits = last && last.length < most && characters + size <= BATCH.characters;
+    const fits = last && last.length < maxEntries && characters + size <= BATCH.characters;
     characters = fits ? characters + size : size;
     if (fits) last.push(entry);
     else all.push([entry]);
@@ -61,7 +65,7 @@ function batches(entries: Entry[], most = BATCH.declarations): Entry[][] {
   return all;
 }
 
-export interface Advance {
+export interface ScoringProgress {
   done: number;
   total: number;
   /** Whether the node is loading its rates. */
@@ -73,7 +77,7 @@ export async function scoreAll(
   model: string,
   entries: Entry[],
   signal: AbortSignal,
-  onAdvance: (advance: Advance) => void,
+  onProgress: (advance: ScoringProgress) => void,
 ): Promise<Outcome> {
   const valid = entries.filter((it) => it.errors.length === 0);
   const refused = entries.filter((it) => it.errors.length > 0);
@@ -81,11 +85,11 @@ export async function scoreAll(
   let done = 0;
   const pending = batches(valid);
   for (let batch; (batch = pending.shift());) {
-    const advance = (waiting: boolean): void => onAdvance({ done, total: valid.length, waiting });
+    const advance = (waiting: boolean): void => onProgress({ done, total: valid.length, waiting });
     advance(false);
     const body = { declarations: batch.map((it) => it.declaration) as never[] };
     const request = () => ok(api.POST("/v1/analytics/score", { params: { query: { model } }, body, signal }));
-    const response = await whenLoaded(request, signal, () => advance(true)).catch((error: unknown) => {
+    const response = await retryWhileBusy(request, signal, () => advance(true)).catch((error: unknown) => {
       if (!(error instanceof ApiError && error.code === "too-many-items" && body.declarations.length > 1)) throw error;
     });
     if (!response) {
@@ -95,7 +99,7 @@ export async function scoreAll(
     }
     const { results, warnings = [], scores } = response;
     // Each response warns only about its own batch, so the warnings of all batches are merged.
-    Object.assign(outcome, { results, warnings: distinct(outcome.warnings, warnings) });
+    Object.assign(outcome, { results, warnings: mergeWarnings(outcome.warnings, warnings) });
     outcome.cutOffSince ??= cutOffSince;
     batch.forEach((entry, at) => {
       const answer = scores[at];

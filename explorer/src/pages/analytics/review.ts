@@ -2,10 +2,10 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok } from "../../api/client";
 import type { Tone } from "../../ui/marks";
-import type { Estimate, Evaluation, Head, Metrics, Warning } from "./card";
-import { whenLoaded } from "./requests";
+import type { Estimate, Evaluation, ThreatHead, Metrics, Warning } from "./card";
+import { retryWhileBusy } from "./requests";
 
-export interface Portion {
+export interface CaseGroup {
   cases: number;
   findings: number;
   mean_score: string;
@@ -13,11 +13,11 @@ export interface Portion {
 }
 
 export interface Controls {
-  months: Record<string, Portion>;
-  calibration: Portion[];
+  months: Record<string, CaseGroup>;
+  calibration: CaseGroup[];
 }
 
-export interface Reviewed {
+export interface ModelReview {
   model: string;
   /**
    * Whether the holdout model from the card's test was evaluated instead, because the model itself was trained on these
@@ -30,7 +30,7 @@ export interface Reviewed {
   /** The hit rates, if they decide the verdict. */
   selections?: Record<"days" | "selected" | "hits" | "controls" | "findings", number>;
   evaluation?: Evaluation;
-  threats: Record<string, Head["evaluation"]>;
+  threats: Record<string, ThreatHead["evaluation"]>;
   random: Controls;
   selected: Controls;
 }
@@ -41,7 +41,7 @@ export interface Review {
   until?: string;
   cases: number;
   findings: number;
-  models: [Reviewed, Reviewed?];
+  models: [ModelReview, ModelReview?];
   /** The first model's metrics minus the second model's; absent if there are too few findings. */
   difference?: Metrics;
   warnings: Warning[];
@@ -61,7 +61,7 @@ export function useReview(query: {
   return useQuery({
     queryKey: ["evaluation", query],
     queryFn: ({ signal }) =>
-      whenLoaded(() => ok(api.GET("/v1/analytics/evaluation", { params: { query }, signal })), signal),
+      retryWhileBusy(() => ok(api.GET("/v1/analytics/evaluation", { params: { query }, signal })), signal),
     retry: false,
   }) as UseQueryResult<Review>;
 }

@@ -4,7 +4,7 @@ import {
   type Cell,
   type Checked,
   describe,
-  type Description as Described,
+  type Description as FileDescription,
   type Fact,
   type Section as Part,
   type Table as Rows,
@@ -13,9 +13,9 @@ import {
 } from "precinto";
 import { type ReactElement, useState } from "react";
 import { Ring } from "../../proof/Ring";
-import { usePredicate } from "../../shared/ledger";
+import { useCallText } from "../../shared/ledger";
 import { DAY_MS, isoDay } from "../../text";
-import { useLoaded } from "../../text/language";
+import { useLoadedLanguage } from "../../text/language";
 import { Note } from "../../ui/feedback";
 import { Button, DayInput, Select } from "../../ui/fields";
 import { Actions, Facts, Row, Section, Stack } from "../../ui/layout";
@@ -26,67 +26,69 @@ import css from "./audit.module.css";
 const PAGE = 100;
 
 export function useWords(): Words {
-  const { verifier } = useLoaded();
+  const { verifier } = useLoadedLanguage();
   const members = useMembers();
-  const action = usePredicate();
+  const action = useCallText();
   return new Words(verifier, { member: (id) => members.find(id) && members.name(id), action });
 }
 
 export function Description({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
   const w = useWords();
   const [asked, setAsked] = useState<Asked>({});
-  const it = describe(checked, trust, w, asked);
+  const content = describe(checked, trust, w, asked);
   const head = checked.result === "verified" && (checked.proven ?? checked.list);
   const members = head ? [...new Set(head.signers.signers.map(({ member }) => member))] : [];
   return (
     <>
       <Stack>
         <small className={css.value}>{name}</small>
-        <Verdict tone={it.verdict.tone ?? "neutral"} then={it.verdict.detail}>
-          {it.verdict.text}
+        <Verdict tone={content.verdict.tone ?? "neutral"} then={content.verdict.detail}>
+          {content.verdict.text}
         </Verdict>
         {head && (
           <Values
             of={[
-              [w.t("subject"), { text: it.subject }],
-              [w.t("question"), { text: it.question }],
+              [w.t("subject"), { text: content.subject }],
+              [w.t("question"), { text: content.question }],
             ]}
           />
         )}
         <div className={css.signed} data-tone="neutral">
           {head && <Ring arcs={members.map((id) => head.signedBy.some(({ member }) => member === id))} size={56} />}
-          <p>{it.signed}</p>
+          <p>{content.signed}</p>
         </div>
-        {it.notices.map((text) => (
+        {content.notices.map((text) => (
           <Note key={text} tone="suspended">
             {text}
           </Note>
         ))}
-        {it.problem && (
+        {content.problem && (
           <small lang="en" className={css.value}>
-            {it.problem}
+            {content.problem}
           </small>
         )}
-        {(it.asks.effectiveMs !== undefined || it.asksScope) && <Ask of={it} asked={asked} onChange={setAsked} />}
+        {(content.asks.effectiveMs !== undefined || content.asksScope) && (
+          <QueryForm of={content} asked={asked} onChange={setAsked} />
+        )}
       </Stack>
-      {it.sections.map((part, at) => (
+      {content.sections.map((part, at) => (
         <Content key={at} of={part} />
       ))}
       {head && (
         <Section title={w.t("limits")}>
           <ul>
-            {it.limits.map((text) => (
+            {content.limits.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ul>
-          <Values of={it.fingerprints} />
+          <Values of={content.fingerprints} />
         </Section>
       )}
     </>
   );
 }
 
-function Ask(props: { of: Described; asked: Asked; onChange: (asked: Asked) => void }): ReactElement {
+function QueryForm(props: { of: FileDescription; asked: Asked; onChange: (asked: Asked) => void }): ReactElement {
   const w = useWords();
   const { of, asked, onChange } = props;
   function set(name: keyof Asked, value: unknown): void {
@@ -142,13 +144,13 @@ function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Par
         <p key={text}>{text}</p>
       ))}
       {facts && <Values of={facts} />}
-      {table && table.rows.length > 0 && <Pages label={title} of={table} />}
+      {table && table.rows.length > 0 && <PagedTable label={title} of={table} />}
     </Section>
   );
 }
 
 /** A paginated table. */
-function Pages({ label, of: { columns, rows: all, groups = [] } }: { label: string; of: Rows }): ReactElement {
+function PagedTable({ label, of: { columns, rows: all, groups = [] } }: { label: string; of: Rows }): ReactElement {
   const w = useWords();
   const [{ group, start }, setView] = useState({ group: "", start: 0 });
   const rows = (group ? groups[Number(group)]?.rows : undefined) ?? all;

@@ -32,16 +32,16 @@ export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onEras
           { title: t("lastEntry"), cell: (it) => <Day at={it.recorded_ms} /> },
           props.rows.some((it) => it.erasable_grounds || it.permanent_grounds) && {
             title: t("ownGrounds"),
-            cell: (it) => (
+            cell: (mention) => (
               <>
-                {it.permanent_grounds && <p>{withholding("groundsStay")}</p>}
-                {it.erasable_grounds && (
+                {mention.permanent_grounds && <p>{withholding("groundsStay")}</p>}
+                {mention.erasable_grounds && (
                   <>
                     <p>{t("groundsKept")}</p>
                     <EraseGrounds
-                      member={it.issuer}
-                      number={it.number}
-                      hasPermanent={it.permanent_grounds}
+                      member={mention.issuer}
+                      number={mention.number}
+                      hasPermanent={mention.permanent_grounds}
                       onErased={props.onErased}
                     />
                   </>

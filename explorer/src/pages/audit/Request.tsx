@@ -22,7 +22,7 @@ import { Outdated } from "../../ui/Outdated";
 import { Table } from "../../ui/tables";
 import css from "./audit.module.css";
 import { LedgerMentions } from "./LedgerMentions";
-import { answerRows, findMentions, type Found, LIMITS, type Mention, type Person, recordOf } from "./mentions";
+import { answerRows, findMentions, type SearchResult, LIMITS, type Mention, type Person, recordOf } from "./mentions";
 
 const KEY = "mentions";
 const MAX_TEXT = 200;
@@ -30,29 +30,29 @@ const MAX_TEXT = 200;
 const STEP = 50;
 
 /** One search. The start time `at` gives each search its own query key, even for the same person. */
-type Asked = { person: Person; at: number };
+type SearchRequest = { person: Person; at: number };
 
 /** Returns the previous search if the user came to the page with Back or Forward. */
-function lastSearch(): Asked | undefined {
+function lastSearch(): SearchRequest | undefined {
   const last = isReturning()
     ? queries
         .getQueryCache()
         .findAll({ queryKey: [KEY] })
         .at(-1)
     : undefined;
-  return last?.state.data ? (last.queryKey[1] as Asked) : undefined;
+  return last?.state.data ? (last.queryKey[1] as SearchRequest) : undefined;
 }
 
 export function Request(): ReactElement {
   const t = useText("request");
-  const [asked, setAsked] = useState(lastSearch);
-  const [text, setText] = useState(asked?.person.text ?? "");
-  const [identifier, setIdentifier] = useState(asked?.person.identifier ?? "");
+  const [request, setRequest] = useState(lastSearch);
+  const [text, setText] = useState(request?.person.text ?? "");
+  const [identifier, setIdentifier] = useState(request?.person.identifier ?? "");
   const [isCancelled, setCancelled] = useState(false);
   function start(person: Person | undefined): void {
     queries.removeQueries({ queryKey: [KEY] });
     setCancelled(!person);
-    setAsked(person && { person, at: Date.now() });
+    setRequest(person && { person, at: Date.now() });
   }
   async function submit(): Promise<void> {
     const person = { text: text.trim() || undefined, identifier: identifier.trim() || undefined };
@@ -69,7 +69,7 @@ export function Request(): ReactElement {
         </Row>
       </Form>
       {isCancelled && <Note tone="suspended">{t("cancelled")}</Note>}
-      {asked && <Search key={asked.at} asked={asked} onStart={start} />}
+      {request && <Search key={request.at} request={request} onStart={start} />}
     </>
   );
 }
@@ -78,21 +78,21 @@ export function Request(): ReactElement {
 const withIdentifiers = (listed: string | undefined, more: string[]): string | undefined =>
   [...(listed ? [listed] : []), ...more].join(", ") || undefined;
 
-function Search({ asked, onStart }: { asked: Asked; onStart: (person?: Person) => void }): ReactElement {
+function Search({ request, onStart }: { request: SearchRequest; onStart: (person?: Person) => void }): ReactElement {
   const t = useText("request");
-  const { person } = asked;
+  const { person } = request;
   const [progress, setProgress] = useState({ pages: 0, count: 0 });
   const { data, error, isFetching } = useQuery({
-    ...useListQuery([KEY, asked]),
+    ...useListQuery([KEY, request]),
     // Each page is retried separately.
     retry: false,
     queryFn: ({ signal }) =>
-      findMentions(asked.person, { signal, tooLong: t("tooLong", LIMITS) }, (pages, count) =>
+      findMentions(request.person, { signal, tooLong: t("tooLong", LIMITS) }, (pages, count) =>
         setProgress({ pages, count }),
       ),
   });
   if (error && !isFetching) {
-    const { field, cause } = error instanceof ApiError ? error.mistake : {};
+    const { field, cause } = error instanceof ApiError ? error.fieldError : {};
     if (field !== "identifier") return <ErrorNote error={error} retry={() => onStart(person)} />;
     // The node would refuse the same identifiers again.
     if (cause !== "unknown-value") return <ErrorNote error={error} />;
@@ -118,9 +118,9 @@ function Search({ asked, onStart }: { asked: Asked; onStart: (person?: Person) =
   const afterErasure = { ...person, identifier: withIdentifiers(person.identifier, data.added.flat()) };
   return (
     <Stack>
-      <Outdated list={[KEY, asked]} />
+      <Outdated list={[KEY, request]} />
       <Result found={data} person={person} onStart={onStart} onErased={() => onStart(afterErasure)}>
-        <Added
+        <AddedIdentifiers
           firms={data.added}
           onExclude={(firm) => onStart({ ...person, exclude: withIdentifiers(person.exclude, firm.slice(0, 1)) })}
         />
@@ -129,7 +129,7 @@ function Search({ asked, onStart }: { asked: Asked; onStart: (person?: Person) =
   );
 }
 
-function Added({ firms, onExclude }: { firms: string[][]; onExclude: (firm: string[]) => void }): ReactNode {
+function AddedIdentifiers({ firms, onExclude }: { firms: string[][]; onExclude: (firm: string[]) => void }): ReactNode {
   const t = useText("request");
   return (
     firms.length > 0 && (
@@ -148,13 +148,13 @@ function Added({ firms, onExclude }: { firms: string[][]; onExclude: (firm: stri
   );
 }
 
-type Searched = { found: Found; person: Person; onStart: (person: Person) => void };
+type ResultProps = { found: SearchResult; person: Person; onStart: (person: Person) => void };
 
 /**
  * Checkboxes for the data that the answer to the person omits unless the supervisor includes it. Each change repeats
  * the search.
  */
-function LeftOut({ found: { mentions, ledger }, person, onStart }: Searched): ReactElement {
+function InclusionOptions({ found: { mentions, ledger }, person, onStart }: ResultProps): ReactElement {
   const t = useText("request");
   const sharing = useText("sharing");
   const format = useFormat();
@@ -170,30 +170,30 @@ function LeftOut({ found: { mentions, ledger }, person, onStart }: Searched): Re
     const rule = format.list([...rules].map((it) => sharing.code("onward", it)));
     return t("includeOwner", { count: own.length, owner: members.name(owner), rule });
   }
-  const choose = (owner: string, is: boolean): string[] =>
-    is ? [...owners, owner] : owners.filter((it) => it !== owner);
+  const choose = (owner: string, isChecked: boolean): string[] =>
+    isChecked ? [...owners, owner] : owners.filter((it) => it !== owner);
   return (
     <div className={css.lines}>
-      {partners.map((it) => (
+      {partners.map((partner) => (
         <Check
-          key={it}
-          label={label(it)}
-          checked={owners.includes(it)}
-          onChange={(is) => onStart({ ...person, owners: choose(it, is) })}
+          key={partner}
+          label={label(partner)}
+          checked={owners.includes(partner)}
+          onChange={(isChecked) => onStart({ ...person, owners: choose(partner, isChecked) })}
         />
       ))}
       {(selection || parts.some((it) => it.answer.left_out === "selection")) && (
         <Check
           label={t("includeSelection")}
           checked={selection}
-          onChange={(is) => onStart({ ...person, selection: is })}
+          onChange={(isChecked) => onStart({ ...person, selection: isChecked })}
         />
       )}
     </div>
   );
 }
 
-function Result(props: Searched & { onErased: () => void; children: ReactNode }): ReactElement {
+function Result(props: ResultProps & { onErased: () => void; children: ReactNode }): ReactElement {
   const { found, person, onErased, children } = props;
   const t = useText("request");
   const c = useText("common");
@@ -201,13 +201,16 @@ function Result(props: Searched & { onErased: () => void; children: ReactNode })
   const { can } = useSession();
   const [shown, setShown] = useState(STEP);
   const { mentions, damaged, recovering } = found;
-  const isWhole = damaged === 0 && !recovering;
+  const isComplete = damaged === 0 && !recovering;
   const counts = { count: mentions.length, records: new Set(mentions.map(recordOf)).size };
   const searched = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
     <>
-      <Verdict tone={isWhole ? "neutral" : "suspended"} then={!isWhole && t("incomplete")} of={found}>
-        {t(mentions.length > 0 ? "found" : isWhole && found.mappings.length === 0 ? "nothing" : "nothingYet", counts)}
+      <Verdict tone={isComplete ? "neutral" : "suspended"} then={!isComplete && t("incomplete")} of={found}>
+        {t(
+          mentions.length > 0 ? "found" : isComplete && found.mappings.length === 0 ? "nothing" : "nothingYet",
+          counts,
+        )}
       </Verdict>
       <small className={css.value}>{t("searched", { text: format.list(searched) })}</small>
       {person.exclude && <small className={css.value}>{t("excluded", { text: person.exclude })}</small>}
@@ -239,7 +242,7 @@ function Result(props: Searched & { onErased: () => void; children: ReactNode })
       {mentions.length + found.ledger.length > 0 && (
         <>
           {damaged === 0 && <Note tone="suspended">{t("others")}</Note>}
-          <LeftOut {...props} />
+          <InclusionOptions {...props} />
           <Actions>
             {shown < mentions.length && <Button onClick={() => setShown(shown + STEP)}>{c("more")}</Button>}
             {/* Damaged documents prevent the export, because the file would not show that it is incomplete. */}
@@ -253,11 +256,11 @@ function Result(props: Searched & { onErased: () => void; children: ReactNode })
   );
 }
 
-type Of = { of: Mention };
+type MentionProps = { of: Mention };
 
 const referenceOf = (it: Mention): string => textAt(documentOf(it), "/reference") || textAt(documentOf(it), "/number");
 
-function Record({ of }: Of): ReactElement {
+function Record({ of }: MentionProps): ReactElement {
   const words = useText("ledger");
   const session = useSession();
   const reference = referenceOf(of);
@@ -271,7 +274,7 @@ function Record({ of }: Of): ReactElement {
   );
 }
 
-function Version({ of }: Of): ReactElement {
+function Version({ of }: MentionProps): ReactElement {
   const t = useText("request");
   return (
     <div className={css.lines}>
@@ -284,7 +287,7 @@ function Version({ of }: Of): ReactElement {
   );
 }
 
-function Matches({ of }: Of): ReactElement {
+function Matches({ of }: MentionProps): ReactElement {
   return (
     <div className={css.lines}>
       {of.places.map((pointer) => (
@@ -298,26 +301,26 @@ function Matches({ of }: Of): ReactElement {
   );
 }
 
-function Holders({ of }: Of): ReactNode {
+function Holders({ of }: MentionProps): ReactNode {
   const t = useText("request");
   const format = useFormat();
   const { member } = useSession();
   if (of.holders.length === 0) return <small>{t(of.member === member ? "notDelivered" : "ownerKnows")}</small>;
-  return of.holders.map((it, at) => (
+  return of.holders.map((holder, at) => (
     <div key={at} className={css.lines}>
       <span>
-        <Member id={it.member} />{" "}
-        <small className={css.unbroken}>{t("delivered", { day: format.day(it.given_ms) })}</small>
+        <Member id={holder.member} />{" "}
+        <small className={css.unbroken}>{t("delivered", { day: format.day(holder.given_ms) })}</small>
       </span>
-      <HolderState of={it} />
+      <HolderState of={holder} />
       <div>
-        <HolderReads of={it} none={t("noReads")} />
+        <HolderReads of={holder} none={t("noReads")} />
       </div>
     </div>
   ));
 }
 
-function Erase({ of, onErased }: Of & { onErased: () => void }): ReactNode {
+function Erase({ of, onErased }: MentionProps & { onErased: () => void }): ReactNode {
   const session = useSession();
   const { type, id, member, state, newest_version } = of;
   const props = { type, id, name: referenceOf(of), onErased };

@@ -15,7 +15,7 @@ import css from "./audit.module.css";
 type Entry = Schemas["Entry"];
 
 /** The first pattern that matches an entry's method and path template names the action. */
-const ACTS = Object.entries({
+const ACTION_PATTERNS = Object.entries({
   login: /^POST .*\/(session|sso)/,
   logout: /^DELETE .*\/session$/,
   password: /\/password$/,
@@ -71,7 +71,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
     // A single sign-on can also create the account or change its roles.
     if (route.endsWith("/sso/finish") && asked.change)
       return t(asked.change === "created" ? "act.newAccount" : "act.roles");
-    const name = ACTS.find(([, pattern]) => pattern.test(route))?.[0];
+    const name = ACTION_PATTERNS.find(([, pattern]) => pattern.test(route))?.[0];
     return name ? t.code("act", name) : route;
   }
   return (
@@ -89,13 +89,13 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
         <DayInput label={l("until")} {...filters.bind("until")} />
       </FilterBar>
       {others.subject && <small>{t("subjectHint")}</small>}
-      {gaps.map((it) => (
-        <Note key={it.seq} tone="suspended">
+      {gaps.map((gap) => (
+        <Note key={gap.seq} tone="suspended">
           {t("gap", {
-            old: it.old_node,
-            node: it.node,
-            from: it.from_ms ? format.time(it.from_ms) : t("gapStart"),
-            to: format.time(it.to_ms),
+            old: gap.old_node,
+            node: gap.node,
+            from: gap.from_ms ? format.time(gap.from_ms) : t("gapStart"),
+            to: format.time(gap.to_ms),
           })}
         </Note>
       ))}
@@ -153,7 +153,7 @@ function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
   const l = useText("ledger");
   const c = useText("common");
   const members = useMembers();
-  function word(name: string, value: string): ReactNode {
+  function formatValue(name: string, value: string): ReactNode {
     if (name === "member") return members.name(value);
     if (name === "type") return l.code("record", value);
     if (name === "roles") return c.code("accountRole", value);
@@ -175,7 +175,7 @@ function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
           {values.slice(0, MAX_LISTED).map((value, at) => (
             <span key={at}>
               {at > 0 && ", "}
-              {word(name, value)}
+              {formatValue(name, value)}
             </span>
           ))}
           {values.length > MAX_LISTED && ` +${values.length - MAX_LISTED}`}

@@ -42,7 +42,7 @@ async function readChosenTrust(file: File): Promise<Trust | Refused> {
 }
 
 /** Returns a comparison key for the fields of a trust file that determine which signatures are accepted. */
-const essence = ({ channel, signers, members }: Trust): string =>
+const signerKey = ({ channel, signers, members }: Trust): string =>
   [
     toHex(channel),
     members,
@@ -54,8 +54,8 @@ const sealsOf = ({ seals = [] }: Trust): string =>
   seals.map((it) => `${toHex(it.seal)},${it.height},${it.timeMs};`).join("");
 
 /** Whether a trust file is consistent with the pinned one. An older file may lack the later contracts and seals. */
-const agrees = (trust: Trust, pinned: Trust): boolean =>
-  essence(trust) === essence(pinned) &&
+const matchesPinned = (trust: Trust, pinned: Trust): boolean =>
+  signerKey(trust) === signerKey(pinned) &&
   [...trust.contracts].every(([name, id]) => pinned.contracts.get(name) === id) &&
   sealsOf(pinned).startsWith(sealsOf(trust));
 
@@ -76,7 +76,7 @@ export function Verify(): ReactElement {
   });
   const read = trustFile ? chosen.data : pinned.data?.trust;
   const trust = read instanceof Refused || !read ? undefined : read;
-  const foreign = trust && (!pinned.data || !agrees(trust, pinned.data.trust));
+  const differsFromPinned = trust && (!pinned.data || !matchesPinned(trust, pinned.data.trust));
   const signers = useMemo(() => [...new Set(trust && newestSigners(trust).signers.map((it) => it.member))], [trust]);
   const fingerprints = useFingerprints(trust);
   const margin = (
@@ -103,7 +103,7 @@ export function Verify(): ReactElement {
           {t("usePinned")}
         </Button>
       )}
-      <Drop label={t("otherTrust")} hint={t("otherTrustHint")} onFile={(file) => setTrustFile(choice(file))} />
+      <DropZone label={t("otherTrust")} hint={t("otherTrustHint")} onFile={(file) => setTrustFile(choice(file))} />
       <a href="/verify.html" download>
         {p("downloadVerifier")}
       </a>
@@ -112,7 +112,7 @@ export function Verify(): ReactElement {
   return (
     <Columns margin={margin}>
       <Stack>
-        <Drop label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(choice(file))} />
+        <DropZone label={t("file")} hint={t("fileHint")} onFile={(file) => setProof(choice(file))} />
         <details className={css.paste}>
           <summary>{t("paste")}</summary>
           <Form
@@ -131,7 +131,7 @@ export function Verify(): ReactElement {
             </p>
           </Note>
         )}
-        {foreign && <Note tone="suspended">{t("foreign")}</Note>}
+        {differsFromPinned && <Note tone="suspended">{t("foreign")}</Note>}
       </Stack>
       {proof && trust && (
         <Check key={`${proof.serial}-${trustFile?.serial}`} file={proof.file} trust={trust} isPinned={!trustFile} />
@@ -170,7 +170,15 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
 }
 
 /** A place to drop a file, with a button for choosing one. */
-function Drop({ label, hint, onFile }: { label: string; hint: string; onFile: (file: File) => void }): ReactElement {
+function DropZone({
+  label,
+  hint,
+  onFile,
+}: {
+  label: string;
+  hint: string;
+  onFile: (file: File) => void;
+}): ReactElement {
   const t = useText("audit");
   const id = useId();
   const input = useRef<HTMLInputElement>(null);

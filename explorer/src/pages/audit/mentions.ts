@@ -1,12 +1,12 @@
 /** Searches for the documents that mention a person, and builds the table that answers the person's access request. */
-import { api, cutOffSince, type Kept, ok, type Schemas } from "../../api/client";
+import { api, cutOffSince, type CachedResult, ok, type Schemas } from "../../api/client";
 import type { Cell } from "../../ui/files";
 import { pagesOf } from "../../ui/paging";
 
 export type Mention = Schemas["MentionAnswer"];
 export type Person = { text?: string; identifier?: string; exclude?: string; owners?: string[]; selection?: boolean };
 
-export interface Found extends Kept {
+export interface SearchResult extends CachedResult {
   /** Sorted by record, and then newest version first. */
   mentions: Mention[];
   /** The additional identifiers that the node included in the search, grouped by firm. */
@@ -36,8 +36,8 @@ export async function findMentions(
   { owners, selection, ...person }: Person,
   { signal, tooLong }: { signal: AbortSignal; tooLong: string },
   onProgress: (pages: number, count: number) => void,
-): Promise<Found> {
-  const found: Found = {
+): Promise<SearchResult> {
+  const found: SearchResult = {
     mentions: [],
     added: [],
     mappings: [],
@@ -69,7 +69,7 @@ export async function findMentions(
 }
 
 /** Returns the table for the access request: the headings, and then the rows without duplicates. */
-export function answerRows({ columns, mentions, ledger }: Found): Cell[][] {
+export function answerRows({ columns, mentions, ledger }: SearchResult): Cell[][] {
   const rows = new Map(
     [...mentions, ...ledger].flatMap((it) => it.answer.rows).map((row) => [JSON.stringify(row), row]),
   );

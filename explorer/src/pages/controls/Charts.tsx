@@ -18,7 +18,7 @@ import { Seized } from "./Seized";
 
 type Summary = Schemas["ControlSummary"];
 
-const COUNTING_MS = 1_000;
+const INDEXING_POLL_MS = 1_000;
 const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
 
 export default function Charts(): ReactElement {
@@ -31,7 +31,7 @@ export default function Charts(): ReactElement {
     queryKey: ["controls", "summary", filters.value],
     queryFn: () =>
       ok(api.GET("/v1/records/control-result/summary", { params: { query: { ...filters.value, hit_rates: false } } })),
-    refetchInterval: ({ state }) => (state.data?.indexing ? COUNTING_MS : false),
+    refetchInterval: ({ state }) => (state.data?.indexing ? INDEXING_POLL_MS : false),
   });
   return (
     <>
@@ -115,14 +115,23 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
         },
         y: { label: null, grid: true, zero: true, nice: true, ticks: 5, tickFormat: percent },
         r: { range: [0, 6] },
-        marks: series.flatMap((it) => {
+        marks: series.flatMap((line) => {
           const at = { x: "x", y: "rate" };
-          const colour = COLOURS[it.name];
-          const label = { text: () => t(it.name), textAnchor: "start", dx: 12, dy: it === higher ? -7 : 7 } as const;
+          const colour = COLOURS[line.name];
+          const label = {
+            text: () => t(line.name),
+            textAnchor: "start",
+            dx: 12,
+            dy: line === higher ? -7 : 7,
+          } as const;
           return [
-            Plot.line(it.points, { ...at, stroke: colour, strokeDasharray: it.name === "random" ? "4 3" : undefined }),
-            Plot.dot(it.points, { ...at, r: "whole", fill: colour }),
-            Plot.text(it.points.slice(-1), { ...at, ...label, fill: colour, fontWeight: 600 }),
+            Plot.line(line.points, {
+              ...at,
+              stroke: colour,
+              strokeDasharray: line.name === "random" ? "4 3" : undefined,
+            }),
+            Plot.dot(line.points, { ...at, r: "whole", fill: colour }),
+            Plot.text(line.points.slice(-1), { ...at, ...label, fill: colour, fontWeight: 600 }),
           ];
         }),
       }}

@@ -38,21 +38,21 @@ export function Conflict({ id, edit: { began, follows, base } }: { id: string; e
           <p>{t("conflict", { version: follows })}</p>
           <Loaded query={versions}>
             {(all) =>
-              all.map((it) => (
-                <div key={it.version}>
+              all.map((version) => (
+                <div key={version.version}>
                   <strong>
-                    {words.value("/author/pseudonym", get(it.author as Json, "/pseudonym"))},{" "}
-                    {format.time(it.recorded_ms)}
+                    {words.value("/author/pseudonym", get(version.author as Json, "/pseudonym"))},{" "}
+                    {format.time(version.recorded_ms)}
                   </strong>
-                  <Changes of={it} />
+                  <Changes of={version} />
                 </div>
               ))
             }
           </Loaded>
-          {clashes.map((it) => (
-            <p key={it}>
-              {t("clash", { field: words.path(it), mine: shown(document, it), theirs: shown(base, it) })}{" "}
-              <Button kind="link" onClick={() => change(it, get(base, it))}>
+          {clashes.map((pointer) => (
+            <p key={pointer}>
+              {t("clash", { field: words.path(pointer), mine: shown(document, pointer), theirs: shown(base, pointer) })}{" "}
+              <Button kind="link" onClick={() => change(pointer, get(base, pointer))}>
                 {t("takeTheirs")}
               </Button>
             </p>

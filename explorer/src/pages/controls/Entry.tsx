@@ -2,9 +2,9 @@
 import { type KeyboardEvent, type ReactElement, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
-import { api, filed, ok, WAIT } from "../../api/client";
+import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { type Edit, now, rebased, tidy, withRows } from "../../records/draft";
+import { type Edit, now, rebased, withoutBlanks, withRows } from "../../records/draft";
 import { get, isEqual, isWithin, type Json, type JsonObject, listAt, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
@@ -25,7 +25,7 @@ import { EditorContext, type Fault, useFaultText } from "./inputs";
  * The form for a new result that follows up on a partner's result. Only the consignment's identifiers are copied,
  * because the other data belongs to the partner.
  */
-export function Answer(id: Id): ReactElement {
+export function FollowUp(id: Id): ReactElement {
   const start = (result: Result): JsonObject => ({
     identifiers: listAt(documentOf(result), "/identifiers"),
     selection: { reason: "intelligence" },
@@ -39,15 +39,15 @@ export function Answer(id: Id): ReactElement {
 export function NewResult({ name = "control", start }: { name?: string; start?: JsonObject }): ReactElement {
   const t = useText("resultEntry");
   // An inspector's next result usually has the same place and kind of traffic.
-  const usual = useDraft<JsonObject>("control-defaults", { hs_edition: ruleAt("/hs_edition").examples?.[0] });
+  const defaults = useDraft<JsonObject>("control-defaults", { hs_edition: ruleAt("/hs_edition").examples?.[0] });
   function remember({ office, place, direction, transport_mode, hs_edition }: JsonObject): void {
-    flushSync(() => usual.set({ office, place, direction, transport_mode, hs_edition }));
+    flushSync(() => defaults.set({ office, place, direction, transport_mode, hs_edition }));
   }
   return (
     <Page title={t("enter")} lead={t("enterLead")}>
       <EntryForm
         name={name}
-        initial={{ ...usual.value, ...start, kind: "control", controlled: now() }}
+        initial={{ ...defaults.value, ...start, kind: "control", controlled: now() }}
         onFiled={remember}
       />
     </Page>
@@ -109,7 +109,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
   });
   const edit = rebased(draft.value, version, initial);
   const { document, follows } = edit;
-  const clashes = edit.clashes.filter((it) => !isEqual(get(tidy(document), it), get(edit.base, it)));
+  const clashes = edit.clashes.filter((it) => !isEqual(get(withoutBlanks(document), it), get(edit.base, it)));
   const [faults, setFaults] = useState<Fault[]>([]);
   const [discarding, setDiscarding] = useState(false);
   const frame = useRef<HTMLDivElement>(null);
@@ -120,7 +120,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     setFaults(faults.filter((it) => !isWithin(it.pointer, pointer) && !isWithin(pointer, it.pointer)));
   }
 
-  function refuse(sent: JsonObject, found: Fault[]): void {
+  function showErrors(sent: JsonObject, found: Fault[]): void {
     flushSync(() => {
       // The pointers of the validation errors refer to the sent document, which has no blank entries, so the form must
       // show that document.
@@ -134,20 +134,21 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
   }
 
   async function submit(): Promise<void> {
-    const sent = tidy(document);
-    const refuseReference = (code: string): void => refuse(sent, [{ pointer: "/reference", code, hint: "" }]);
-    if (corrects && isEqual(sent, tidy(initial))) throw new Error(t("unchanged"));
+    const sent = withoutBlanks(document);
+    const refuseReference = (code: string): void => showErrors(sent, [{ pointer: "/reference", code, hint: "" }]);
+    if (corrects && isEqual(sent, withoutBlanks(initial))) throw new Error(t("unchanged"));
     // An operator without a scheme is still unresolved text. The user must see which firm the node finds for it before
     // filing.
-    const isOpen = (operator: Json): boolean => Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
-    if (listAt(sent, "/operators").some(isOpen)) throw new Error(t("firmOpen"));
+    const isUnresolved = (operator: Json): boolean =>
+      Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
+    if (listAt(sent, "/operators").some(isUnresolved)) throw new Error(t("firmOpen"));
     if (!corrects && (await isProposed(type, textAt(sent, "/reference")))) return refuseReference("proposed");
     // The node fills in the time of entry and the author's pseudonym.
     const record = put(put(sent, "/entered", undefined), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
     const body = { records: [record], follows: [follows] };
     const [answer] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
-    if (answer?.faults?.length) return refuse(sent, answer.faults);
+    if (answer?.faults?.length) return showErrors(sent, answer.faults);
     if (answer?.error?.code === "not-newest" || answer?.error?.code === "record-withdrawn") {
       if (!readNewest) return refuseReference("exists");
       if ((await readNewest()) > follows) {
@@ -155,7 +156,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
         return frame.current?.scrollIntoView();
       }
     }
-    const { outcome, id } = filed(answer);
+    const { outcome, id } = requireFiled(answer);
     onFiled?.(sent);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));
@@ -212,9 +213,9 @@ function Summary({ faults }: { faults: Fault[] }): ReactElement {
       <Note tone="ended">
         <p>{t("faults", { count: faults.length })}</p>
         <ul>
-          {faults.map((it) => (
-            <li key={it.pointer}>
-              {words.path(it.pointer) || t("oneResult")}: {faultText(it)}
+          {faults.map((fault) => (
+            <li key={fault.pointer}>
+              {words.path(fault.pointer) || t("oneResult")}: {faultText(fault)}
             </li>
           ))}
         </ul>

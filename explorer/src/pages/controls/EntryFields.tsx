@@ -125,10 +125,10 @@ function Line({ at }: { at: string }): ReactElement {
             <h3>{t("field.checked")}</h3>
           </legend>
           <Grid>
-            {fieldsOf(`${at}/checked`).map((it) => (
-              <Fragment key={it}>
-                <Item at={`${it}/verdict`} label={label(it)} />
-                <Item at={`${it}/found`} when={textAt(document, `${it}/verdict`) === "wrong"} />
+            {fieldsOf(`${at}/checked`).map((pointer) => (
+              <Fragment key={pointer}>
+                <Item at={`${pointer}/verdict`} label={label(pointer)} />
+                <Item at={`${pointer}/found`} when={textAt(document, `${pointer}/verdict`) === "wrong"} />
               </Fragment>
             ))}
           </Grid>

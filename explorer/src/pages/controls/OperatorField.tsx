@@ -11,11 +11,11 @@ import css from "./controls.module.css";
 import { Grid, Item, useEditor, useFaultText } from "./inputs";
 
 type Holder = Schemas["AuthorizationRow"];
-type Found = Schemas["CheckedAnswer"] & { readsNames: boolean };
+type LookupResult = Schemas["CheckedAnswer"] & { readsNames: boolean };
 type Identifier = { scheme: string; value: string };
 
 /** The debounce delay between the last keystroke and the lookup. */
-const PAUSE_MS = 400;
+const DEBOUNCE_MS = 400;
 
 const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo", value: it.number };
 
@@ -23,14 +23,14 @@ const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo
  * Returns the identifier to record. For a branch, the node returns the head office's identifier, so the typed text is
  * recorded instead.
  */
-function toRecord({ evidence, read_as, authorization }: Found, text: string): Identifier | undefined {
+function toRecord({ evidence, read_as, authorization }: LookupResult, text: string): Identifier | undefined {
   if (!evidence?.includes("branch")) return read_as ?? (authorization ? identifierOf(authorization) : undefined);
   const value = text.replace(/[\s./-]/g, "");
   return read_as?.value.length === value.length ? { scheme: read_as.scheme, value } : undefined;
 }
 
-async function find(entry: string, scheme: string, signal: AbortSignal): Promise<Found | null> {
-  await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+async function find(entry: string, scheme: string, signal: AbortSignal): Promise<LookupResult | null> {
+  await new Promise((resolve) => setTimeout(resolve, DEBOUNCE_MS));
   const body = { entries: [entry], scheme: scheme || undefined };
   const { rows, names } = await ok(api.POST("/v1/aeo/check", { body, signal }));
   return rows[0] ? { ...rows[0], readsNames: names } : null;
@@ -90,7 +90,7 @@ export function OperatorField({ at }: { at: string }): ReactElement {
   );
 }
 
-function Firm(props: { of: Found; scheme: string; onChoose: (identifier: Identifier) => void }): ReactElement {
+function Firm(props: { of: LookupResult; scheme: string; onChoose: (identifier: Identifier) => void }): ReactElement {
   const { of, scheme, onChoose } = props;
   const t = useText("resultEntry");
   const format = useFormat();
@@ -111,12 +111,12 @@ function Firm(props: { of: Found; scheme: string; onChoose: (identifier: Identif
   return (
     <>
       <p>{t("firmCandidates")}</p>
-      {of.others.map((it) => (
-        <p key={`${it.member}/${it.number}`}>
-          <Button kind="link" onClick={() => onChoose(identifierOf(it))}>
-            {nameOf(it)}
+      {of.others.map((candidate) => (
+        <p key={`${candidate.member}/${candidate.number}`}>
+          <Button kind="link" onClick={() => onChoose(identifierOf(candidate))}>
+            {nameOf(candidate)}
           </Button>{" "}
-          <Member id={it.member} />
+          <Member id={candidate.member} />
         </p>
       ))}
     </>

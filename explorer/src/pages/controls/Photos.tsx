@@ -21,13 +21,13 @@ const PREVIEW_WIDTH = "640";
 /** The first two bytes of each format. */
 const FORMATS: Record<number, string> = { 0xffd8: "jpeg", 0x8950: "png" };
 
-interface Owned {
+interface RecordId {
   id: string;
   member?: string;
 }
 
 /** The photos on a result's page. Showing a photo counts as a read, which is reported to the owner. */
-export function Photos({ document, ...of }: Owned & { document: JsonObject }): ReactElement | false {
+export function Photos({ document, ...of }: RecordId & { document: JsonObject }): ReactElement | false {
   const t = useText("resultFields");
   const photos = listAt(document, "/photos").filter((it) => /^[0-9a-f]{64}$/.test(textAt(it, "/sha256")));
   return (
@@ -43,7 +43,7 @@ export function Photos({ document, ...of }: Owned & { document: JsonObject }): R
   );
 }
 
-function Photo({ photo, number, id, member }: Owned & { photo: Json; number: number }): ReactElement {
+function Photo({ photo, number, id, member }: RecordId & { photo: Json; number: number }): ReactElement {
   const t = useText("resultFields", "resultEntry", "common");
   const [hasFailed, setFailed] = useState(false);
   const address = (query: Record<string, string>): string =>
@@ -98,8 +98,8 @@ export function PhotoFields(): ReactElement {
   });
   return (
     <div className={css.entries}>
-      {photos.map((it, at) => (
-        <fieldset key={textAt(it, "/sha256")} aria-label={t("entry.photos", { n: at + 1 })}>
+      {photos.map((photo, at) => (
+        <fieldset key={textAt(photo, "/sha256")} aria-label={t("entry.photos", { n: at + 1 })}>
           <Item at={`/photos/${at}/caption`} label={t("captionOf", { n: at + 1 })} optional />
           <Button kind="link" onClick={() => editor.change("/photos", photos.toSpliced(at, 1))}>
             {t("remove")}

@@ -6,7 +6,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
-import { CONTAINER_DAYS, ofConsignment, type Row } from "../../records/consignment";
+import { CONTAINER_DAYS, findByConsignment, type Row } from "../../records/consignment";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useOutlineWords } from "../../records/outline";
 import { factsOf, type Id, pathOf, type Result, toneOf, type } from "../../records/results";
@@ -53,7 +53,7 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
     const sharing = (shared: string) => (rows: Result[]) => rows.map((it): Row => ({ ...it, shared }));
     const lists = await Promise.all([
       of.member === member ? find({ prompted_by: of.id }).then(sharing(t("prompted"))) : [],
-      ofConsignment(consignment).then((rows) => rows.filter((it) => !it.withdrawn)),
+      findByConsignment(consignment).then((rows) => rows.filter((it) => !it.withdrawn)),
       ...firms.map(([identifier, name]) => find({ identifier, limit: PER_FIRM + 1 }).then(sharing(name))),
     ]);
     const rows = new Map<string, Row>();
@@ -64,10 +64,10 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
     rows.delete(pathOf(of));
     return { rows: [...rows.values()] };
   }
-  const found = (it: Row): string =>
-    it.subject
-      ? outline.found(it.subject)
-      : factsOf(it)
+  const found = (row: Row): string =>
+    row.subject
+      ? outline.found(row.subject)
+      : factsOf(row)
           .categories.map((code) => t.code("category", code))
           .join(", ");
   return (
@@ -83,10 +83,10 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
           { title: t("controlled"), cell: (it) => it.happened && <Day at={it.happened} /> },
           {
             title: t("finding"),
-            cell: (it) => (
+            cell: (row) => (
               <>
-                <Status tone={toneOf(it)}>{t.code("finding", factsOf(it).finding)}</Status>
-                <div>{found(it)}</div>
+                <Status tone={toneOf(row)}>{t.code("finding", factsOf(row).finding)}</Status>
+                <div>{found(row)}</div>
               </>
             ),
           },

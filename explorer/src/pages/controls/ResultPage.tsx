@@ -41,7 +41,7 @@ export function ResultPage(id: Id): ReactElement {
           <Columns margin={<Provenance subject={RESULTS} record={result} limits={t("proofLimits")} />}>
             <Stack>
               <Notices subject={RESULTS} record={result} version={version}>
-                <Answer result={result} />
+                <ResultVerdict result={result} />
               </Notices>
               {id.member === member && <OwnerActions result={result} current={!version} />}
               {id.member !== member && document && can("supervisor", "inspector", "officer") && (
@@ -67,7 +67,7 @@ export function ResultPage(id: Id): ReactElement {
   );
 }
 
-function Answer({ result }: { result: Result }): ReactElement {
+function ResultVerdict({ result }: { result: Result }): ReactElement {
   const t = useText("controls", "records", "resultFields", "codes");
   const format = useFormat();
   const members = useMembers();

@@ -18,7 +18,7 @@ import css from "./controls.module.css";
  * The filters on private fields. A match already discloses the field's value, so the matching rows also show their
  * private content.
  */
-const CODED = [
+const PRIVATE_FILTERS = [
   "country",
   "departure",
   "destination",
@@ -30,7 +30,7 @@ const CODED = [
 ] as const;
 
 const FILTERS = [
-  ...CODED,
+  ...PRIVATE_FILTERS,
   "text",
   "identifier",
   "operator",
@@ -68,20 +68,22 @@ export function Results(): ReactElement {
   const schemes = useSchemeOptions();
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Only a list that is filtered by findings can hide withdrawn results. Other lists always include them.
-  const isOfFindings = Boolean(others.finding ?? others.category ?? others.drug ?? others.concealment);
+  const hasFindingFilter = Boolean(others.finding ?? others.category ?? others.drug ?? others.concealment);
   const query = {
     ...others,
     identifier: operator ?? (identifier && withScheme(identifier)),
-    withdrawn: (isOfFindings && withdrawn === "true") || undefined,
+    withdrawn: (hasFindingFilter && withdrawn === "true") || undefined,
     subjects: subjects === "true" || undefined,
     hs: hs?.replace(/[\s.]/g, ""),
   };
   const filtered = FILTERS.some((it) => it in filters.value);
-  const isCoded = CODED.some((it) => it in filters.value);
-  const select = (name: (typeof CODED)[number], label: string, options: Options = countries): ReactElement => (
-    <Select label={label} blank={c("all")} options={options} {...filters.bind(name)} />
-  );
-  const codes = (name: (typeof CODED)[number], pointer: string): ReactElement =>
+  const hasPrivateFilter = PRIVATE_FILTERS.some((it) => it in filters.value);
+  const select = (
+    name: (typeof PRIVATE_FILTERS)[number],
+    label: string,
+    options: Options = countries,
+  ): ReactElement => <Select label={label} blank={c("all")} options={options} {...filters.bind(name)} />;
+  const codes = (name: (typeof PRIVATE_FILTERS)[number], pointer: string): ReactElement =>
     select(name, words.label(pointer), words.options(pointer));
   const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
 
@@ -115,7 +117,7 @@ export function Results(): ReactElement {
           <DayInput label={t("until")} {...filters.bind("until")} />
         </FilterBar>
         {/* Open the group if one of its filters is set. Do not close it when the user clears the last one. */}
-        <details className={css.more} ref={(it) => void (it && isCoded && (it.open = true))}>
+        <details className={css.more} ref={(it) => void (it && hasPrivateFilter && (it.open = true))}>
           <summary>{t("seizureFilters")}</summary>
           <div>
             <div className={css.filters}>
@@ -133,7 +135,7 @@ export function Results(): ReactElement {
       </div>
       {filtered && (
         <Actions>
-          {isOfFindings && (
+          {hasFindingFilter && (
             <Check
               label={t("withWithdrawn")}
               checked={withdrawn === "true"}
@@ -145,7 +147,7 @@ export function Results(): ReactElement {
           </Button>
         </Actions>
       )}
-      {!operator && !others.text && !isCoded && (
+      {!operator && !others.text && !hasPrivateFilter && (
         <Check
           label={l("withSubjects")}
           checked={subjects === "true"}

@@ -9,7 +9,7 @@ import { useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
-import { Answer, Correction, NewResult } from "./Entry";
+import { FollowUp, Correction, NewResult } from "./Entry";
 import { ResultApprovals } from "./ResultApprovals";
 import { ResultPage } from "./ResultPage";
 import { Results } from "./Results";
@@ -50,7 +50,7 @@ export default function Controls(): ReactElement {
         {({ id = "" }) => (author ? <Correction member={member} id={id} /> : refused)}
       </Route>
       <Route path="/controls/:member/:id/answer">
-        {(id) => (author ? <Answer member={id.member} id={id.id} /> : refused)}
+        {(id) => (author ? <FollowUp member={id.member} id={id.id} /> : refused)}
       </Route>
       <Route path="/controls/:member/:id">{(id) => <ResultPage member={id.member} id={id.id} />}</Route>
       <Route component={NotFound} />

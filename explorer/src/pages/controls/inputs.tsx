@@ -19,7 +19,7 @@ import { DECIMALS, isRequired, ruleAt } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useFormat, useLanguage, useText } from "../../text";
 import { writeNumber } from "../../text/numbers";
-import { Button, Checks, Input, Select, TextArea, UNREAD } from "../../ui/fields";
+import { Button, Checks, Input, Select, TextArea, UNPARSED_PREFIX } from "../../ui/fields";
 import css from "./controls.module.css";
 
 export type Fault = Schemas["FaultAnswer"];
@@ -153,9 +153,9 @@ function Faults({ of }: { of: Fault[] }): ReactElement {
   const faultText = useFaultText();
   return (
     <>
-      {of.map((it) => (
-        <p key={it.pointer} className={css.fault}>
-          <strong>{faultText(it)}</strong> <small lang="en">{it.hint}</small>
+      {of.map((fault) => (
+        <p key={fault.pointer} className={css.fault}>
+          <strong>{faultText(fault)}</strong> <small lang="en">{fault.hint}</small>
         </p>
       ))}
     </>
@@ -226,7 +226,9 @@ export function More({
   children: ReactNode;
 }): ReactElement {
   const { document, faults } = useEditor();
-  const [open, setOpen] = useState(() => JSON.stringify(fields.map((it) => get(document, it))).includes(`"${UNREAD}`));
+  const [open, setOpen] = useState(() =>
+    JSON.stringify(fields.map((it) => get(document, it))).includes(`"${UNPARSED_PREFIX}`),
+  );
   if (!open && faults.some(({ pointer }) => fields.some((it) => isWithin(pointer, it)))) setOpen(true);
   return (
     <details className={css.more} open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>

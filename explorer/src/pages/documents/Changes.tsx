@@ -1,11 +1,11 @@
 /** The issuer's forms: issue a document, and revoke one. */
 import type { ReactElement } from "react";
-import { api, committed, ok, WAIT } from "../../api/client";
+import { api, requireCommitted, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { isoDay, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
-import { FileDigest, type Hashed } from "../../ui/FileDigest";
+import { FileDigest, type HashedFile } from "../../ui/FileDigest";
 import { FormDialog } from "../../ui/forms";
 import { Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
@@ -14,7 +14,13 @@ import { useOpenFile } from "./parts";
 export function Issue({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("documents", "common");
   const openFile = useOpenFile();
-  const draft = useDraft("document", { file: null as Hashed | null, kind: "", from: isoDay(), until: "", items: "" });
+  const draft = useDraft("document", {
+    file: null as HashedFile | null,
+    kind: "",
+    from: isoDay(),
+    until: "",
+    items: "",
+  });
   const { file, kind, from, until, items } = draft.value;
   const carnet = kind === "ata-carnet";
   async function submit(): Promise<void> {
@@ -26,7 +32,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
       valid_until: until || undefined,
       items: carnet ? items.match(/\d+/g)?.map(Number) : undefined,
     };
-    committed(await ok(api.POST("/v1/documents", { params: WAIT, body })));
+    requireCommitted(await ok(api.POST("/v1/documents", { params: WAIT, body })));
     draft.clear();
     announce(t("done"));
     openFile(file);
@@ -66,7 +72,7 @@ export function Revoke({ digest, onClose }: { digest: string; onClose: () => voi
   const draft = useDraft(`revoke-document:${digest}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { document: digest } };
-    committed(await ok(api.POST("/v1/documents/{document}/revoke", { params, body: draft.value })));
+    requireCommitted(await ok(api.POST("/v1/documents/{document}/revoke", { params, body: draft.value })));
     draft.clear();
     announce(t("done"));
     await refresh("documents");

@@ -43,7 +43,7 @@ export function Document({ digest }: { digest: string }): ReactElement {
           <Columns margin={<Provenance digest={digest} found={found} />}>
             {found ? (
               <>
-                <Answer found={found} checked={Boolean(file)} />
+                <DocumentVerdict found={found} checked={Boolean(file)} />
                 <Details found={found} />
                 {found.goods && <Goods goods={found.goods} />}
                 {found.movements && <Movements movements={found.movements} />}
@@ -65,7 +65,7 @@ export function Document({ digest }: { digest: string }): ReactElement {
 const REVOCABLE = ["valid", "not-yet-valid", "expired"];
 
 /** The document's verdict. `checked` says whether this browser computed the digest from a file. */
-function Answer({ found, checked }: { found: View; checked: boolean }): ReactElement {
+function DocumentVerdict({ found, checked }: { found: View; checked: boolean }): ReactElement {
   const t = useText("documents", "common");
   const format = useFormat();
   const members = useMembers();

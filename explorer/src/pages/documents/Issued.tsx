@@ -12,7 +12,7 @@ import { List } from "../../ui/tables";
 import css from "./documents.module.css";
 import { Standing } from "./parts";
 
-export function Issued(): ReactElement {
+export function IssuedDocuments(): ReactElement {
   const t = useText("documents");
   const c = useText("common");
   const members = useMembers();
@@ -23,7 +23,7 @@ export function Issued(): ReactElement {
   const query = { ...filters.value, issuer };
   return (
     <Stack>
-      {can("officer", "supervisor", "analyst", "auditor") && <Words {...filters.bind("text")} />}
+      {can("officer", "supervisor", "analyst", "auditor") && <TextSearch {...filters.bind("text")} />}
       <FilterBar of={filters.value}>
         <Select
           label={t("issuer")}
@@ -89,7 +89,7 @@ export function Issued(): ReactElement {
 }
 
 /** The text search. It runs only on submit, because a search reads private records. */
-function Words({ value, onChange }: { value: string; onChange: (text: string) => void }): ReactElement {
+function TextSearch({ value, onChange }: { value: string; onChange: (text: string) => void }): ReactElement {
   const t = useText("documents");
   const [typed, setTyped] = useState<string>();
   return (

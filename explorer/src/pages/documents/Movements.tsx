@@ -37,11 +37,11 @@ export function Movements({ movements }: { movements: Movement[] }): ReactElemen
 /** Whether the proof has exactly the movements that the page shows. */
 export function provesMovements({ claims }: Proven, digest: string, shown: Movement[]): boolean {
   const listed = claims.map((it) => (it.kind === "listing" ? it.movements : null)).find((it) => it?.digest === digest);
-  const proven = listed?.found.map((it) => ({
-    ...it,
-    day: isoDay(it.day * DAY_MS),
-    voucher: it.voucher ?? undefined,
-    cancelled_ms: it.cancelledMs === null ? undefined : Number(it.cancelledMs),
+  const proven = listed?.found.map((movement) => ({
+    ...movement,
+    day: isoDay(movement.day * DAY_MS),
+    voucher: movement.voucher ?? undefined,
+    cancelled_ms: movement.cancelledMs === null ? undefined : Number(movement.cancelledMs),
   }));
   const fields = ["number", "member", "movement", "day", "goods", "item", "pieces", "voucher", "late", "cancelled_ms"];
   return JSON.stringify(proven, fields) === JSON.stringify(shown, fields);

@@ -9,7 +9,7 @@ import { useDraft } from "../../ui/state";
 import { Issue } from "./Changes";
 import { Document } from "./Document";
 import css from "./documents.module.css";
-import { Issued } from "./Issued";
+import { IssuedDocuments } from "./Issued";
 import { isDigest, useOpenFile } from "./parts";
 
 export default function Documents(): ReactElement {
@@ -43,7 +43,7 @@ function Overview(): ReactElement {
         </div>
       </Section>
       <Section title={t("issued")}>
-        <Issued />
+        <IssuedDocuments />
       </Section>
       {issuing && <Issue onClose={() => setIssuing(false)} />}
     </Page>

@@ -22,7 +22,7 @@ const KINDS = [
 ] as const;
 
 /** The form input for one action. `target` names the parameter, `contract.method`, node, member or proposal. */
-export interface Drafted {
+export interface ActionDraft {
   kind?: (typeof KINDS)[number];
   target?: string;
   value?: string;
@@ -42,8 +42,8 @@ export async function loadChoices(): Promise<Omit<Choices, "governance">> {
 }
 
 /** Converts an action whose fields the browser has validated. */
-export function actionForm(
-  { kind, target = "", value = "" }: Drafted,
+export function actionBody(
+  { kind, target = "", value = "" }: ActionDraft,
   { governance }: Choices,
 ): ProposalForm["actions"][number] {
   const [contract = "", method = ""] = target.split(".");
@@ -68,9 +68,9 @@ export function actionForm(
 }
 
 interface Props {
-  action: Drafted;
+  action: ActionDraft;
   choices: Choices;
-  onChange: (action: Drafted) => void;
+  onChange: (action: ActionDraft) => void;
 }
 
 export function ActionFields({ action, choices, onChange }: Props): ReactElement {

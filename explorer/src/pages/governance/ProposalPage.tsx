@@ -1,7 +1,7 @@
 /** One proposal: its status, its effect, the ballots and the installations. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
-import { ApiError, channel, PRECINTO } from "../../api/client";
+import { ApiError, channel, CLI_PREFIX } from "../../api/client";
 import { useSession } from "../../api/session";
 import {
   ballotOf,
@@ -73,7 +73,7 @@ function Content({ of }: Props): ReactElement {
   return (
     <Columns margin={margin}>
       <Stack>
-        <Answer of={of} />
+        <ProposalVerdict of={of} />
         <Warnings warnings={[...of.warnings, ...of.cautions]} />
         <Steps of={of} />
       </Stack>
@@ -83,7 +83,7 @@ function Content({ of }: Props): ReactElement {
       <Section title={t("changes")}>
         <Changes changes={of.changes} />
       </Section>
-      {of.new_keys.length + of.new_addresses.length > 0 && <Newcomers of={of} />}
+      {of.new_keys.length + of.new_addresses.length > 0 && <NewKeysAndAddresses of={of} />}
       {of.modules.length > 0 && <Modules of={of} />}
       <Ballots of={of} />
       <Installs of={of} />
@@ -91,7 +91,7 @@ function Content({ of }: Props): ReactElement {
   );
 }
 
-function Answer({ of }: Props): ReactElement {
+function ProposalVerdict({ of }: Props): ReactElement {
   const t = useText("governance");
   const format = useFormat();
   const members = useMembers();
@@ -129,7 +129,7 @@ function Answer({ of }: Props): ReactElement {
   );
 }
 
-function Newcomers({ of }: Props): ReactElement {
+function NewKeysAndAddresses({ of }: Props): ReactElement {
   const t = useText("governance");
   const members = useMembers();
   const holder = (member: string, node?: number | null): string =>
@@ -166,7 +166,7 @@ function Modules({ of }: Props): ReactElement {
         <>
           <p>{t("dryRun")}</p>
           <Command>
-            {PRECINTO} contract dry-run {of.id} --audit DIR
+            {CLI_PREFIX} contract dry-run {of.id} --audit DIR
           </Command>
         </>
       )}
@@ -200,9 +200,9 @@ function Ballots({ of }: Props): ReactElement {
         columns={[
           {
             title: c("administration"),
-            cell: (it) => (
+            cell: (member) => (
               <>
-                <Member id={it} /> {of.required.includes(it) && <small>{t("mustApprove")}</small>}
+                <Member id={member} /> {of.required.includes(member) && <small>{t("mustApprove")}</small>}
               </>
             ),
           },
@@ -238,10 +238,10 @@ function Installs({ of: { installs } }: Props): ReactNode {
           { title: t("subject.node"), text: (it) => it.node },
           {
             title: c("status"),
-            cell: (it) => (
+            cell: (install) => (
               <div className={css.lines}>
-                <Status tone={INSTALL_TONES[it.status] ?? "neutral"}>{t.code("install", it.status)}</Status>
-                {it.problem && <small lang="en">{it.problem}</small>}
+                <Status tone={INSTALL_TONES[install.status] ?? "neutral"}>{t.code("install", install.status)}</Status>
+                {install.problem && <small lang="en">{install.problem}</small>}
               </div>
             ),
           },

@@ -36,19 +36,19 @@ export function Proposals(): ReactElement {
     { title: c("ordinal"), text: (it) => it.id },
     {
       title: c("proposal"),
-      cell: (it) => (
+      cell: (proposal) => (
         <div className={css.summary}>
-          <Link href={proposalPath(it.id)}>{summary(it.changes)}</Link>
-          <small>{it.reason}</small>
+          <Link href={proposalPath(proposal.id)}>{summary(proposal.changes)}</Link>
+          <small>{proposal.reason}</small>
         </div>
       ),
     },
     {
       title: c("status"),
-      cell: (it) => (
+      cell: (proposal) => (
         <div className={css.lines}>
-          <Status tone={toneOf(it)}>{t.code("status", outcomeOf(it))}</Status>
-          {needsBallot(it, member) && <strong>{t("needsBallot")}</strong>}
+          <Status tone={toneOf(proposal)}>{t.code("status", outcomeOf(proposal))}</Status>
+          {needsBallot(proposal, member) && <strong>{t("needsBallot")}</strong>}
         </div>
       ),
     },

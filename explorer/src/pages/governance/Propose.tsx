@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { useLocation } from "wouter";
-import { api, ApiError, ok, PRECINTO } from "../../api/client";
+import { api, ApiError, ok, CLI_PREFIX } from "../../api/client";
 import { GOVERNANCE } from "../../api/governance";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
@@ -14,7 +14,7 @@ import { Form, FormDialog } from "../../ui/forms";
 import { Actions, Facts, Page, Row, Stack } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
 import { useDraft, useFilters } from "../../ui/state";
-import { ActionFields, actionForm, type Choices, type Drafted, loadChoices, type ProposalForm } from "./Action";
+import { ActionFields, actionBody, type Choices, type ActionDraft, loadChoices, type ProposalForm } from "./Action";
 import { Changes } from "./Changes";
 import css from "./governance.module.css";
 import { Command, Notices, Override, Warnings } from "./parts";
@@ -24,19 +24,21 @@ const MAX_REASON_BYTES = 1000;
 const MAX_DAYS = 365;
 
 const loadPreview = (body: ProposalForm) => ok(api.POST("/v1/proposals/preview", { body }));
-type Previewed = { body: ProposalForm; preview: Awaited<ReturnType<typeof loadPreview>> };
+type ProposalPreview = { body: ProposalForm; preview: Awaited<ReturnType<typeof loadPreview>> };
 
 export function Propose(): ReactElement {
   const t = useText("governance");
   const { can } = useSession();
   return (
     <Page title={t("propose")} lead={t("proposeLead")}>
-      <div className={css.form}>{can("admin") ? <Gate /> : <ErrorNote error={new ApiError("role-required")} />}</div>
+      <div className={css.form}>
+        {can("admin") ? <DraftLoader /> : <ErrorNote error={new ApiError("role-required")} />}
+      </div>
     </Page>
   );
 }
 
-function Gate(): ReactElement {
+function DraftLoader(): ReactElement {
   const rules = useQuery(GOVERNANCE);
   const choices = useQuery({ queryKey: ["governance", "choices"], queryFn: loadChoices });
   return (
@@ -54,9 +56,9 @@ function Gate(): ReactElement {
 function Draft({ choices }: { choices: Choices }): ReactElement {
   const t = useText("governance", "common");
   const [, navigate] = useLocation();
-  const [previewed, setPreviewed] = useState<Previewed>();
+  const [previewed, setPreviewed] = useState<ProposalPreview>();
   const { cancel } = useFilters("cancel").value;
-  const first: Drafted = cancel ? { kind: "cancel-proposal", target: cancel } : {};
+  const first: ActionDraft = cancel ? { kind: "cancel-proposal", target: cancel } : {};
   const draft = useDraft(`proposal${cancel ?? ""}`, {
     actions: [first],
     reason: "",
@@ -69,7 +71,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
   async function preview(): Promise<void> {
     const body: ProposalForm = {
       reason,
-      actions: actions.map((it) => actionForm(it, choices)),
+      actions: actions.map((it) => actionBody(it, choices)),
       expires_ms: Date.now() + Number(days) * DAY_MS,
       not_before_ms: notBefore ? Date.parse(`${notBefore}Z`) : undefined,
       not_before_height: height ? Number(height) : undefined,
@@ -139,8 +141,8 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
       </Form>
       <Note>
         <p>{t("needsFiles")}</p>
-        <Command>{PRECINTO} proposal new --reason TEXT --add REQUEST</Command>
-        <Command>{PRECINTO} proposal new --reason TEXT --install MODULE.wasm</Command>
+        <Command>{CLI_PREFIX} proposal new --reason TEXT --add REQUEST</Command>
+        <Command>{CLI_PREFIX} proposal new --reason TEXT --install MODULE.wasm</Command>
       </Note>
       {previewed && <Preview {...previewed} onSubmit={submit} onClose={() => setPreviewed(undefined)} />}
     </>
@@ -148,7 +150,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
 }
 
 function Preview(
-  props: Previewed & { onSubmit: (body: ProposalForm) => Promise<void>; onClose: () => void },
+  props: ProposalPreview & { onSubmit: (body: ProposalForm) => Promise<void>; onClose: () => void },
 ): ReactElement {
   const t = useText("governance");
   const format = useFormat();

@@ -104,10 +104,10 @@ function RootStatements({ of }: { of: Governance }): ReactElement {
           { title: t("rootKeys"), text: (it) => format.list(it.members.map(members.name)) },
           {
             title: t("checkpoint"),
-            cell: (it) => (
+            cell: (statement) => (
               <div className={css.lines}>
-                <Hash value={it.root} />
-                <small>{t("logSize", { size: it.size })}</small>
+                <Hash value={statement.root} />
+                <small>{t("logSize", { size: statement.size })}</small>
               </div>
             ),
           },

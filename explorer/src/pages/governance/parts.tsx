@@ -1,6 +1,6 @@
 /** Pieces that several governance pages show. */
 import type { ReactElement, ReactNode } from "react";
-import { PRECINTO } from "../../api/client";
+import { CLI_PREFIX } from "../../api/client";
 import type { Governance } from "../../api/governance";
 import type { Proposal } from "../../shared/governance";
 import { useText } from "../../text";
@@ -22,7 +22,7 @@ export function Notices({ of }: { of: Governance }): ReactElement {
           <p>
             <strong>{t("notEnabled")}</strong> {t("notEnabledHint")}
           </p>
-          <Command>{PRECINTO} root enable --install governance.wasm --output FILE</Command>
+          <Command>{CLI_PREFIX} root enable --install governance.wasm --output FILE</Command>
         </Note>
       )}
       {of.enabled && of.protocol_version === 1 && <Note tone="suspended">{t("firstProtocol")}</Note>}
@@ -31,10 +31,10 @@ export function Notices({ of }: { of: Governance }): ReactElement {
   );
 }
 
-type Warned = { warnings: Proposal["warnings"] };
+type WarningProps = { warnings: Proposal["warnings"] };
 
 /** The results of this node's pre-flight check. */
-export function Warnings({ warnings }: Warned): ReactNode {
+export function Warnings({ warnings }: WarningProps): ReactNode {
   const t = useText("governance");
   return warnings.map(({ code, message }, at) => (
     <Note key={at} tone="suspended">
@@ -49,7 +49,7 @@ export function Warnings({ warnings }: Warned): ReactNode {
 }
 
 /** The warnings in a form, which cannot be submitted until the user overrides them. */
-export function Override(props: Warned & { checked: boolean; onChange: (checked: boolean) => void }): ReactNode {
+export function Override(props: WarningProps & { checked: boolean; onChange: (checked: boolean) => void }): ReactNode {
   const t = useText("governance");
   const { warnings, ...check } = props;
   if (warnings.length === 0) return null;

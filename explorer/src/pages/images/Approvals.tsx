@@ -11,7 +11,7 @@ import { useText } from "../../text";
 import { Facts } from "../../ui/layout";
 import css from "./images.module.css";
 import { Preview } from "./Preview";
-import { FINAL } from "./scan/record";
+import { FINAL_ID_PREFIX } from "./scan/record";
 
 const PREVIEW_WIDTH = 640;
 
@@ -22,7 +22,7 @@ export default function ScanApprovals(): ReactElement {
       subject={SCANS}
       filing={t("file")}
       summary={{ title: t("annotations"), text: (it) => listAt(documentOf(it), "/annotations").length }}
-      content={Proposed}
+      content={ProposedScan}
     />
   );
 }
@@ -38,14 +38,14 @@ function pointsOf(annotation: Json): string {
     .join(" ");
 }
 
-function Proposed({ id, document }: { id: string; document: JsonObject }): ReactElement {
+function ProposedScan({ id, document }: { id: string; document: JsonObject }): ReactElement {
   const t = useText("images", "common");
   const types = useText("codes");
   const { member } = useSession();
   const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
   const all = listAt(document, "/annotations");
   // An adjudicator's final shapes repeat the annotations that they accept.
-  const final = get(document, "/adjudication") ? all.filter((it) => textAt(it, "/id").startsWith(FINAL)) : [];
+  const final = get(document, "/adjudication") ? all.filter((it) => textAt(it, "/id").startsWith(FINAL_ID_PREFIX)) : [];
   const annotations = final.length > 0 ? final : all.filter((it) => textAt(it, "/review") !== "rejected");
   const authors = new Set(all.map((it) => textAt(it, "/author")));
   const sawNothing = listAt(document, "/answers").filter((it) => !authors.has(textAt(it, "/author"))).length;
@@ -63,9 +63,9 @@ function Proposed({ id, document }: { id: string; document: JsonObject }): React
             <svg viewBox={`0 0 ${textAt(image, "/width")} ${textAt(image, "/height")}`} aria-hidden>
               {annotations
                 .filter((it) => textAt(it, "/image") === `${at}`)
-                .map((it) => (
-                  <polygon key={textAt(it, "/id")} points={pointsOf(it)}>
-                    <title>{textAt(it, "/label")}</title>
+                .map((entry) => (
+                  <polygon key={textAt(entry, "/id")} points={pointsOf(entry)}>
+                    <title>{textAt(entry, "/label")}</title>
                   </polygon>
                 ))}
             </svg>

@@ -30,7 +30,7 @@ export function Preview({ member, id, image: { sha256, format }, width, children
       return ok(api.GET("/v1/records/{type}/{id}/files/{sha256}", { params, parseAs: "blob" })).then(() => true);
     },
   });
-  function absence(): string | undefined {
+  function unavailableReason(): string | undefined {
     if (!hasPreview(format)) return t("otherFormat", { format: format.toUpperCase() });
     if (failures === 0) return undefined;
     if (isPending) return "…";
@@ -38,7 +38,7 @@ export function Preview({ member, id, image: { sha256, format }, width, children
     if (t.has(`absent.${code}`)) return t.code("absent", code);
     return error || failures > 1 ? t("noPreview") : undefined;
   }
-  const reason = absence();
+  const reason = unavailableReason();
   const source = `${baseUrl}/v1/records/${type}/${id}/files/${sha256}?${new URLSearchParams({ member, width: `${width}` })}`;
   return (
     <span className={css.preview}>

@@ -30,12 +30,12 @@ export function Report(): ReactElement {
         ) : report.scans === 0 ? (
           <>
             <Empty>{t("noScans")}</Empty>
-            <Unshared of={report.unshared} />
+            <UnsharedScans of={report.unshared} />
           </>
         ) : (
           <div className={css.report}>
             <Labels report={report} />
-            <Unshared of={report.unshared} />
+            <UnsharedScans of={report.unshared} />
             <Section title={t("holdings")}>
               <p>
                 {t("totals", { scans: report.scans, images: report.images })} <small>{t("countsHint")}</small>
@@ -62,7 +62,7 @@ export function Report(): ReactElement {
 }
 
 /** A count that links to the counted scans in the gallery. */
-function Found({ count, selection }: { count: number; selection?: Selection }): ReactNode {
+function CountLink({ count, selection }: { count: number; selection?: Selection }): ReactNode {
   const text = useFormat().number(count);
   return (
     <span className={css.count}>
@@ -71,7 +71,7 @@ function Found({ count, selection }: { count: number; selection?: Selection }): 
   );
 }
 
-function useUnanimous(): Column<{ objects: number; unanimous: number }> {
+function useUnanimousColumn(): Column<{ objects: number; unanimous: number }> {
   const t = useText("images");
   return {
     title: t("unanimous"),
@@ -88,7 +88,7 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
   const t = useText("images");
   const c = useText("common");
   const members = useMembers();
-  const unanimous = useUnanimous();
+  const unanimous = useUnanimousColumn();
   const rows = labels
     .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
     .sort((a, b) => a.own - b.own || b.theirs - a.theirs);
@@ -111,9 +111,9 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
           },
           {
             title: t("ownImages"),
-            cell: (it) => (
+            cell: (row) => (
               <span className={css.holder}>
-                <Found count={it.own} selection={{ label: it.label, member: own }} /> {real(it.own_real)}
+                <CountLink count={row.own} selection={{ label: row.label, member: own }} /> {real(row.own_real)}
               </span>
             ),
           },
@@ -121,11 +121,11 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
             title: t("partnerImages"),
             cell: ({ label, partners }) =>
               partners.length === 0 ? (
-                <Found count={0} />
+                <CountLink count={0} />
               ) : (
                 partners.map(({ member, ...it }) => (
                   <span key={member} className={css.holder}>
-                    <Found count={it.images} selection={{ label, member }} /> {members.name(member)} {real(it.real)}
+                    <CountLink count={it.images} selection={{ label, member }} /> {members.name(member)} {real(it.real)}
                   </span>
                 ))
               ),
@@ -138,7 +138,7 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
   );
 }
 
-function Unshared({ of }: { of: Library["unshared"] }): ReactElement | false {
+function UnsharedScans({ of }: { of: Library["unshared"] }): ReactElement | false {
   const t = useText("images", "codes");
   const c = useText("common");
   const format = useFormat();
@@ -186,7 +186,7 @@ function Counts(props: {
         {
           title: t("scans"),
           numeric: true,
-          cell: ({ name, scans }) => <Found count={scans} selection={name ? { [props.by]: name } : undefined} />,
+          cell: ({ name, scans }) => <CountLink count={scans} selection={name ? { [props.by]: name } : undefined} />,
         },
         figure(t("images"), "images"),
         figure(t("own"), "own"),
@@ -202,7 +202,7 @@ function Agreement({ of }: { of: Library["agreement"] }): ReactElement {
   const t = useText("images");
   const c = useText("common");
   const format = useFormat();
-  const unanimous = useUnanimous();
+  const unanimous = useUnanimousColumn();
   const digits = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
   return (
     <Section title={t("agreement")}>

@@ -23,7 +23,7 @@ export const listedPath = (scan: Scan, selection: Selection, more = {}): string 
  * Returns the member's scans that come after a scan in the list, except those with a change that awaits approval. The
  * cursor has the format of the node's `ScanKey`, so it works even after a save has removed the scan from the list.
  */
-async function following({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
+async function scansAfter({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
   const waiting = new Set((await allPending(type)).map((it) => it.id));
   return allPages(async (cursor = `${Date.parse(captured)}.${id}.${member}`) => {
     const page = await scansOf({ ...filters, member, cursor });
@@ -58,7 +58,7 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
   return {
     path,
     async advance(contended, signal) {
-      const scans = await following(scan, captured, query);
+      const scans = await scansAfter(scan, captured, query);
       // Two people who work through the same review state would collide at every scan, so this user skips ahead. In
       // other lists, each person handles every scan.
       const at = contended && query.review ? Math.floor(scans.length / 2) : 0;

@@ -2,7 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
-import { BlockLink, type Listed } from "../../shared/ledger";
+import { BlockLink, type ListedTransaction } from "../../shared/ledger";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
@@ -96,7 +96,7 @@ export function Block({ height }: { height: number }): ReactElement {
 function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
   const t = useText("ledger");
   return (
-    <List<Listed>
+    <List<ListedTransaction>
       label={t("transactions")}
       queryKey={["block", height, "transactions"]}
       empty={t("noTransactions")}

@@ -2,7 +2,7 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
-import { usePolicy, usePredicate } from "../../shared/ledger";
+import { usePolicy, useCallText } from "../../shared/ledger";
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
@@ -15,7 +15,7 @@ export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
 
 export function Contracts(): ReactElement {
   const t = useText("ledger", "common");
-  const predicate = usePredicate();
+  const predicate = useCallText();
   const policy = usePolicy();
   return (
     <Loaded query={useContracts()}>

@@ -39,7 +39,7 @@ export function Nodes(): ReactElement {
     <Loaded query={query}>
       {(network) => (
         <>
-          <Answer {...network} />
+          <HealthSummary {...network} />
           <NodeTable {...network} />
           <Facts
             items={[
@@ -60,7 +60,7 @@ export function Nodes(): ReactElement {
   );
 }
 
-function Answer({ nodes, status, problems }: Network): ReactElement {
+function HealthSummary({ nodes, status, problems }: Network): ReactElement {
   const t = useText("ledger");
   const active = nodes.filter((it) => !it.retired_ms);
   const count = active.filter((it) => !it.this && !it.connected).length;
@@ -87,9 +87,9 @@ function Answer({ nodes, status, problems }: Network): ReactElement {
             {action.split("`").map((it, at) => (at % 2 ? <code key={at}>{it}</code> : <Hint key={at}>{it}</Hint>))}.{" "}
             <small>[{code}]</small>
           </p>
-          {commands.map((it) => (
-            <p key={it}>
-              <code>{it}</code>
+          {commands.map((command) => (
+            <p key={command}>
+              <code>{command}</code>
             </p>
           ))}
         </Note>
@@ -122,10 +122,10 @@ function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
         { title: t("node"), text: (it) => (it.this ? t("thisNode", { id: it.id }) : it.id) },
         {
           title: c("status"),
-          cell: (it) => (
+          cell: (node) => (
             <>
-              <Status tone={TONES[health(it)]}>{t(`health.${health(it)}`)}</Status>{" "}
-              {it.lag ? <small>{t("lag", { lag: it.lag })}</small> : null} <small lang="en">{it.refused}</small>
+              <Status tone={TONES[health(node)]}>{t(`health.${health(node)}`)}</Status>{" "}
+              {node.lag ? <small>{t("lag", { lag: node.lag })}</small> : null} <small lang="en">{node.refused}</small>
             </>
           ),
         },

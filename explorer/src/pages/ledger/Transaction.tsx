@@ -5,25 +5,27 @@ import type { ReactElement } from "react";
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { Seal } from "../../proof/Seal";
-import { BlockLink, Download, usePredicate } from "../../shared/ledger";
+import { BlockLink, Download, useCallText } from "../../shared/ledger";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Events } from "./Events";
 
-type Shown = Schemas["ShownTransaction"];
+type TransactionDetails = Schemas["ShownTransaction"];
 
 const PENDING_MS = 2_000;
 
 export function Transaction({ id }: { id: string }): ReactElement {
   const c = useText("common");
   const members = useMembers();
-  const predicate = usePredicate();
+  const predicate = useCallText();
   const query = useQuery({
     queryKey: ["transaction", id],
     queryFn: () =>
-      ok(api.GET("/v1/transactions/{id}", { params: { path: { id }, query: { events: true } } })) as Promise<Shown>,
+      ok(
+        api.GET("/v1/transactions/{id}", { params: { path: { id }, query: { events: true } } }),
+      ) as Promise<TransactionDetails>,
     refetchInterval: ({ state }) => state.data?.status === "pending" && PENDING_MS,
   });
   const { member, call } = query.data ?? {};
@@ -33,13 +35,13 @@ export function Transaction({ id }: { id: string }): ReactElement {
         {(shown) =>
           shown.height ? (
             <Columns margin={<Provenance of={shown} height={shown.height} />}>
-              <Answer of={shown} />
+              <TransactionVerdict of={shown} />
               {shown.status === "committed" && shown.events && <Events events={shown.events} />}
               <Details of={shown} />
             </Columns>
           ) : (
             <>
-              <Answer of={shown} />
+              <TransactionVerdict of={shown} />
               <Hash value={id} whole />
             </>
           )
@@ -49,7 +51,7 @@ export function Transaction({ id }: { id: string }): ReactElement {
   );
 }
 
-function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): ReactElement {
+function TransactionVerdict({ of: { status, time_ms, code, message } }: { of: TransactionDetails }): ReactElement {
   const t = useText("ledger");
   const format = useFormat();
   if (status === "unknown" && code) return <ErrorNote error={new ApiError(code, message ?? "")} />;
@@ -71,7 +73,7 @@ function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): Reac
   );
 }
 
-function Details({ of: { id, call, author, fuel } }: { of: Shown }): ReactElement {
+function Details({ of: { id, call, author, fuel } }: { of: TransactionDetails }): ReactElement {
   const t = useText("ledger", "common");
   const format = useFormat();
   return (
@@ -94,26 +96,26 @@ function Details({ of: { id, call, author, fuel } }: { of: Shown }): ReactElemen
 }
 
 /** Whether the proof has this transaction with the author, call and outcome that the page shows. */
-function supports({ claims }: Proven, shown: Shown): boolean {
+function supports({ claims }: Proven, shown: TransactionDetails): boolean {
   const { call } = shown;
   return claims.some(
-    (it) =>
-      it.kind === "transaction" &&
-      it.transaction === shown.id &&
-      it.member === shown.member &&
-      (it.rejected === null ? "committed" : "rejected") === shown.status &&
-      it.rejected === (shown.code ?? null) &&
-      Number(it.height) === shown.height &&
-      Number(it.timeMs) === shown.time_ms &&
+    (claim) =>
+      claim.kind === "transaction" &&
+      claim.transaction === shown.id &&
+      claim.member === shown.member &&
+      (claim.rejected === null ? "committed" : "rejected") === shown.status &&
+      claim.rejected === (shown.code ?? null) &&
+      Number(claim.height) === shown.height &&
+      Number(claim.timeMs) === shown.time_ms &&
       (!call ||
-        (it.contract === call.contract &&
-          it.method === call.method &&
-          it.onBehalf?.pseudonym === call.on_behalf?.pseudonym &&
-          it.onBehalf?.role === call.on_behalf?.role)),
+        (claim.contract === call.contract &&
+          claim.method === call.method &&
+          claim.onBehalf?.pseudonym === call.on_behalf?.pseudonym &&
+          claim.onBehalf?.role === call.on_behalf?.role)),
   );
 }
 
-function Provenance({ of, height }: { of: Shown; height: number }): ReactElement {
+function Provenance({ of, height }: { of: TransactionDetails; height: number }): ReactElement {
   const t = useText("ledger");
   const c = useText("common");
   const person = usePerson();

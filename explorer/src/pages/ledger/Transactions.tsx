@@ -1,7 +1,7 @@
 /** The list of transactions, newest first. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
-import { BlockLink, type Listed, Outcome, Sentence, startOf, useSentence } from "../../shared/ledger";
+import { BlockLink, type ListedTransaction, Outcome, Sentence, startOf, useSentence } from "../../shared/ledger";
 import { DAY_MS, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
@@ -12,7 +12,7 @@ import { type Column, List } from "../../ui/tables";
 import { useContracts } from "./Contracts";
 
 /** The columns that the ledger's list and a block's list share. */
-export function useColumns(): Column<Listed>[] {
+export function useColumns(): Column<ListedTransaction>[] {
   const t = useText("ledger");
   const c = useText("common");
   const sentence = useSentence();
@@ -58,7 +58,7 @@ export function Transactions(): ReactElement {
         <DayInput label={t("until")} {...filters.bind("until")} />
       </FilterBar>
       {heldFrom > 0 && <Note tone="suspended">{t("history.partial", { height: heldFrom })}</Note>}
-      <List<Listed>
+      <List<ListedTransaction>
         label={t("transactions")}
         queryKey={["transactions", query]}
         exportAs="transactions"

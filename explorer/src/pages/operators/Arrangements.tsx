@@ -1,7 +1,7 @@
 /** Mutual recognition arrangements (MRAs). */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { api, committed, ok, WAIT } from "../../api/client";
+import { api, requireCommitted, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { ARRANGEMENTS, type Mra, nextStep, type Step } from "../../shared/arrangements";
@@ -22,10 +22,10 @@ function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => strin
   return {
     covers: (it) =>
       `${it.types.join(", ")}: ${it.roles.length === roles.length ? t("allRoles") : it.roles.map((role) => t.code("role", role)).join(", ")}${it.needs_consent ? `. ${t("needsConsent")}` : ""}`,
-    period: (it) =>
+    period: (mra) =>
       [
-        `${format.day(it.valid_from)} – ${it.valid_until ? format.day(it.valid_until) : t("noEnd")}`,
-        ...it.activations.map(
+        `${format.day(mra.valid_from)} – ${mra.valid_until ? format.day(mra.valid_until) : t("noEnd")}`,
+        ...mra.activations.map(
           ({ a, b, from }) => `${format.list([a, b].map(members.name))}: ${t("validFrom")} ${format.day(from)}`,
         ),
       ].join(". "),
@@ -94,7 +94,7 @@ function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () =>
   const { covers, period } = useWords();
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: mra.id } };
-    committed(
+    requireCommitted(
       await ok(
         step === "accept"
           ? api.POST("/v1/aeo/mras/{id}/accept", { params })
@@ -144,7 +144,7 @@ export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactE
       parties: [member, ...draft.value.parties],
       valid_until: draft.value.valid_until || undefined,
     };
-    committed(await ok(api.POST("/v1/aeo/mras", { params: WAIT, body })));
+    requireCommitted(await ok(api.POST("/v1/aeo/mras", { params: WAIT, body })));
     draft.clear();
     announce(t("done"));
     await refresh("aeo");

@@ -9,7 +9,7 @@ import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useFilters } from "../../ui/state";
-import type { DetailsRecord, Other } from "./Company";
+import type { DetailsRecord, OtherAuthorization } from "./Company";
 import { Correct } from "./Correct";
 import { Period, type PeriodChange } from "./Period";
 import { Renew } from "./Renew";
@@ -19,7 +19,7 @@ import { Amend } from "./TermsForms";
 type Change = "suspend" | "reinstate" | "revoke" | "withdraw" | "annul";
 
 /** The changes that are offered in each status. The contract decides whether a change is allowed. */
-const OFFERED: Record<string, (Change | "amend")[]> = {
+const CHANGES_BY_STATUS: Record<string, (Change | "amend")[]> = {
   valid: ["suspend", "amend", "revoke", "withdraw", "annul"],
   "not-yet-valid": ["amend", "revoke", "withdraw", "annul"],
   suspended: ["reinstate", "amend", "revoke", "withdraw", "annul"],
@@ -38,13 +38,13 @@ export function Changes({
   name: string;
   /** The private record: null if there is none, and undefined until that is known. */
   details: DetailsRecord | null | undefined;
-  others: Other[];
+  others: OtherAuthorization[];
 }): ReactElement | null {
   const t = useText("operators");
   const { can } = useSession();
   // A link with `?do=suspend` opens that dialog, if the status allows the change.
   const linked = useFilters("do");
-  const [open, setOpen] = useState(OFFERED[authorization.standing]?.find((it) => it === linked.value.do));
+  const [open, setOpen] = useState(CHANGES_BY_STATUS[authorization.standing]?.find((it) => it === linked.value.do));
   const company = useText("company");
   const [form, setForm] = useState<"renew" | "correct" | PeriodChange>();
   function close(): void {
@@ -52,7 +52,7 @@ export function Changes({
     if (linked.value.do) linked.set({ do: "" });
   }
   if (!can("officer")) return null;
-  const isOpen = OFFERED[authorization.standing]?.includes("amend");
+  const isOpen = CHANGES_BY_STATUS[authorization.standing]?.includes("amend");
   const isRenewable = isOpen || authorization.standing === "expired";
   function renew(): void {
     // A renewal copies the private record. Refetch the record, so that the copy includes any correction made since the
@@ -69,7 +69,7 @@ export function Changes({
       {details !== undefined && (!isOpen || authorization.valid_until) && (
         <Button onClick={renew}>{company("renew")}</Button>
       )}
-      {OFFERED[authorization.standing]?.map((change) => (
+      {CHANGES_BY_STATUS[authorization.standing]?.map((change) => (
         <Button
           key={change}
           kind={change === "withdraw" || change === "annul" ? "link" : undefined}

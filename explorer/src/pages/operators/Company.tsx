@@ -13,7 +13,7 @@ import { Day, Issuer, Withheld } from "../../ui/marks";
 import { allPages, Table } from "../../ui/tables";
 
 type Authorization = Schemas["StandingAnswer"];
-export type Other = Schemas["RegisterRow"];
+export type OtherAuthorization = Schemas["RegisterRow"];
 
 export interface Address {
   kind: string;
@@ -34,7 +34,10 @@ export interface Details {
 export type DetailsRecord = { version: number; partial?: boolean; document: Details };
 
 /** Reads the operator's other authorizations, of all issuers, with their status on a day. */
-export function useOthers(of: Authorization | undefined, day: string | undefined): UseQueryResult<{ rows: Other[] }> {
+export function useOtherAuthorizations(
+  of: Authorization | undefined,
+  day: string | undefined,
+): UseQueryResult<{ rows: OtherAuthorization[] }> {
   const { member, number, operator } = of ?? {};
   const on = (effective?: string) => ({
     queryKey: ["other-authorizations", { member, number, operator }, effective],
@@ -59,7 +62,11 @@ export function useOthers(of: Authorization | undefined, day: string | undefined
 }
 
 /** Links to another authorization of the operator that is eligible or valid, if the shown authorization is not. */
-export function BetterOne(props: { others: Other[]; isValid: boolean; isEligible: boolean }): ReactElement | null {
+export function BetterAuthorization(props: {
+  others: OtherAuthorization[];
+  isValid: boolean;
+  isEligible: boolean;
+}): ReactElement | null {
   const t = useText("company");
   const eligible = props.others.find((it) => it.eligible && !props.isEligible);
   const other = eligible ?? props.others.find((it) => it.standing === "valid" && !props.isValid);
@@ -72,7 +79,11 @@ export function BetterOne(props: { others: Other[]; isValid: boolean; isEligible
   );
 }
 
-export function OtherAuthorizations({ query }: { query: UseQueryResult<{ rows: Other[] }> }): ReactElement | null {
+export function OtherAuthorizations({
+  query,
+}: {
+  query: UseQueryResult<{ rows: OtherAuthorization[] }>;
+}): ReactElement | null {
   const t = useText("company", "operators", "common");
   if (!query.error && !query.data?.rows.length) return null;
   return (
@@ -86,10 +97,10 @@ export function OtherAuthorizations({ query }: { query: UseQueryResult<{ rows: O
             columns={[
               {
                 title: t("number"),
-                cell: (it) => (
+                cell: (authorization) => (
                   <>
-                    <OperatorLink of={it} />
-                    <div>{it.name}</div>
+                    <OperatorLink of={authorization} />
+                    <div>{authorization.name}</div>
                   </>
                 ),
               },

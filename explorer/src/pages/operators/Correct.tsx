@@ -1,7 +1,7 @@
 /** The issuer's correction of an operator's name or address, as a new version of the `aeo` record. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { api, filed, ok, WAIT } from "../../api/client";
+import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { isEqual, type JsonObject, put, textAt } from "../../records/json";
@@ -44,7 +44,7 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
     const body = { records: [record], follows: [version] };
     const { results } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }));
     if (results[0]?.error?.code === "not-newest") await refresh("details-record");
-    const { outcome } = filed(results[0]);
+    const { outcome } = requireFiled(results[0]);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "done"));
     void refresh("details", "details-record");
@@ -62,10 +62,10 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
       {document.names?.map((it, at) => (
         <Input key={at} label={t.code("name", it.kind)} required {...bind(`/names/${at}/name`)} />
       ))}
-      {addresses.map((it, at) => (
+      {addresses.map((address, at) => (
         <fieldset key={at}>
           <legend>
-            <h3>{t.code("address", it.kind)}</h3>
+            <h3>{t.code("address", address.kind)}</h3>
           </legend>
           <Stack>
             <Row>
@@ -84,9 +84,9 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
         <Note tone="suspended">
           <p>{t("changedMeanwhile")}</p>
           {[...(document.names ?? []).map((it) => it.name), ...(document.addresses ?? []).map(addressText)].map(
-            (it, at) => (
+            (line, at) => (
               <p key={at}>
-                <strong>{it}</strong>
+                <strong>{line}</strong>
               </p>
             ),
           )}

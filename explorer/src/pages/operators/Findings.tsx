@@ -16,7 +16,7 @@ import css from "./operators.module.css";
 export type FindingsQuery = UseQueryResult<Schemas["FindingsAnswer"]>;
 
 /** The number of findings to show. More would push the page's actions off the first screen. */
-const SHOWN = 3;
+const MAX_SHOWN = 3;
 
 export function useFindings(operator: string): FindingsQuery {
   return useQuery({
@@ -51,11 +51,12 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
       {total > 0 && (
         <Note tone="ended">
           <b>{t("findings", { count: total })}</b>
-          {findings.slice(0, SHOWN).map((it) => (
-            <p key={pathOf(it)}>
-              <Link href={pathOf(it)}>{found(it)}</Link> · {members.name(it.member)} · {controlled(it)}{" "}
-              {onWithhold && it.member === member && (
-                <Button kind="link" onClick={() => onWithhold(it.id)}>
+          {findings.slice(0, MAX_SHOWN).map((finding) => (
+            <p key={pathOf(finding)}>
+              <Link href={pathOf(finding)}>{found(finding)}</Link> · {members.name(finding.member)} ·{" "}
+              {controlled(finding)}{" "}
+              {onWithhold && finding.member === member && (
+                <Button kind="link" onClick={() => onWithhold(finding.id)}>
                   {t("fromFinding")}
                 </Button>
               )}

@@ -8,7 +8,7 @@ import { Seal } from "../../proof/Seal";
 import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
 import { Download } from "../../shared/ledger";
-import { toneOf, useKeptText } from "../../shared/operators";
+import { toneOf, useUnchangedPeriodText } from "../../shared/operators";
 import { listProof, useDecisionText } from "../../shared/withholdings";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
@@ -18,11 +18,18 @@ import { Day, Member, Recorded, Status, Time, TransactionId, useMembers, Verdict
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Changes } from "./Changes";
-import { BetterOne, CompanyFacts, type Other, OtherAuthorizations, useDetails, useOthers } from "./Company";
+import {
+  BetterAuthorization,
+  CompanyFacts,
+  type OtherAuthorization,
+  OtherAuthorizations,
+  useDetails,
+  useOtherAuthorizations,
+} from "./Company";
 import css from "./operators.module.css";
 import { Schedule, useVersionText } from "./Schedule";
 import { WatchToggle } from "./Watch";
-import { Concerns, Decisions } from "./Withholding";
+import { FindingsAndWithholdings, Decisions } from "./Withholding";
 
 type Id = { member: string; number: string };
 
@@ -58,7 +65,7 @@ export function Operator(path: Id): ReactElement {
   const t = useText("operators", "common");
   const format = useFormat();
   const { member, can } = useSession();
-  const keptText = useKeptText();
+  const keptText = useUnchangedPeriodText();
   const filters = useFilters("on");
   const day = filters.value.on;
   const query = useQuery({
@@ -76,7 +83,7 @@ export function Operator(path: Id): ReactElement {
   const published = query.data?.authorization.identifier;
   const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(format.identifier);
   const record = useDetails(path.member, details?.record);
-  const otherQuery = useOthers(query.data?.authorization, query.data?.day);
+  const otherQuery = useOtherAuthorizations(query.data?.authorization, query.data?.day);
   const others = otherQuery.data?.rows ?? [];
   // After a correction, the record has the new name before the node's index of names does.
   const title = record.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
@@ -104,20 +111,20 @@ export function Operator(path: Id): ReactElement {
           {(state) => (
             <Columns margin={<Provenance state={state} />}>
               <Stack>
-                <Answer state={state} others={others} />
+                <OperatorVerdict state={state} others={others} />
                 {state.day && (
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
-                <Concerns
+                <FindingsAndWithholdings
                   authorization={state.authorization}
                   name={title}
                   isToday={!state.day}
                   withheld={state.withheld}
                   hasArrangement={state.arrangements.length > 0}
                 />
-                {state.kept.map((it) => (
-                  <Note key={it.from_ms} tone="suspended">
-                    {keptText(it)}
+                {state.kept.map((period) => (
+                  <Note key={period.from_ms} tone="suspended">
+                    {keptText(period)}
                   </Note>
                 ))}
                 {!state.day && !state.authorization.issuer_left_ms && (
@@ -196,12 +203,12 @@ function EligibilityProof({ state: { authorization, asOf } }: { state: State }):
   );
 }
 
-function Answer({
+function OperatorVerdict({
   state: { authorization, arrangements, withheld },
   others,
 }: {
   state: State;
-  others: Other[];
+  others: OtherAuthorization[];
 }): ReactElement {
   const t = useText("operators");
   const format = useFormat();
@@ -221,7 +228,7 @@ function Answer({
     <>
       {authorization.member !== member && t(isEligible ? "eligibleVerdict" : "notEligibleVerdict")}
       {withheld && ` ${decisionText(withheld)}`}
-      <BetterOne others={others} isValid={standing === "valid"} isEligible={isEligible} />
+      <BetterAuthorization others={others} isValid={standing === "valid"} isEligible={isEligible} />
     </>
   );
   return (

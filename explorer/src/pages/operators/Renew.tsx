@@ -7,13 +7,13 @@ import { Loaded, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
-import type { Details, Other } from "./Company";
+import type { Details, OtherAuthorization } from "./Company";
 import { Certify } from "./TermsForms";
 
 type Identifier = Schemas["IdentifierAnswer"];
 
 /** Returns the identifier in `known` whose lookup tag is `operator`; null if there is none. */
-async function certified(operator: string, known: Identifier[]): Promise<Identifier | null> {
+async function findCertifiedIdentifier(operator: string, known: Identifier[]): Promise<Identifier | null> {
   if (known.length === 0) return null;
   const identifiers = known.map(({ scheme, value }) => ({ scheme, identifier: value }));
   const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers } }));
@@ -24,7 +24,7 @@ export function Renew(props: {
   authorization: Schemas["StandingAnswer"];
   name: string;
   details?: Details;
-  others: Other[];
+  others: OtherAuthorization[];
   /** Opens the amendment; absent if the authorization has ended. */
   onExtend?: () => void;
   /** Opens the form of a new period under the same number. */
@@ -39,7 +39,7 @@ export function Renew(props: {
   const [isNew, setNew] = useState(!onExtend && !successor);
   const query = useQuery({
     queryKey: ["certified-identifier", old.operator, details?.identifiers],
-    queryFn: () => old.identifier ?? certified(old.operator, details?.identifiers ?? []),
+    queryFn: () => old.identifier ?? findCertifiedIdentifier(old.operator, details?.identifiers ?? []),
     gcTime: 0,
   });
   const title = `${t("renewal")}: ${props.name}`;

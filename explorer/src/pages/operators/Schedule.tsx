@@ -1,6 +1,6 @@
 /** The scheduled changes of an authorization, and the changes that a colleague makes while a form is open. */
 import { type ReactElement, type ReactNode, useState } from "react";
-import { api, ApiError, committed, ok, type Schemas, WAIT } from "../../api/client";
+import { api, ApiError, requireCommitted, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useFormat, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
@@ -63,18 +63,18 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
   const lastAmendment = scheduledOf(versions).findLast((it) => it.action === "amend");
   async function cancel(number: string, { version }: Version): Promise<void> {
     const body = { number, version, follows: versions.length };
-    committed(
+    requireCommitted(
       await ok(api.POST("/v1/aeo/authorizations/cancel", { params: WAIT, body })).finally(() => refresh("aeo")),
     );
     announce(t("done"));
   }
   return (
     <>
-      {scheduledOf(versions).map((it) => (
-        <Note key={it.version} tone="suspended">
-          <p>{line(it)}</p>
-          {own && (it === lastAmendment || ["suspend", "reinstate"].includes(it.action)) && (
-            <Button kind="link" onClick={() => setChosen(it)}>
+      {scheduledOf(versions).map((version) => (
+        <Note key={version.version} tone="suspended">
+          <p>{line(version)}</p>
+          {own && (version === lastAmendment || ["suspend", "reinstate"].includes(version.action)) && (
+            <Button kind="link" onClick={() => setChosen(version)}>
               {t("do.cancel")}
             </Button>
           )}
@@ -122,17 +122,17 @@ export function useChangeDraft<T extends object>(name: string, initial: T, versi
     notice: meanwhile.length > 0 && (
       <Note tone="suspended">
         <p>{t("changedMeanwhile")}</p>
-        {meanwhile.map((it) => (
-          <p key={it.version}>
-            <strong>{text(it)}</strong>{" "}
-            {it.phase !== "cancellation" && `(${t("from", { day: format.day(it.effective_ms) })})`}
+        {meanwhile.map((version) => (
+          <p key={version.version}>
+            <strong>{text(version)}</strong>{" "}
+            {version.phase !== "cancellation" && `(${t("from", { day: format.day(version.effective_ms) })})`}
           </p>
         ))}
       </Note>
     ),
     async send(write) {
       try {
-        committed(await write(wasRefused ? versions.length : draft.value.began));
+        requireCommitted(await write(wasRefused ? versions.length : draft.value.began));
       } catch (error) {
         await refresh("aeo");
         if (error instanceof ApiError && error.code === "not-newest") setRefused(true);

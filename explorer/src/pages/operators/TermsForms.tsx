@@ -1,9 +1,9 @@
 /** The forms that grant an authorization and amend its terms. */
 import type { ReactElement } from "react";
 import { useLocation } from "wouter";
-import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
+import { api, requireCommitted, requireFiled, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { operatorPath, useHome, useSchemeOptions } from "../../shared/operators";
+import { operatorPath, useHomeCountry, useSchemeOptions } from "../../shared/operators";
 import { isoDay, useFormat, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Check, Checks, Input, Select } from "../../ui/fields";
@@ -56,7 +56,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
   const t = useText("operators", "common");
   const { member } = useSession();
   const [, navigate] = useLocation();
-  const { country, scheme } = useHome();
+  const { country, scheme } = useHomeCountry();
   const schemes = useSchemeOptions();
   const draft = useDraft(renews ? `renewal:${renews.old.number}` : "certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
@@ -90,7 +90,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
     };
     const file = async (mode: Schemas["BatchMode"]): Promise<Schemas["FilingAnswer"]> => {
       const body = { mode, records: [record] };
-      return filed(
+      return requireFiled(
         (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
       );
     };
@@ -102,7 +102,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
         if (tags[0] !== renews.old.operator) throw new Error(company("otherOperator"));
       }
       await file("check");
-      committed(
+      requireCommitted(
         await ok(
           api.POST("/v1/aeo/authorizations", {
             params: WAIT,

@@ -2,7 +2,7 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import type { Schemas } from "../../api/client";
-import { useHome, useSchemeOptions } from "../../shared/operators";
+import { useHomeCountry, useSchemeOptions } from "../../shared/operators";
 import { changeWatchList, WATCHED_FIRMS } from "../../shared/watching";
 import { useFormat, useText } from "../../text";
 import { announce, ErrorNote, Loaded } from "../../ui/feedback";
@@ -43,8 +43,8 @@ export function WatchedFirms(): ReactElement {
               {
                 title: t("actions"),
                 numeric: true,
-                cell: (it) => (
-                  <Button aria-label={`${t("stop")}: ${name(it)}`} onClick={() => mutate(it.operator)}>
+                cell: (firm) => (
+                  <Button aria-label={`${t("stop")}: ${name(firm)}`} onClick={() => mutate(firm.operator)}>
                     {t("stop")}
                   </Button>
                 ),
@@ -61,7 +61,7 @@ export function WatchedFirms(): ReactElement {
 function AddFirm({ onClose }: { onClose: () => void }): ReactElement {
   const t = useText("watch");
   const schemes = useSchemeOptions();
-  const draft = useDraft("watch-firm", { scheme: useHome().scheme, identifier: "" });
+  const draft = useDraft("watch-firm", { scheme: useHomeCountry().scheme, identifier: "" });
   async function submit(): Promise<void> {
     await changeWatchList({ add_firms: [draft.value] });
     draft.clear();

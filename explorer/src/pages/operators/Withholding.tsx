@@ -1,6 +1,6 @@
 /** The withholdings of one operator's benefits: the supervisor's form, and the decisions of all parties. */
 import { type ReactElement, useState } from "react";
-import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
+import { api, requireCommitted, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseGrounds } from "../../shared/EraseGrounds";
@@ -34,13 +34,13 @@ interface Props {
  * Returns the decisions that a supervisor can take. An inherited withholding can be replaced by a direct one, which
  * stays in force after the linked operator's withholding is lifted.
  */
-function offered({ withheld, hasArrangement }: Props): Action[] {
+function availableActions({ withheld, hasArrangement }: Props): Action[] {
   if (withheld) return withheld.extends ? ["release", "withhold"] : ["lift"];
   return hasArrangement ? ["withhold"] : [];
 }
 
 /** The information beside the verdict: the findings, the withholdings in force, and the supervisor's actions. */
-export function Concerns(props: Props): ReactElement {
+export function FindingsAndWithholdings(props: Props): ReactElement {
   const { authorization, name, isToday, withheld } = props;
   const t = useText("withholding");
   const { member, can } = useSession();
@@ -49,10 +49,10 @@ export function Concerns(props: Props): ReactElement {
   const findings = useFindings(operator);
   const query = useWithholdings({ operator, lifted: true });
   const ofFirm = useWithholdings({ same_firm: operator });
-  const relatives = ofFirm.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
-  const source = relatives.find((it) => it.operator === withheld?.extends);
+  const linkedOperators = ofFirm.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
+  const source = linkedOperators.find((it) => it.operator === withheld?.extends);
   const [opened, setForm] = useState<{ action: Action; result?: string }>();
-  const actions = isToday && can("supervisor") ? offered(props) : [];
+  const actions = isToday && can("supervisor") ? availableActions(props) : [];
   const canWithhold = actions.includes("withhold");
   // The page "Today" uses this parameter to open the form for a specific finding.
   const filters = useFilters("withhold_for");
@@ -71,28 +71,28 @@ export function Concerns(props: Props): ReactElement {
       />
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
       {ofFirm.error && !query.error && <ErrorNote error={ofFirm.error} retry={() => ofFirm.refetch()} />}
-      {relatives.length > 0 && (
+      {linkedOperators.length > 0 && (
         <Note tone="suspended">
           {source && (
             <p>
               {t("source")} <OperatorLink of={source} /> {source.name}
             </p>
           )}
-          {relatives.some((it) => it !== source) && <p>{t("relatives")}</p>}
-          {relatives
+          {linkedOperators.some((it) => it !== source) && <p>{t("relatives")}</p>}
+          {linkedOperators
             .filter((it) => it !== source)
-            .map((it) => (
-              <p key={it.operator}>
-                <OperatorLink of={it} /> {it.name}
+            .map((linked) => (
+              <p key={linked.operator}>
+                <OperatorLink of={linked} /> {linked.name}
               </p>
             ))}
           {withheld?.unrecorded && <p>{t("unrecorded")}</p>}
         </Note>
       )}
       {authorization.member === member &&
-        open.map((it) => (
-          <Note key={it.party} tone="suspended">
-            {text(it)} <ResultLink of={it} />
+        open.map((decision) => (
+          <Note key={decision.party} tone="suspended">
+            {text(decision)} <ResultLink of={decision} />
           </Note>
         ))}
       {actions.length > 0 && (
@@ -144,7 +144,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
       result: results.find((it) => it.id === result)?.id,
     };
     const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";
-    committed(await ok(api.POST(path, { params: WAIT, body })));
+    requireCommitted(await ok(api.POST(path, { params: WAIT, body })));
     await refresh("aeo", "withholdings");
     announce(t("done"));
   }
@@ -184,8 +184,8 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   const { member } = useSession();
   const own = data.find((it) => it.party === member);
-  const places = own ? [own, ...own.earlier].map((it) => it.grounds ?? "ledger") : [];
-  const erasable = places.includes("private") ? own?.authorizations[0] : undefined;
+  const groundsLocations = own ? [own, ...own.earlier].map((it) => it.grounds ?? "ledger") : [];
+  const erasable = groundsLocations.includes("private") ? own?.authorizations[0] : undefined;
   return (
     rows.length > 0 && (
       <>
@@ -199,9 +199,9 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
             { title: t("effective"), cell: (it) => <Day at={it.effective_ms} /> },
             {
               title: t("reason"),
-              cell: (it) => (
+              cell: (decision) => (
                 <>
-                  {grounds(it)} <ResultLink of={it} />
+                  {grounds(decision)} <ResultLink of={decision} />
                 </>
               ),
             },
@@ -210,7 +210,11 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
         />
         {erasable && (
           <Actions>
-            <EraseGrounds member={erasable.member} number={erasable.number} hasPermanent={places.includes("ledger")} />
+            <EraseGrounds
+              member={erasable.member}
+              number={erasable.number}
+              hasPermanent={groundsLocations.includes("ledger")}
+            />
           </Actions>
         )}
       </>

@@ -18,7 +18,7 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 
 const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } } }));
-type Found = Awaited<ReturnType<typeof search>>;
+type SearchResults = Awaited<ReturnType<typeof search>>;
 
 export default function Search(): ReactElement {
   const t = useText("search");
@@ -42,7 +42,7 @@ export default function Search(): ReactElement {
   );
 }
 
-function Results({ found, q }: { found: Found; q: string }): ReactElement {
+function Results({ found, q }: { found: SearchResults; q: string }): ReactElement {
   const t = useText("search");
   const o = useText("operators");
   const c = useText("common");
@@ -94,10 +94,10 @@ function Results({ found, q }: { found: Found; q: string }): ReactElement {
             columns={[
               {
                 title: t("result"),
-                cell: (it) => (
+                cell: (row) => (
                   <>
-                    {it.href ? <Link href={it.href}>{it.text}</Link> : it.text}
-                    {it.mark}
+                    {row.href ? <Link href={row.href}>{row.text}</Link> : row.text}
+                    {row.mark}
                   </>
                 ),
               },
@@ -120,7 +120,7 @@ function Results({ found, q }: { found: Found; q: string }): ReactElement {
 }
 
 /** Valid authorizations come first. */
-function Operators({ label, rows }: { label: string; rows: Found["operators"] }): ReactElement {
+function Operators({ label, rows }: { label: string; rows: SearchResults["operators"] }): ReactElement {
   const t = useText("operators", "common");
   const text = useDecisionText();
   return (
@@ -132,10 +132,10 @@ function Operators({ label, rows }: { label: string; rows: Found["operators"] })
         { title: t("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
         {
           title: t("status"),
-          cell: (it) => (
+          cell: (row) => (
             <>
-              <Standing standing={it.standing} isRefused={Boolean(it.withheld)} />
-              {it.withheld && <div>{text(it.withheld)}</div>}
+              <Standing standing={row.standing} isRefused={Boolean(row.withheld)} />
+              {row.withheld && <div>{text(row.withheld)}</div>}
             </>
           ),
         },

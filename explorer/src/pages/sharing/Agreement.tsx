@@ -1,12 +1,12 @@
 /** One agreement: whether it is in force, its terms, its parties, and the supervisor's next steps. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { api, ApiError, committed, ok, WAIT } from "../../api/client";
+import { api, ApiError, requireCommitted, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import {
   AGREEMENTS,
-  type Agreement as Found,
+  type Agreement as AgreementData,
   INITIALS_MS,
   type Party,
   partyOf,
@@ -39,7 +39,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
           return (
             <Columns margin={<Parties agreement={agreement} all={all} />}>
               <Stack>
-                <Answer agreement={agreement} all={all} />
+                <AgreementVerdict agreement={agreement} all={all} />
                 <Steps agreement={agreement} />
               </Stack>
               <Changes agreement={agreement} />
@@ -55,13 +55,13 @@ export function Agreement({ id }: { id: string }): ReactElement {
   );
 }
 
-type Props = { agreement: Found; all: Found[] };
+type Props = { agreement: AgreementData; all: AgreementData[] };
 
-function Changes({ agreement: { terms, changes } }: { agreement: Found }): ReactElement | null {
+function Changes({ agreement: { terms, changes } }: { agreement: AgreementData }): ReactElement | null {
   return terms.replaces && changes ? <TermChanges old={terms.replaces} changes={changes} /> : null;
 }
 
-function Answer({ agreement, all }: Props): ReactElement {
+function AgreementVerdict({ agreement, all }: Props): ReactElement {
   const t = useText("sharing");
   const format = useFormat();
   const { name } = useMembers();
@@ -94,12 +94,12 @@ function Parties({ agreement, all }: Props): ReactElement {
     <>
       <Section title={t("parties")}>
         <Stack>
-          {agreement.parties.map((it) => {
-            const state = partyState(it);
-            const since = it.left_ms ?? it.suspended_ms ?? it.signed_ms ?? it.initialled_ms;
+          {agreement.parties.map((party) => {
+            const state = partyState(party);
+            const since = party.left_ms ?? party.suspended_ms ?? party.signed_ms ?? party.initialled_ms;
             return (
-              <div key={it.member}>
-                <Member id={it.member} />
+              <div key={party.member}>
+                <Member id={party.member} />
                 <p>
                   <Status tone={TONES[state]}>{t(`party.${state}`)}</Status>{" "}
                   {since && state !== "unsigned" && <Time at={since} />}
@@ -116,7 +116,7 @@ function Parties({ agreement, all }: Props): ReactElement {
   );
 }
 
-function Steps({ agreement }: { agreement: Found }): ReactElement | null {
+function Steps({ agreement }: { agreement: AgreementData }): ReactElement | null {
   const t = useText("sharing", "common");
   const { member, can } = useSession();
   const [open, setOpen] = useState<Step>();
@@ -125,7 +125,7 @@ function Steps({ agreement }: { agreement: Found }): ReactElement | null {
   async function submit(step: Step): Promise<void> {
     const path = { id: agreement.id, change: signs(step) ? "sign" : step };
     try {
-      committed(await ok(api.POST("/v1/agreements/{id}/{change}", { params: { ...WAIT, path } })));
+      requireCommitted(await ok(api.POST("/v1/agreements/{id}/{change}", { params: { ...WAIT, path } })));
     } catch (error) {
       // The API does not say who initialled, so the page cannot hide the button from that person.
       throw error instanceof ApiError && error.code === "same-person" ? new Error(t("samePerson")) : error;

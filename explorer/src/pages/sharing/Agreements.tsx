@@ -42,9 +42,9 @@ export function Agreements(): ReactElement {
               { title: c("status"), cell: (it) => <Status tone={TONES[it.state]}>{t(`state.${it.state}`)}</Status> },
               {
                 title: c("parties"),
-                cell: (it) => (
+                cell: (agreement) => (
                   <div className={css.parties}>
-                    {it.parties.map((party) => (
+                    {agreement.parties.map((party) => (
                       <Member key={party.member} id={party.member} />
                     ))}
                   </div>

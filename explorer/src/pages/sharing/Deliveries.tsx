@@ -13,7 +13,7 @@ import { Losses, Recovery } from "./Losses";
 import { AgreementLink } from "./parts";
 
 type Partner = Schemas["Partner"];
-type Line = Schemas["Deliveries"] & { member: string; agreement: string };
+type DeliveryRow = Schemas["Deliveries"] & { member: string; agreement: string };
 type Count = "given" | "owed" | "held" | "lacking" | "refused";
 
 export function Deliveries(): ReactElement {
@@ -24,7 +24,7 @@ export function Deliveries(): ReactElement {
       {({ partners, erasures = [], lost = [], lost_files, recovery }) => (
         <>
           {recovery && <Recovery {...recovery} />}
-          <Counts partners={partners} isWhole={lost.length === 0 && !recovery} />
+          <Counts partners={partners} hasNoLosses={lost.length === 0 && !recovery} />
           {lost.length > 0 && <Losses of={lost} kind="records" />}
           {lost_files && <Losses of={[lost_files]} kind="files" />}
           <Erasures of={erasures} />
@@ -43,26 +43,26 @@ export function Deliveries(): ReactElement {
   );
 }
 
-function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }): ReactElement {
+function Counts({ partners, hasNoLosses }: { partners: Partner[]; hasNoLosses: boolean }): ReactElement {
   const t = useText("sharing");
   const c = useText("common");
   const format = useFormat();
   const lines = partners.flatMap(({ member, agreements }) =>
-    Object.entries(agreements).map(([agreement, counts]): Line => ({ ...counts, member, agreement })),
+    Object.entries(agreements).map(([agreement, counts]): DeliveryRow => ({ ...counts, member, agreement })),
   );
   const total = (key: Count): number => lines.reduce((sum, it) => sum + it[key], 0);
   const sentence = (key: "owed" | "lacking" | "refused"): string =>
     total(key) > 0 ? t(`total.${key}`, { count: total(key) }) : "";
   const outstanding = `${sentence("owed")} ${sentence("lacking")}`.trim();
-  const column = (key: Exclude<Count, "refused">): Column<Line> => ({
+  const column = (key: Exclude<Count, "refused">): Column<DeliveryRow> => ({
     title: t(`count.${key}`),
     numeric: true,
     text: (it) => format.number(it[key]),
   });
-  const oldest = (it: Line): number => Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
+  const oldest = (it: DeliveryRow): number => Math.min(it.owed_since_ms ?? Infinity, it.lacking_since_ms ?? Infinity);
   return (
     <Stack>
-      {lines.length > 0 && (outstanding || isWhole) && (
+      {lines.length > 0 && (outstanding || hasNoLosses) && (
         <Verdict tone={outstanding ? "suspended" : "valid"}>{outstanding || t("upToDate")}</Verdict>
       )}
       {total("refused") > 0 && <Note tone="ended">{sentence("refused")}</Note>}
@@ -75,9 +75,9 @@ function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }
           { title: c("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
           {
             title: c("status"),
-            cell: (it) =>
-              oldest(it) < Infinity ? (
-                <Status tone="suspended">{t("outstandingSince", { time: format.time(oldest(it)) })}</Status>
+            cell: (row) =>
+              oldest(row) < Infinity ? (
+                <Status tone="suspended">{t("outstandingSince", { time: format.time(oldest(row)) })}</Status>
               ) : (
                 <Status tone="valid">{t("complete")}</Status>
               ),

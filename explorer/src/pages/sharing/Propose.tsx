@@ -2,14 +2,14 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { useLocation } from "wouter";
-import { api, ApiError, committed, ok, queries, type Schemas, WAIT } from "../../api/client";
+import { api, ApiError, requireCommitted, ok, queries, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { type Agreement, AGREEMENTS, partyOf } from "../../shared/agreements";
 import { GROUPS, NOTES } from "../../shared/fieldGroups";
 import { isoDay, useText } from "../../text";
 import { announce, ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Button, Check, Checks, Input, Select } from "../../ui/fields";
-import { FileDigest, type Hashed } from "../../ui/FileDigest";
+import { FileDigest, type HashedFile } from "../../ui/FileDigest";
 import { Form } from "../../ui/forms";
 import { Actions, Page, Row, Stack } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
@@ -78,7 +78,9 @@ function Proposal({ old }: { old?: Agreement }): ReactElement {
     until: before?.valid_until && before.valid_until >= isoDay() ? before.valid_until : "",
     keep: String(before?.keep_days ?? ""),
     onward: before?.onward ?? "none",
-    text: (old && before?.text ? { name: t("textOf", { id: old.id }), digest: before.text } : null) as Hashed | null,
+    text: (old && before?.text
+      ? { name: t("textOf", { id: old.id }), digest: before.text }
+      : null) as HashedFile | null,
     twoPersons: Boolean(before?.two_persons),
   });
   const { id, partners, types, rules, purposes, from, until, keep, onward, text, twoPersons } = draft.value;
@@ -100,7 +102,7 @@ function Proposal({ old }: { old?: Agreement }): ReactElement {
   };
   async function submit(): Promise<void> {
     const body = { id, parties, terms };
-    committed(await ok(api.POST("/v1/agreements", { params: WAIT, body })));
+    requireCommitted(await ok(api.POST("/v1/agreements", { params: WAIT, body })));
     await queries.invalidateQueries({ queryKey: AGREEMENTS.queryKey });
     draft.clear();
     announce(t("done"));

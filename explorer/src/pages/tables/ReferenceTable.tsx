@@ -118,7 +118,7 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
 }
 
 /** Whether the proof and the page agree on which version, if any, is in force on the day. */
-function supports({ claims, timeMs }: Proven, { table, day, version }: InForce): boolean {
+function supports({ claims, timeMs }: Proven, { table, day, version }: VersionOnDay): boolean {
   const history = claims
     .map((it) => (it.kind === "listing" ? it.table : null))
     .find((it) => it?.name === table.name && (it.owner || "common") === table.owner);
@@ -136,13 +136,13 @@ function supports({ claims, timeMs }: Proven, { table, day, version }: InForce):
   );
 }
 
-interface InForce {
+interface VersionOnDay {
   table: TableId;
   day: string;
   version?: Version;
 }
 
-function Provenance(shown: InForce): ReactElement {
+function Provenance(shown: VersionOnDay): ReactElement {
   const { table, day, version } = shown;
   const t = useText("tables");
   const c = useText("common");

@@ -13,21 +13,21 @@ export function AgreementNotices(props: { rows: Schemas["AgreementNotice"][]; di
   const members = useMembers();
   return (
     <ul className={css.matters}>
-      {props.rows.map((it) => {
-        const values = { id: it.agreement, partner: members.name(it.partner) };
+      {props.rows.map((notice) => {
+        const values = { id: notice.agreement, partner: members.name(notice.partner) };
         return (
-          <li key={`${it.agreement}/${it.partner}`}>
+          <li key={`${notice.agreement}/${notice.partner}`}>
             <div>
-              <Link className={css.loss} href={`/sharing/agreements/${encodeURIComponent(it.agreement)}`}>
-                {t(it.change === "left" ? "agreementLeft" : "agreementSuspended", values)}
+              <Link className={css.loss} href={`/sharing/agreements/${encodeURIComponent(notice.agreement)}`}>
+                {t(notice.change === "left" ? "agreementLeft" : "agreementSuspended", values)}
               </Link>
               <small className={css.detail}>
-                <Time at={it.changed_ms} /> · {t("agreementStopped")}
+                <Time at={notice.changed_ms} /> · {t("agreementStopped")}
               </small>
             </div>
             <Button
               aria-label={`${t("dismiss")}: ${values.id}, ${values.partner}`}
-              {...props.dismiss({ agreements: [agreementDismissal(it)] })}
+              {...props.dismiss({ agreements: [agreementDismissal(notice)] })}
             >
               {t("dismiss")}
             </Button>

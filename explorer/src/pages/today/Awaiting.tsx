@@ -24,7 +24,7 @@ import { Review } from "./Review";
 import css from "./today.module.css";
 
 /** An item that awaits a decision: its description, and the page or proposal to review. */
-interface Matter {
+interface PendingItem {
   id: string;
   text: string;
   target: string | RecordProposal;
@@ -58,7 +58,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
   const summary = useSummary();
 
   const partners = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
-  const matters: Matter[] = [
+  const items: PendingItem[] = [
     // Other sections share these queries, so they may have data although they are not enabled here.
     ...((can("admin") && ballots.data) || [])
       .filter((it) => needsBallot(it, member))
@@ -83,10 +83,10 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
     }),
     ...(records.data ?? [])
       .filter((it) => it.proposed_by !== account.pseudonym)
-      .map((it) => ({
-        id: `proposal-${it.type}-${it.id}`,
-        text: proposalText(it),
-        target: APPROVAL_PAGES[it.type] ?? it,
+      .map((proposal) => ({
+        id: `proposal-${proposal.type}-${proposal.id}`,
+        text: proposalText(proposal),
+        target: APPROVAL_PAGES[proposal.type] ?? proposal,
       })),
     ...(models.data ?? []).map(({ id, record, recorded_ms }) => ({
       id: `model-${id}`,
@@ -107,7 +107,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
     })),
   ];
   const approvable = aeo.data?.filter((it) => enabled && !it.expired && it.proposed_by.pseudonym !== account.pseudonym);
-  const count = matters.length + (approvable?.length ?? 0);
+  const count = items.length + (approvable?.length ?? 0);
   const sources = [aeo, arrangements, agreements, records, models, keys, ballots];
   const error = sources.find((it) => it.error)?.error;
   if (sources.some((it) => it.isLoading)) return <Loading />;
@@ -118,9 +118,9 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       ) : (
         (count > 0 || !hasNotices) && <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
       )}
-      {matters.length > 0 && (
+      {items.length > 0 && (
         <ul className={css.matters}>
-          {matters.map(({ id, text, target }) => (
+          {items.map(({ id, text, target }) => (
             <li key={id}>
               {text}
               {typeof target === "string" ? (

@@ -83,11 +83,11 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
                     {hasArrangement(change) && t("reviewConsignments")}
                   </small>
                 )}
-                {change.past_losses?.map((it) => (
-                  <small key={it.from_ms} className={css.detail}>
-                    {t(it.cause === "status" ? "pastValidity" : "pastBenefits", {
-                      from: format.time(it.from_ms),
-                      until: format.time(it.until_ms),
+                {change.past_losses?.map((loss) => (
+                  <small key={loss.from_ms} className={css.detail}>
+                    {t(loss.cause === "status" ? "pastValidity" : "pastBenefits", {
+                      from: format.time(loss.from_ms),
+                      until: format.time(loss.until_ms),
                     })}{" "}
                     {hasArrangement(change) && t("reviewPeriod")}
                   </small>

@@ -32,12 +32,15 @@ export function Holder({
 export function HolderStatus(props: { of: Authorization; isRefused: boolean; isSettled?: boolean }): ReactElement {
   const t = useText("watch");
   const { member, can } = useSession();
-  const it = props.of;
+  const authorization = props.of;
   return (
     <div className={css.status}>
-      <Standing standing={it.standing} isRefused={props.isRefused} />
-      {!props.isSettled && it.member === member && it.standing === "valid" && can("officer") && (
-        <Link href={`${operatorPath(it)}?do=suspend`} aria-label={`${t("suspend")} ${it.name ?? it.number}`}>
+      <Standing standing={authorization.standing} isRefused={props.isRefused} />
+      {!props.isSettled && authorization.member === member && authorization.standing === "valid" && can("officer") && (
+        <Link
+          href={`${operatorPath(authorization)}?do=suspend`}
+          aria-label={`${t("suspend")} ${authorization.name ?? authorization.number}`}
+        >
           {t("suspend")}
         </Link>
       )}

@@ -46,10 +46,10 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
         columns={[
           {
             title: t("finding"),
-            cell: (it) => (
+            cell: (notice) => (
               <>
-                <Link href={pathOf(it)}>{found(it)}</Link>
-                <small className={css.detail}>{controlled(it)}</small>
+                <Link href={pathOf(notice)}>{found(notice)}</Link>
+                <small className={css.detail}>{controlled(notice)}</small>
               </>
             ),
           },
@@ -57,10 +57,10 @@ export function OwnFindings({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
           {
             title: t("actions"),
             numeric: true,
-            cell: (it) => (
+            cell: (notice) => (
               <Button
-                aria-label={`${t("dismiss")}: ${found(it)}, ${it.operators[0]?.authorization.number ?? ""}`}
-                {...dismiss({ findings: [ownDismissal(it)] })}
+                aria-label={`${t("dismiss")}: ${found(notice)}, ${notice.operators[0]?.authorization.number ?? ""}`}
+                {...dismiss({ findings: [ownDismissal(notice)] })}
               >
                 {t("dismiss")}
               </Button>

@@ -18,13 +18,13 @@ import css from "./today.module.css";
 
 type Notice = Schemas["ResultNotice"];
 type Finding = Schemas["NoticedFinding"];
-type Named = Notice["operators"][number];
+type NamedOperator = Notice["operators"][number];
 
 /**
  * Returns the finding to show in a row: the current version if this node can read it, and otherwise the replaced
  * version.
  */
-const shownOf = ({ finding, before }: Notice): Finding | undefined =>
+const shownFinding = ({ finding, before }: Notice): Finding | undefined =>
   (finding?.subject ? finding : undefined) ?? before ?? finding ?? undefined;
 
 function useFindingText(): (of: Finding) => string {
@@ -33,7 +33,7 @@ function useFindingText(): (of: Finding) => string {
   return (it) => (it.subject && outline.found(it.subject)) || categories(it);
 }
 
-function Found({ of }: { of: Notice }): ReactElement {
+function FindingCell({ of }: { of: Notice }): ReactElement {
   const t = useText("watch");
   const records = useText("records");
   const text = useFindingText();
@@ -71,7 +71,7 @@ function Found({ of }: { of: Notice }): ReactElement {
 function Route({ of }: { of: Notice }): ReactElement {
   const t = useText("watch");
   const outline = useOutlineWords();
-  const subject = shownOf(of)?.subject;
+  const subject = shownFinding(of)?.subject;
   return (
     <>
       {subject && outline.route(subject)}{" "}
@@ -82,8 +82,8 @@ function Route({ of }: { of: Notice }): ReactElement {
 }
 
 /** Groups the roles of each authorization, because one firm is often exporter and seller. */
-function holders({ operators }: Notice): [Named, ...Named[]][] {
-  const groups = new Map<string, [Named, ...Named[]]>();
+function holders({ operators }: Notice): [NamedOperator, ...NamedOperator[]][] {
+  const groups = new Map<string, [NamedOperator, ...NamedOperator[]]>();
   for (const it of operators) {
     const key = operatorPath(it.authorization);
     groups.set(key, [it, ...(groups.get(key) ?? [])]);
@@ -91,7 +91,7 @@ function holders({ operators }: Notice): [Named, ...Named[]][] {
   return [...groups.values()];
 }
 
-function NamedHolder({ of, holds }: { of: [Named, ...Named[]]; holds: boolean }): ReactElement {
+function NamedHolder({ of, holds }: { of: [NamedOperator, ...NamedOperator[]]; holds: boolean }): ReactElement {
   const t = useText("watch");
   const fields = useText("resultFields");
   const format = useFormat();
@@ -111,14 +111,14 @@ function NamedHolder({ of, holds }: { of: [Named, ...Named[]]; holds: boolean })
   );
 }
 
-function Unlinked({ of: { total, authorizations } }: { of: Schemas["UnlinkedMeasures"] }): ReactElement {
+function UnlinkedMeasures({ of: { total, authorizations } }: { of: Schemas["UnlinkedMeasures"] }): ReactElement {
   const t = useText("watch");
   return (
     <>
       <div className={css.loss}>{t("unlinked")}</div>
-      {authorizations.map((it) => (
-        <div key={operatorPath(it)}>
-          <Link href={operatorPath(it)}>{it.number}</Link>
+      {authorizations.map((authorization) => (
+        <div key={operatorPath(authorization)}>
+          <Link href={operatorPath(authorization)}>{authorization.number}</Link>
         </div>
       ))}
       {total > authorizations.length && t("unlinkedMore", { count: total - authorizations.length })}
@@ -130,14 +130,14 @@ function Firms({ of }: { of: Notice }): ReactElement {
   const t = useText("watch");
   const format = useFormat();
   const identifiers = (it?: Finding | null): string[] => [...new Set(it?.subject?.operators.map(format.identifier))];
-  const now = identifiers(shownOf(of));
+  const now = identifiers(shownFinding(of));
   const earlier = identifiers(of.before).filter((it) => !now.includes(it));
   return (
     <>
       {holders(of).map((it) => (
         <NamedHolder key={operatorPath(it[0].authorization)} of={it} holds={Boolean(of.finding?.subject)} />
       ))}
-      {of.unlinked_measures && <Unlinked of={of.unlinked_measures} />}
+      {of.unlinked_measures && <UnlinkedMeasures of={of.unlinked_measures} />}
       <small className={css.detail}>{now.join(", ")}</small>
       {earlier.length > 0 && <small className={css.detail}>{t("was", { found: earlier.join(", ") })}</small>}
       {of.concerns.includes("watched") && !of.operators.some((it) => it.watched) && (
@@ -163,14 +163,14 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
         rowKey={pathOf}
         empty=""
         columns={[
-          { title: t("finding"), cell: (it) => <Found of={it} /> },
+          { title: t("finding"), cell: (it) => <FindingCell of={it} /> },
           {
             title: t("foundBy"),
-            cell(it) {
-              const shown = shownOf(it);
+            cell(notice) {
+              const shown = shownFinding(notice);
               return (
                 <>
-                  <Member id={it.member} />
+                  <Member id={notice.member} />
                   <small className={css.detail}>{shown?.reference}</small>
                   <small className={css.detail}>{shown && controlled(shown)}</small>
                 </>
@@ -182,11 +182,11 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
           {
             title: t("actions"),
             numeric: true,
-            cell(it) {
-              const shown = shownOf(it);
+            cell(notice) {
+              const shown = shownFinding(notice);
               const name = [shown && text(shown), shown?.reference].filter(Boolean).join(", ");
               return (
-                <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [dismissalOf(it)] })}>
+                <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [dismissalOf(notice)] })}>
                   {t("dismiss")}
                 </Button>
               );

@@ -2,7 +2,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { readFields } from "precinto";
 import type { ReactElement } from "react";
-import { api, filed, ok, queries, WAIT } from "../../api/client";
+import { api, requireFiled, ok, queries, WAIT } from "../../api/client";
 import { Fields } from "../../records/Fields";
 import { erasesReplaced } from "../../records/proposals";
 import { useText } from "../../text";
@@ -27,7 +27,7 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
           params: { ...WAIT, path },
           body: { proposals: [body] },
         });
-        filed((await ok(request)).results[0]);
+        requireFiled((await ok(request)).results[0]);
       } else await ok(api.POST("/v1/records/{type}/decline", { params: { path }, body }));
       announce(c("done"));
       await queries.invalidateQueries({ queryKey: RECORD_PROPOSALS.queryKey });

@@ -15,7 +15,7 @@ import { Actions, Section } from "../../ui/layout";
 import { AgreementNotices } from "./AgreementNotices";
 import { ArrangementNotices } from "./ArrangementNotices";
 import { ChangeTable } from "./ChangeTable";
-import { everything, useDismiss, useNotices } from "./notices";
+import { dismissalOfAll, useDismiss, useNotices } from "./notices";
 import { OwnFindings } from "./OwnFindings";
 import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
@@ -92,7 +92,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {notPermitted && <Note>{notPermitted}</Note>}
         {count > 1 && (
           <Actions>
-            <Button {...dismiss(everything(notices))}>{t("dismissAll", { count: dismissable })}</Button>
+            <Button {...dismiss(dismissalOfAll(notices))}>{t("dismissAll", { count: dismissable })}</Button>
           </Actions>
         )}
       </>

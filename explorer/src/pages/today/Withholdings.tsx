@@ -45,21 +45,21 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
         { title: t("operator"), cell: (it) => <Holder authorization={it.authorization} /> },
         {
           title: t("decision"),
-          cell: (it) => (
+          cell: (row) => (
             <>
-              <span className={dismiss && it.action === "withhold" ? css.loss : undefined}>{text(it)}</span>{" "}
-              <ResultLink of={it} />
-              {it.source && (
+              <span className={dismiss && row.action === "withhold" ? css.loss : undefined}>{text(row)}</span>{" "}
+              <ResultLink of={row} />
+              {row.source && (
                 <small className={css.detail}>
-                  {t("source")} <OperatorLink of={it.source} /> {it.source.name}
+                  {t("source")} <OperatorLink of={row.source} /> {row.source.name}
                 </small>
               )}
               {kind === "extensions" && (
                 <small className={css.detail}>
-                  {t(it.action === "withhold" && it.extends ? "extensionHint" : "pastExtensionHint")}
+                  {t(row.action === "withhold" && row.extends ? "extensionHint" : "pastExtensionHint")}
                 </small>
               )}
-              {it.unrecorded && <small className={css.detail}>{t("unrecorded")}</small>}
+              {row.unrecorded && <small className={css.detail}>{t("unrecorded")}</small>}
             </>
           ),
         },
@@ -71,10 +71,10 @@ export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
           ? {
               title: t("actions"),
               numeric: true,
-              cell: (it) => (
+              cell: (row) => (
                 <Button
-                  aria-label={`${t("dismiss")}: ${it.authorization.name ?? it.authorization.number}, ${text(it)}`}
-                  {...dismiss({ withholdings: [noticeOf(it)] })}
+                  aria-label={`${t("dismiss")}: ${row.authorization.name ?? row.authorization.number}, ${text(row)}`}
+                  {...dismiss({ withholdings: [noticeOf(row)] })}
                 >
                   {t("dismiss")}
                 </Button>

@@ -83,7 +83,7 @@ export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNoti
  * Builds the request that dismisses all notices. Changes that took effect after the newest block are listed explicitly,
  * because `until_ms` does not cover them. Such changes occur at a node that is cut off.
  */
-export function everything(notices: Notices): Dismissal {
+export function dismissalOfAll(notices: Notices): Dismissal {
   const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;
   const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {

@@ -35,21 +35,21 @@ export function useProposalText(): (proposal: RecordProposal) => string {
     return t("severity", { severity: words.value(SEVERITY, textAt(worst, "/severity")), found });
   }
 
-  return (it) => {
-    const document = documentOf(it);
-    const action = erasesReplaced(it)
+  return (proposal) => {
+    const document = documentOf(proposal);
+    const action = erasesReplaced(proposal)
       ? "erasure"
-      : it.withdrawal
+      : proposal.withdrawal
         ? "withdrawal"
-        : it.changes_version
+        : proposal.changes_version
           ? "correction"
           : "filing";
     const name = textAt(document, "/reference") || textAt(document, "/number");
     const sentence = t(action, {
-      type: [ledger.code("record", it.type), name].filter(Boolean).join(" "),
-      person: person(it.proposed_by) ?? c.code("accountRole", it.role),
+      type: [ledger.code("record", proposal.type), name].filter(Boolean).join(" "),
+      person: person(proposal.proposed_by) ?? c.code("accountRole", proposal.role),
     });
-    return document && it.type === "control-result" && action !== "erasure"
+    return document && proposal.type === "control-result" && action !== "erasure"
       ? `${sentence} ${outcome(document)}.`
       : sentence;
   };

@@ -4,7 +4,7 @@
  */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
-import { api, filed, ok, WAIT } from "../../api/client";
+import { api, requireFiled, ok, WAIT } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { announce, Loaded, Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
@@ -17,7 +17,7 @@ import { RESULTS } from "../results";
 import { cargoOf, containersOf, isIrregular, proposedCargo, withCargo } from "./cargo";
 import { Losses } from "./Losses";
 import { useConflicts } from "./saving";
-import { SCANS, type Stored, type } from "./scans";
+import { SCANS, type StoredRecord, type } from "./scans";
 import { ThreatFields, useCodes } from "./ThreatFields";
 
 interface Props {
@@ -28,7 +28,7 @@ interface Props {
   onClose: () => void;
 }
 
-const readOwn = (type: string, id: string): Promise<Stored> =>
+const readOwn = (type: string, id: string): Promise<StoredRecord> =>
   ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
 
 export function Correction(props: Props): ReactElement {
@@ -52,7 +52,7 @@ export function Correction(props: Props): ReactElement {
   );
 }
 
-function Fields(props: Props & { scan: Stored; document: JsonObject; result?: JsonObject }): ReactElement {
+function Fields(props: Props & { scan: StoredRecord; document: JsonObject; result?: JsonObject }): ReactElement {
   const { id, link, scan, document, result, onClose } = props;
   const t = useText("scanFacts", "upload");
   const outcomes = useText("scan");
@@ -75,7 +75,7 @@ function Fields(props: Props & { scan: Stored; document: JsonObject; result?: Js
     const record = link === undefined ? corrected : put(corrected, "/control_result", link ?? undefined);
     const body = { records: [record], follows: [scan.version] };
     const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))
-      .then(({ results }) => filed(results[0]))
+      .then(({ results }) => requireFiled(results[0]))
       .catch(conflict);
     announce(outcomes.code("outcome", outcome));
     draft.clear();

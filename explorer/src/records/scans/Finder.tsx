@@ -9,7 +9,7 @@ import { Button, Input } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Day } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { type Listed, listedScan } from "../consignment";
+import { type RelatedRecord, listedScan } from "../consignment";
 import { scansOf } from "./scans";
 
 /** The maximum number of matches that the dialog lists. */
@@ -26,7 +26,7 @@ async function find(
   type: Props["type"],
   member: string,
   reference: string,
-): Promise<{ rows: Listed[]; more: boolean }> {
+): Promise<{ rows: RelatedRecord[]; more: boolean }> {
   const query = { member, reference, limit: MAX_MATCHES };
   if (type === "reference-data") {
     const { rows, next } = await scansOf(query);
@@ -65,10 +65,10 @@ export function Finder({ type, onChoose, onClose }: Props): ReactElement {
                 columns={[
                   {
                     title: t("reference"),
-                    cell: (it) => (
+                    cell: (row) => (
                       <>
-                        <p>{it.reference}</p>
-                        <small>{it.fileName}</small>
+                        <p>{row.reference}</p>
+                        <small>{row.fileName}</small>
                       </>
                     ),
                   },

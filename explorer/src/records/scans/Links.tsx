@@ -6,24 +6,24 @@ import { useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { allPages } from "../../ui/tables";
-import { type Consignment, type Listed, listedScan } from "../consignment";
+import { type Consignment, type RelatedRecord, listedScan } from "../consignment";
 import { listAt, textAt } from "../json";
 import { documentOf } from "../record";
 import { SameConsignment } from "../SameConsignment";
 import { Correction } from "./Correction";
 import { Finder } from "./Finder";
-import { scansOf, type Stored } from "./scans";
+import { scansOf, type StoredRecord } from "./scans";
 
 /**
  * The control results of a scan. `isEditable` is true if the member owns the scan and the page shows its newest
  * version.
  */
-export function LinkedResults({ scan, isEditable }: { scan: Stored; isEditable: boolean }): ReactElement {
+export function LinkedResults({ scan, isEditable }: { scan: StoredRecord; isEditable: boolean }): ReactElement {
   const { member } = useSession();
   const document = documentOf(scan);
   const id = textAt(document, "/control_result");
   const type = "control-result";
-  async function load(): Promise<Listed[]> {
+  async function load(): Promise<RelatedRecord[]> {
     // Reading a partner's result would be reported to its owner, although the user has not opened it.
     if (scan.member !== member) return [{ member: scan.member, id }];
     const result = await ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
@@ -43,12 +43,12 @@ export function LinkedResults({ scan, isEditable }: { scan: Stored; isEditable: 
 }
 
 /** The scans of a control result. `current`: the page shows the result's newest version. */
-export function LinkedScans({ result, current }: { result: Stored; current: boolean }): ReactElement {
+export function LinkedScans({ result, current }: { result: StoredRecord; current: boolean }): ReactElement {
   const { member } = useSession();
   const document = documentOf(result);
   const type = "reference-data";
   const query = { member: result.member, control_result: result.id };
-  const load = async (): Promise<Listed[]> =>
+  const load = async (): Promise<RelatedRecord[]> =>
     (await allPages((cursor) => scansOf({ ...query, cursor }))).map(listedScan);
   const isOwn = current && result.member === member;
   return (
@@ -64,7 +64,7 @@ export function LinkedScans({ result, current }: { result: Stored; current: bool
 
 interface Props {
   consignment: Consignment;
-  linked?: { key: string; load: () => Promise<Listed[]> };
+  linked?: { key: string; load: () => Promise<RelatedRecord[]> };
   canLink: boolean;
   canUnlink: boolean;
   /** Pairs the page's record with the other record's `id`, and returns both ids. */
@@ -80,7 +80,7 @@ function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): Re
   const isOfficer = can("officer");
   const pair = open?.other ? pairWith(open.other) : undefined;
   const close = (): void => setOpen(undefined);
-  function rowAction({ id, member: owner, isLinked }: Listed): ReactElement | false {
+  function rowAction({ id, member: owner, isLinked }: RelatedRecord): ReactElement | false {
     return (
       owner === member &&
       (isLinked ? canUnlink : canLink) && (

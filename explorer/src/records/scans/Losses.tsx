@@ -7,10 +7,10 @@ import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Check } from "../../ui/fields";
 import { useMembers } from "../../ui/marks";
-import { factsOf, type Stored } from "./scans";
+import { factsOf, type StoredRecord } from "./scans";
 
 interface Props {
-  record: Stored;
+  record: StoredRecord;
   dropsAdjudication?: boolean;
 }
 

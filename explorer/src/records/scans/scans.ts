@@ -1,14 +1,14 @@
 /** The types and queries for scans that the sections `images` and `controls` share. */
 import { api, ApiError, ok, type Schemas } from "../../api/client";
-import type { Subject } from "../proposals";
+import type { RecordKind } from "../proposals";
 
 export const type = "reference-data";
-export const SCANS: Subject = { type, section: "library", authors: ["annotator", "officer"] };
+export const SCANS: RecordKind = { type, section: "library", authors: ["annotator", "officer"] };
 
-export type Stored = Schemas["RecordAnswer"];
+export type StoredRecord = Schemas["RecordAnswer"];
 type Facts = Extract<Schemas["FactsAnswer"], { modality: string }>;
 
-export const factsOf = (record: Stored): Facts => record.public.facts as Facts;
+export const factsOf = (record: StoredRecord): Facts => record.public.facts as Facts;
 
 /** The largest page of the library. */
 const PAGE = 100;

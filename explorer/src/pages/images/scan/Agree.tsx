@@ -1,14 +1,14 @@
 /** An annotator's public agreement with the annotations of a partner's scan. */
 import { type ReactElement, useState } from "react";
-import { api, committed, ok, WAIT } from "../../../api/client";
-import type { Stored } from "../../../records/scans/scans";
+import { api, requireCommitted, ok, WAIT } from "../../../api/client";
+import type { StoredRecord } from "../../../records/scans/scans";
 import { useText } from "../../../text";
 import { announce } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { FormDialog } from "../../../ui/forms";
 import { readScan, reload } from "./record";
 
-export function Agree({ record }: { record: Stored }): ReactElement {
+export function Agree({ record }: { record: StoredRecord }): ReactElement {
   const t = useText("scan");
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
@@ -19,7 +19,7 @@ export function Agree({ record }: { record: Stored }): ReactElement {
     }
     const params = { ...WAIT, path: { id: record.id } };
     const body = { member: record.member };
-    committed(await ok(api.POST("/v1/records/reference-data/{id}/agree", { params, body })));
+    requireCommitted(await ok(api.POST("/v1/records/reference-data/{id}/agree", { params, body })));
     announce(t("agreed"));
     await reload();
   }

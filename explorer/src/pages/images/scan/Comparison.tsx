@@ -3,12 +3,12 @@ import { type ReactElement, useState } from "react";
 import { useText } from "../../../text";
 import { useClasses } from "./classes";
 import { LightTable } from "./LightTable";
-import { isOverruled, type Numbered, objectsOf } from "./matched";
+import { isOverruled, type MatchedObject, objectsOf } from "./matched";
 import { type Kind, Shapes } from "./Outline";
 import { type Annotation, type ScanData, useAuthor } from "./record";
 import type { Viewer } from "./viewer";
 
-function kindOf(object: Numbered, mark: Annotation): Kind {
+function kindOf(object: MatchedObject, mark: Annotation): Kind {
   if (isOverruled(object, mark)) return "rejected";
   return object.settled || object.unanimous ? "plain" : "disputed";
 }
@@ -34,9 +34,9 @@ export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer })
           value={at}
           onChange={(it) => setChosen(chosen.with(side, Number(it.target.value)))}
         >
-          {authors.map((it, value) => (
-            <option key={it} value={value}>
-              {name(it)}
+          {authors.map((pseudonym, value) => (
+            <option key={pseudonym} value={value}>
+              {name(pseudonym)}
             </option>
           ))}
         </select>
@@ -50,11 +50,11 @@ export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer })
           object.marks
             .filter((it) => it.author === authors[at])
             // Only differences have a label, so that they stand out.
-            .map((it) => ({
-              shape: it.shape,
-              label: object.unanimous ? "" : classes.name(it.label),
-              colour: classes.colour(it.label),
-              kind: kindOf(object, it),
+            .map((annotation) => ({
+              shape: annotation.shape,
+              label: object.unanimous ? "" : classes.name(annotation.label),
+              colour: classes.colour(annotation.label),
+              kind: kindOf(object, annotation),
               number: object.number,
             })),
         )}

@@ -4,19 +4,19 @@ import { useText } from "../../../text";
 import { Check, Input } from "../../../ui/fields";
 import { Section } from "../../../ui/layout";
 import { type Classes, useClasses } from "./classes";
-import { copyOf, isFrom, isOpen, keptOf, keyOf } from "./decision";
-import type { Work } from "./draft";
-import { type Numbered, objectsOf } from "./matched";
+import { copyOf, isFrom, isUndecided, chosenShapeOf, keyOf } from "./decision";
+import type { EditorDraft } from "./draft";
+import { type MatchedObject, objectsOf } from "./matched";
 import { SawNothing, ShowButton } from "./Objects";
-import { type Labelled, Swatch } from "./Outline";
-import { type Annotation, isFinal, type ScanData, useDrawer } from "./record";
+import { type LabelledShape, Swatch } from "./Outline";
+import { type Annotation, isFinal, type ScanData, useAnnotationAuthor } from "./record";
 import css from "./scan.module.css";
 import type { Viewer } from "./viewer";
 
 interface Props {
   scan: ScanData;
   viewer: Viewer;
-  work: Work;
+  work: EditorDraft;
 }
 
 /** Returns the annotators' shapes in the current view, to be drawn beneath the adjudicator's final shapes. */
@@ -24,17 +24,17 @@ export function answersBeneath(
   { scan, viewer, work }: Props,
   classes: Classes,
   title: (number: number) => string,
-): Labelled[] {
+): LabelledShape[] {
   return objectsOf(scan)
     .filter((it) => it.image === viewer.index)
     .flatMap((object) => {
       const answers = object.marks.filter((it) => !isFinal(scan, it));
       const label = [...new Set(answers.map((it) => classes.name(it.label)))].join(" / ");
-      const kind = isOpen(object, work) ? "disputed" : "rejected";
+      const kind = isUndecided(object, work) ? "disputed" : "rejected";
       const number = title(object.number);
-      return answers.map((it): Labelled => ({
-        shape: it.shape,
-        colour: classes.colour(it.label),
+      return answers.map((annotation): LabelledShape => ({
+        shape: annotation.shape,
+        colour: classes.colour(annotation.label),
         kind,
         label,
         number,
@@ -44,11 +44,11 @@ export function answersBeneath(
 
 export function Decisions({ scan, viewer, work }: Props): ReactElement {
   const t = useText("scan", "common");
-  const drawer = useDrawer(scan);
+  const authorOf = useAnnotationAuthor(scan);
   const classes = useClasses(scan);
   const { marks, decided } = work;
-  const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !keptOf(it, work)));
-  function choose(object: Numbered, mark?: Annotation): void {
+  const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !chosenShapeOf(it, work)));
+  function choose(object: MatchedObject, mark?: Annotation): void {
     marks.set([...marks.all.filter((it) => !isFrom(object, it)), ...(mark ? [copyOf(mark)] : [])]);
     marks.select(undefined);
     decided.onChange([...new Set([...decided.value, keyOf(object)])]);
@@ -59,10 +59,10 @@ export function Decisions({ scan, viewer, work }: Props): ReactElement {
       <SawNothing scan={scan} />
       <div className={css.choices}>
         {objects.map((object) => {
-          const kept = keptOf(object, work);
+          const chosen = chosenShapeOf(object, work);
           const radio = { type: "radio", name: `object-${object.number}`, required: true };
           return (
-            <fieldset key={keyOf(object)} className={css.choice} data-open={isOpen(object, work) || undefined}>
+            <fieldset key={keyOf(object)} className={css.choice} data-open={isUndecided(object, work) || undefined}>
               <legend>
                 <ShowButton viewer={viewer} marks={object.marks} text={t("objectNo", { number: object.number })} />
               </legend>
@@ -73,17 +73,17 @@ export function Decisions({ scan, viewer, work }: Props): ReactElement {
                   label={
                     <>
                       <Swatch colour={classes.colour(mark.label)} /> {classes.name(mark.label)}{" "}
-                      <small>{drawer(mark)}</small>
+                      <small>{authorOf(mark)}</small>
                     </>
                   }
-                  checked={kept?.source === mark.id}
+                  checked={chosen?.source === mark.id}
                   onChange={() => choose(object, mark)}
                 />
               ))}
               <Check
                 {...radio}
                 label={t("dropObject")}
-                checked={!kept && !isOpen(object, work)}
+                checked={!chosen && !isUndecided(object, work)}
                 onChange={() => choose(object)}
               />
             </fieldset>

@@ -91,11 +91,11 @@ export function useChange(): (version: Version, before: Version) => string {
   const t = useText("scan", "records");
   const format = useFormat();
   const members = useMembers();
-  return (it, before) => {
-    const partners = it.public.endorsed_by.filter((member) => !before.public.endorsed_by.includes(member));
-    if (partners.length > 0 && it.public.commitment === before.public.commitment)
+  return (version, before) => {
+    const partners = version.public.endorsed_by.filter((member) => !before.public.endorsed_by.includes(member));
+    if (partners.length > 0 && version.public.commitment === before.public.commitment)
       return t("agreedBy", { partners: format.list(partners.map(members.name)) });
-    const changed = (field: string) => it.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
+    const changed = (field: string) => version.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
     if (changed("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
     if (changed("control_result").length > 0) return t("linkChanged");
     return t(ANSWER_FIELDS.some((it) => changed(it).length > 0) ? "annotated" : "corrected");

@@ -16,16 +16,16 @@ import {
   type Shape,
   snap,
 } from "./geometry";
-import { distinct, type Kind, type Labelled, Labels, Outline, pointsText } from "./Outline";
+import { distinct, type Kind, type LabelledShape, Labels, Outline, pointsText } from "./Outline";
 import { positionIn } from "./Pane";
 import css from "./scan.module.css";
 import type { Tools } from "./tools";
 import type { Viewer } from "./viewer";
 
 /** A pointer movement of at most this many screen pixels counts as a click. */
-const CLICK = 3;
+const CLICK_TOLERANCE = 3;
 /** A click within this many screen pixels of a corner hits the corner. */
-const NEAR = 7;
+const HIT_RADIUS = 7;
 
 interface Gesture {
   /** The index of the edited shape; absent for a new box. */
@@ -41,7 +41,7 @@ interface Props {
   tools: Tools;
   classes: Classes;
   /** Other people's shapes, which cannot be edited. Only the disputed ones have a label. */
-  beneath: Labelled[];
+  beneath: LabelledShape[];
 }
 
 export function Drawing({ viewer, marks, tools, classes, beneath }: Props): ReactElement {
@@ -56,7 +56,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
    * Wraps a handler so that it consumes a press of the main button. With Shift or the middle button, the press pans
    * instead.
    */
-  const taking = (action: (event: PointerEvent) => void) => (event: PointerEvent) => {
+  const onMainPress = (action: (event: PointerEvent) => void) => (event: PointerEvent) => {
     if (event.button !== 0 || event.shiftKey) return;
     event.stopPropagation();
     action(event);
@@ -69,11 +69,11 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
   function follow(event: PointerEvent): void {
     const to = locate(event);
     if (corners.length > 0) setCursor(to);
-    if (gesture && (gesture.to || distance(to, gesture.from) * scale > CLICK)) setGesture({ ...gesture, to });
+    if (gesture && (gesture.to || distance(to, gesture.from) * scale > CLICK_TOLERANCE)) setGesture({ ...gesture, to });
   }
   function end(event: PointerEvent): void {
     setGesture(undefined);
-    if (!gesture || (!gesture.to && distance(locate(event), gesture.from) * scale <= CLICK)) return;
+    if (!gesture || (!gesture.to && distance(locate(event), gesture.from) * scale <= CLICK_TOLERANCE)) return;
     const shape = gesture.shapeAt(locate(event), gesture.from);
     if (problemOf(shape, view)) return;
     if (gesture.at === undefined) tools.add(shape);
@@ -83,7 +83,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     if (tool === "box") return begin(event, undefined, (to, from) => boxAround([snap(from, view), snap(to, view)]));
     const point = snap(locate(event), view);
     // A click near the first or last corner closes the polygon. This includes the second click of a double click.
-    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= NEAR))
+    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= HIT_RADIUS))
       return tools.closePolygon();
     marks.select(undefined);
     setCursor(point);
@@ -94,7 +94,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
     const points = cornersOf(shape);
     const handle = (key: string, point: Point, radius: number, press: (event: PointerEvent) => void): ReactElement => {
       const { x, y } = toPane(point);
-      return <circle key={key} className={css.handle} cx={x} cy={y} r={radius} onPointerDown={taking(press)} />;
+      return <circle key={key} className={css.handle} cx={x} cy={y} r={radius} onPointerDown={onMainPress(press)} />;
     };
     return points.flatMap((point, corner) => {
       const next = points[(corner + 1) % points.length] ?? point;
@@ -103,7 +103,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
           marks.update(at, { shape: { polygon: shape.polygon.toSpliced(corner, 1) } });
         else begin(event, at, (to) => reshaped(shape, corner, snap(to, view), view));
       });
-      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * NEAR) return [own];
+      if (shape.box || points.length >= MAX_CORNERS || distance(point, next) * scale < 4 * HIT_RADIUS) return [own];
       const middle = { x: (point.x + next.x) / 2, y: (point.y + next.y) / 2 };
       const insert = (to: Point): Shape =>
         polygonThrough(points.toSpliced(corner + 1, 0, to).map((it) => snap(it, view)));
@@ -136,7 +136,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
       <rect
         width="100%"
         height="100%"
-        onPointerDown={tool === "select" ? () => marks.select(undefined) : taking(draw)}
+        onPointerDown={tool === "select" ? () => marks.select(undefined) : onMainPress(draw)}
       />
       {beneath.map((it, at) => (
         <Outline key={at} viewer={viewer} {...it} />
@@ -145,7 +145,7 @@ export function Drawing({ viewer, marks, tools, classes, beneath }: Props): Reac
         <g
           key={at}
           className={css.movable}
-          onPointerDown={taking((event) =>
+          onPointerDown={onMainPress((event) =>
             begin(event, at, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
           )}
         >

@@ -5,7 +5,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useRef } from "react";
 import { Link } from "wouter";
-import { api, filed, ok, type Schemas, WAIT } from "../../../api/client";
+import { api, requireFiled, ok, type Schemas, WAIT } from "../../../api/client";
 import { useSession } from "../../../api/session";
 import { Losses } from "../../../records/scans/Losses";
 import { useConflicts } from "../../../records/scans/saving";
@@ -19,7 +19,7 @@ import { useLabelTables } from "../library";
 import { useQueue } from "../queue";
 import { useClasses } from "./classes";
 import { answersBeneath, Decisions } from "./Decisions";
-import { markOf, type Task, useWork } from "./draft";
+import { markOf, type Task, useEditorDraft } from "./draft";
 import { Drawing } from "./Drawing";
 import { LightTable } from "./LightTable";
 import { MarkList } from "./MarkList";
@@ -48,7 +48,7 @@ export function Editor(props: Props): ReactElement {
 function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Schemas["LabelTables"]): ReactElement {
   const t = useText("scan", "common");
   const { pseudonym } = useSession().account;
-  const work = useWork(scan, task);
+  const work = useEditorDraft(scan, task);
   const { marks } = work;
   const choice = useTableChoice(scan, tables, work);
   const storedClasses = useClasses(scan);
@@ -63,7 +63,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     return () => controller.abort();
   }, []);
   const advance = useMutation({ mutationFn: async () => queue?.advance(contended.current, mounted.current.signal) });
-  const decides = task === "adjudicate";
+  const isAdjudicating = task === "adjudicate";
   const isEmpty = marks.all.length === 0;
 
   function press(event: KeyPress): void {
@@ -101,10 +101,10 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     // The OpenAPI document does not describe the fields of a shape.
     const body = { version, taxonomy: choice.chosen, annotations: marks.all.map(markOf) as never };
     const reason = work.reason.value.trim();
-    const request = decides
+    const request = isAdjudicating
       ? api.POST("/v1/library/scans/{id}/adjudication", { params, body: { ...body, reason } })
       : api.PUT("/v1/library/scans/{id}/annotations", { params, body });
-    const { outcome } = await ok(request).then(filed).catch(conflict);
+    const { outcome } = await ok(request).then(requireFiled).catch(conflict);
     // Keep the draft of a proposed change, because a supervisor may still decline it.
     if (outcome !== "proposed") work.clear();
     return outcome;
@@ -122,13 +122,13 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
     onClose();
   }
 
-  const beneath = decides
+  const beneath = isAdjudicating
     ? answersBeneath({ scan, viewer, work }, storedClasses, (number) => t("objectNo", { number }))
     : [];
   const drawn = { ...marks, all: marks.all.map((it) => ({ ...it, label: choice.labelOf(it) })) };
   const shapes = <Drawing {...{ viewer, tools, beneath }} marks={drawn} classes={choice.classes} />;
-  const action = `${decides ? "decide" : "save"}${isEmpty ? "Nothing" : ""}` as const;
-  const changesAnswer = !decides && (marks.changed || !hasAnswered(scan, pseudonym));
+  const action = `${isAdjudicating ? "decide" : "save"}${isEmpty ? "Nothing" : ""}` as const;
+  const changesAnswer = !isAdjudicating && (marks.changed || !hasAnswered(scan, pseudonym));
   const further = queue && (
     <>
       <Button kind="link" aria-disabled={advance.isPending} onClick={() => advance.isPending || advance.mutate()}>
@@ -160,14 +160,14 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
         onCancel={discard}
         further={further}
       >
-        <div className={decides ? css.beside : undefined}>
+        <div className={isAdjudicating ? css.beside : undefined}>
           <LightTable viewer={viewer} tools={<Toolbar {...{ tools, choice }} />} panes={[{ shapes }]} />
-          {decides && <Decisions {...{ scan, viewer, work }} />}
+          {isAdjudicating && <Decisions {...{ scan, viewer, work }} />}
         </div>
         {isEmpty && <Unseen viewer={viewer} />}
-        {!decides && <Others {...{ scan, marks }} />}
+        {!isAdjudicating && <Others {...{ scan, marks }} />}
         <Section
-          title={t(decides ? "finalShapes" : "yourShapes")}
+          title={t(isAdjudicating ? "finalShapes" : "yourShapes")}
           actions={work.changed && <small>{t("unsaved")}</small>}
         >
           <TableField choice={choice} />

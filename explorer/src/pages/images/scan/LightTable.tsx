@@ -75,12 +75,12 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
           </div>
         ) : (
           <div className={css.absent}>
-            <Absent viewer={viewer} />
+            <ImagePlaceholder viewer={viewer} />
           </div>
         )}
         <div className={css.readings}>
           <span>{facts.filter(Boolean).join(" · ")}</span>
-          {pixels && <Readings viewer={viewer} pixels={pixels} pointer={pointer} />}
+          {pixels && <PixelReadout viewer={viewer} pixels={pixels} pointer={pointer} />}
           <a
             href={`${baseUrl}/v1/records/${type}/${id.id}/files/${view.sha256}?member=${id.member}`}
             download
@@ -99,7 +99,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
 
 const failure = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
 
-function Absent({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElement {
+function ImagePlaceholder({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElement {
   const t = useText("scan");
   const { member } = useSession();
   if (!pixels) return <p>{t("otherFormat", { format: view.format.toUpperCase() })}</p>;
@@ -164,7 +164,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
   );
 }
 
-function Readings({ viewer, pixels, pointer }: { viewer: Viewer; pixels: Pixels; pointer?: Point }): ReactElement {
+function PixelReadout({ viewer, pixels, pointer }: { viewer: Viewer; pixels: Pixels; pointer?: Point }): ReactElement {
   const t = useText("scan");
   const { view } = viewer;
   const [from = 0, to = 0] = windowOf(pixels, viewer.levels).map(Math.round);

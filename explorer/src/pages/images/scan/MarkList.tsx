@@ -5,7 +5,7 @@ import { readNumber, writeNumber } from "../../../text/numbers";
 import { Empty } from "../../../ui/feedback";
 import { Button, Input, Select } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
-import type { Drafted, Marks } from "./draft";
+import type { DraftMark, Marks } from "./draft";
 import { boxAround, cornersText, DECIMAL, parseCorners, polygonThrough, problemOf, type Shape, snap } from "./geometry";
 import { ShowButton } from "./Objects";
 import css from "./scan.module.css";
@@ -58,9 +58,9 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
   );
 }
 
-function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemove: () => void }): ReactElement {
+function Row(props: Props & { mark: DraftMark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
   const { viewer, marks, mark, at } = props;
-  const { labels, classes, labelled, labelOf, shiftOf } = props.choice;
+  const { labels, classes, labelled, labelOf, meaningChangeOf } = props.choice;
   const t = useText("scan", "common");
   const { shape } = mark;
   const view = viewer.views[mark.image];
@@ -68,13 +68,13 @@ function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemov
   const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });
   const name = t("shapeNo", { number: at + 1 });
   const language = useLanguage();
-  const shift = shiftOf(mark);
+  const meaningChange = meaningChangeOf(mark);
   const relabel =
-    shift &&
+    meaningChange &&
     t("otherMeaning", {
       code: mark.label,
-      before: shift.before.description ?? t("undescribed"),
-      now: shift.now.description ?? t("undescribed"),
+      before: meaningChange.before.description ?? t("undescribed"),
+      now: meaningChange.now.description ?? t("undescribed"),
     });
   const label = {
     label: t("label"),
@@ -107,7 +107,7 @@ function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemov
       <div className={css.coordinates}>
         {shape.box ? (
           (["x", "y", "width", "height"] as const).map((side) => (
-            <Parsed
+            <ShapeField
               key={side}
               label={t(`box.${side}`)}
               inputMode="decimal"
@@ -123,7 +123,7 @@ function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemov
             />
           ))
         ) : (
-          <Parsed
+          <ShapeField
             label={t("corners")}
             shape={shape}
             print={cornersText}
@@ -140,7 +140,7 @@ function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemov
   );
 }
 
-interface ParsedProps extends Pick<ComponentProps<typeof Input>, "label" | "inputMode"> {
+interface ShapeFieldProps extends Pick<ComponentProps<typeof Input>, "label" | "inputMode"> {
   shape: Shape;
   print: (shape: Shape) => string;
   parse: (text: string) => Shape | undefined;
@@ -152,7 +152,7 @@ interface ParsedProps extends Pick<ComponentProps<typeof Input>, "label" | "inpu
 }
 
 /** A field of a shape. Text that does not parse stays in the field, and stops the form from being sent. */
-function Parsed({ shape, print, parse, unreadable, problem, onShape, ...field }: ParsedProps): ReactElement {
+function ShapeField({ shape, print, parse, unreadable, problem, onShape, ...field }: ShapeFieldProps): ReactElement {
   // The typed text is shown until something else changes the value.
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const text = typed?.value === print(shape) ? typed.text : print(shape);

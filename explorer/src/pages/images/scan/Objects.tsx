@@ -9,9 +9,9 @@ import { Table } from "../../../ui/tables";
 import { useClasses } from "./classes";
 import { boundsOf, cornersOf } from "./geometry";
 import { TABLE_ID } from "./LightTable";
-import { isOverruled, type Numbered, objectsOf, standing } from "./matched";
-import { type Labelled, Shapes, Swatch } from "./Outline";
-import { isFinal, type Mark, type ScanData, useAuthor, useDrawer } from "./record";
+import { isOverruled, type MatchedObject, objectsOf, effectiveMarks } from "./matched";
+import { type LabelledShape, Shapes, Swatch } from "./Outline";
+import { isFinal, type Mark, type ScanData, useAuthor, useAnnotationAuthor } from "./record";
 import css from "./scan.module.css";
 import type { Viewer } from "./viewer";
 
@@ -19,11 +19,17 @@ export function Overlay({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   const classes = useClasses(scan);
   const items = objectsOf(scan)
     .filter((it) => it.image === viewer.index)
-    .flatMap((object): Labelled[] => {
-      const label = [...new Set(standing(object).map((it) => classes.name(it.label)))].join(" / ");
+    .flatMap((object): LabelledShape[] => {
+      const label = [...new Set(effectiveMarks(object).map((it) => classes.name(it.label)))].join(" / ");
       const kind = object.settled || object.unanimous ? "plain" : "disputed";
       const { number } = object;
-      return standing(object).map((it) => ({ shape: it.shape, colour: classes.colour(it.label), kind, label, number }));
+      return effectiveMarks(object).map((annotation) => ({
+        shape: annotation.shape,
+        colour: classes.colour(annotation.label),
+        kind,
+        label,
+        number,
+      }));
     });
   return <Shapes {...{ viewer, items }} />;
 }
@@ -55,10 +61,10 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
   const t = useText("scan", "images");
   const c = useText("common");
   const format = useFormat();
-  const drawer = useDrawer(scan);
+  const authorOf = useAnnotationAuthor(scan);
   const classes = useClasses(scan);
   const compared = (scan.review?.annotators ?? 0) > 1 && Boolean(scan.review?.objects.length);
-  function status({ marks, settled, unanimous, consensus }: Numbered): ReactElement {
+  function status({ marks, settled, unanimous, consensus }: MatchedObject): ReactElement {
     if (marks.some((it) => isFinal(scan, it))) return <Status tone="valid">{t("object.decided")}</Status>;
     if (!settled && !unanimous) return <Status tone="suspended">{t("object.disputed")}</Status>;
     if (settled && !consensus) return <Status tone="ended">{t("object.rejected")}</Status>;
@@ -68,17 +74,17 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
     const accepted = marks.some((it) => it.review === "accepted");
     return <Status tone={accepted ? "valid" : "neutral"}>{t(accepted ? "object.accepted" : "object.proposed")}</Status>;
   }
-  const labels = (object: Numbered): ReactElement[] =>
-    object.marks.map((it) => {
-      const Label = isOverruled(object, it) ? "del" : "span";
+  const labels = (object: MatchedObject): ReactElement[] =>
+    object.marks.map((annotation) => {
+      const Label = isOverruled(object, annotation) ? "del" : "span";
       return (
-        <p key={it.id}>
-          <Swatch colour={classes.colour(it.label)} /> <Label>{classes.fullName(it.label)}</Label>{" "}
-          <small>{[drawer(it), it.tool].filter(Boolean).join(", ")}</small>
+        <p key={annotation.id}>
+          <Swatch colour={classes.colour(annotation.label)} /> <Label>{classes.fullName(annotation.label)}</Label>{" "}
+          <small>{[authorOf(annotation), annotation.tool].filter(Boolean).join(", ")}</small>
         </p>
       );
     });
-  const isCompared = ({ marks }: Numbered): boolean => marks.filter((it) => !isFinal(scan, it)).length > 1;
+  const isCompared = ({ marks }: MatchedObject): boolean => marks.filter((it) => !isFinal(scan, it)).length > 1;
   const isUnshared = scan.record.partial && scan.authors.length === 0;
   return (
     <Section title={t("annotations")}>

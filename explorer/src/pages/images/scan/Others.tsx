@@ -5,17 +5,17 @@ import { useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { markOf, type Marks } from "./draft";
-import { objectsOf, standing } from "./matched";
-import { othersOf, type ScanData } from "./record";
+import { objectsOf, effectiveMarks } from "./matched";
+import { countOtherAnnotators, type ScanData } from "./record";
 
 export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): ReactElement | null {
   const t = useText("scan");
   const { pseudonym } = useSession().account;
-  const [asked, setAsked] = useState(false);
-  const existing = objectsOf(scan).flatMap((it) => standing(it).slice(0, 1).map(markOf));
-  if (othersOf(scan, pseudonym) === 0) return null;
+  const [hasRequested, setHasRequested] = useState(false);
+  const existing = objectsOf(scan).flatMap((it) => effectiveMarks(it).slice(0, 1).map(markOf));
+  if (countOtherAnnotators(scan, pseudonym) === 0) return null;
   function copy(): void {
-    setAsked(true);
+    setHasRequested(true);
     if (existing.length > 0) marks.set(existing);
   }
   return (
@@ -27,7 +27,7 @@ export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): React
           <Button kind="link" onClick={copy}>
             {t("startFromExisting")}
           </Button>
-          <p role="status">{asked && existing.length === 0 && t("noneExisting")}</p>
+          <p role="status">{hasRequested && existing.length === 0 && t("noneExisting")}</p>
         </>
       )}
     </Note>

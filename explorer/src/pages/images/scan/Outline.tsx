@@ -6,7 +6,7 @@ import type { Viewer } from "./viewer";
 
 export type Kind = "plain" | "disputed" | "rejected" | "selected";
 
-export interface Labelled {
+export interface LabelledShape {
   shape: Shape;
   kind: Kind;
   colour: string;
@@ -17,8 +17,8 @@ export interface Labelled {
 }
 
 /** The width of one character in the labels' monospace font, in screen pixels. */
-const CHARACTER = 7.2;
-const LINE = 18;
+const CHARACTER_WIDTH = 7.2;
+const LINE_HEIGHT = 18;
 /** The maximum length of a label on the image. A label's description can be a whole sentence. */
 const MAX_LABEL = 32;
 
@@ -31,7 +31,12 @@ export function Swatch({ colour }: { colour: string }): ReactElement {
 
 export const pointsText = (points: Point[]): string => points.map(({ x, y }) => `${x},${y}`).join(" ");
 
-export function Outline({ viewer, shape, kind, colour }: { viewer: Viewer } & Omit<Labelled, "number">): ReactElement {
+export function Outline({
+  viewer,
+  shape,
+  kind,
+  colour,
+}: { viewer: Viewer } & Omit<LabelledShape, "number">): ReactElement {
   const points = pointsText(cornersOf(shape).map(viewer.toPane));
   return (
     <g className={css.outline} data-kind={kind} color={colour}>
@@ -48,7 +53,7 @@ const intersect = (a: Bounds, b: Bounds): boolean =>
  * Draws the labels without overlap. A label that does not fit shrinks to its number, or is omitted until the user zooms
  * in. Shapes that need attention are labelled first, then the smaller shapes, which are usually the threats.
  */
-export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] }): ReactElement[] {
+export function Labels({ viewer, items }: { viewer: Viewer; items: LabelledShape[] }): ReactElement[] {
   const { pane, toPane } = viewer;
   const visible = items
     .map((it) => ({ ...it, ...boundsOf(cornersOf(it.shape).map(toPane)) }))
@@ -58,9 +63,9 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] })
   for (const { x, y, colour, number, label = "" } of visible) {
     const fitting = [`${number} ${shortened(label)}`.trim(), `${number}`]
       .map((text) => {
-        const width = text.length * CHARACTER + 8;
-        const corner = { x: clamp(x - 1, 0, Math.max(0, pane.width - width)), y: Math.max(0, y - LINE - 2) };
-        return { ...corner, width, height: LINE, text, colour };
+        const width = text.length * CHARACTER_WIDTH + 8;
+        const corner = { x: clamp(x - 1, 0, Math.max(0, pane.width - width)), y: Math.max(0, y - LINE_HEIGHT - 2) };
+        return { ...corner, width, height: LINE_HEIGHT, text, colour };
       })
       .find((it) => !placed.some((other) => intersect(it, other)));
     if (fitting) placed.push(fitting);
@@ -76,10 +81,12 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] })
 }
 
 /** Keeps one shape for each number, so that an object gets only one label. */
-export const distinct = (items: Labelled[]): Labelled[] => [...new Map(items.map((it) => [it.number, it])).values()];
+export const distinct = (items: LabelledShape[]): LabelledShape[] => [
+  ...new Map(items.map((it) => [it.number, it])).values(),
+];
 
 /** Draws shapes that cannot be edited. */
-export function Shapes({ viewer, items }: { viewer: Viewer; items: Labelled[] }): ReactElement {
+export function Shapes({ viewer, items }: { viewer: Viewer; items: LabelledShape[] }): ReactElement {
   return (
     <>
       {items.map((it, at) => (

@@ -47,15 +47,15 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
   // React's own wheel listener is passive, so it cannot stop the page from scrolling.
   useEffect(() => {
     const element = pane.current;
-    function turn(event: WheelEvent): void {
+    function onWheel(event: WheelEvent): void {
       // At the smallest zoom, the wheel scrolls down the page.
       if (!element || (zoom === 1 && event.deltaY > 0)) return;
       event.preventDefault();
       const notches = event.deltaY / (event.deltaMode === WheelEvent.DOM_DELTA_PIXEL ? 100 : 3);
       zoomBy(1.25 ** -notches, positionIn(element, event));
     }
-    element?.addEventListener("wheel", turn, { passive: false });
-    return () => element?.removeEventListener("wheel", turn);
+    element?.addEventListener("wheel", onWheel, { passive: false });
+    return () => element?.removeEventListener("wheel", onWheel);
   }, [pane, zoom, zoomBy]);
 
   function press(event: KeyboardEvent): void {

@@ -15,8 +15,17 @@ import { Comparison } from "./Comparison";
 import { Editor } from "./Editor";
 import { LightTable } from "./LightTable";
 import { Objects, Overlay } from "./Objects";
-import { hasAnswered, type Id, isFinal, othersOf, reload, type ScanData, useScan, type View } from "./record";
-import { Register } from "./Register";
+import {
+  hasAnswered,
+  type Id,
+  isFinal,
+  countOtherAnnotators,
+  reload,
+  type ScanData,
+  useScan,
+  type View,
+} from "./record";
+import { ScanRecord } from "./ScanRecord";
 import { Summary } from "./Summary";
 import { useViewer } from "./viewer";
 
@@ -45,15 +54,15 @@ export default function Scan({ member, id }: Id): ReactElement {
     compare: first && (scan?.review?.annotators ?? 0) > 1 && scan?.annotations.some((it) => it.author),
     // The adjudicator cannot annotate: their shapes are the final decision, which only a new adjudication can change.
     annotate: edits && !scan.annotations.some((it) => it.author === pseudonym && isFinal(scan, it)),
-    adjudicate: edits && othersOf(scan, pseudonym) >= OTHERS_FOR_ADJUDICATION,
+    adjudicate: edits && countOtherAnnotators(scan, pseudonym) >= OTHERS_FOR_ADJUDICATION,
   };
   const mode = MODES.find((it) => it === filters.value.mode && allowed[it]);
   const setMode = (mode = ""): void => filters.set({ mode });
   const contested = scan?.review?.state === "contested";
   const primary = allowed.adjudicate ? "adjudicate" : contested && allowed.compare ? "compare" : "annotate";
-  const button = (it: Mode): ReactElement => (
-    <Button key={it} kind={it === primary ? "primary" : undefined} onClick={() => setMode(it)}>
-      {t(it === "adjudicate" && scan?.content?.adjudication ? "adjudicateAgain" : it)}
+  const button = (target: Mode): ReactElement => (
+    <Button key={target} kind={target === primary ? "primary" : undefined} onClick={() => setMode(target)}>
+      {t(target === "adjudicate" && scan?.content?.adjudication ? "adjudicateAgain" : target)}
     </Button>
   );
   const actions = mode ? (
@@ -92,7 +101,7 @@ export default function Scan({ member, id }: Id): ReactElement {
           ) : (
             <>
               <Summary {...{ scan, version }} viewable={false} blind={false} />
-              <Register scan={scan} />
+              <ScanRecord scan={scan} />
             </>
           )
         }
@@ -119,7 +128,8 @@ function Images({ scan, version, views, mode, setMode, edits }: ImagesProps): Re
   const [revealed, setRevealed] = useState(false);
   // A user who could become the second annotator sees the first annotator's shapes only on request.
   const blind = edits && scan.review?.state === "proposed" && !revealed && !hasAnswered(scan, pseudonym);
-  const needsThird = edits && scan.review?.state === "contested" && othersOf(scan, pseudonym) < OTHERS_FOR_ADJUDICATION;
+  const needsThird =
+    edits && scan.review?.state === "contested" && countOtherAnnotators(scan, pseudonym) < OTHERS_FOR_ADJUDICATION;
   async function onSaved(outcome: string): Promise<void> {
     await reload();
     announce(t.code("outcome", outcome));
@@ -152,7 +162,7 @@ function Images({ scan, version, views, mode, setMode, edits }: ImagesProps): Re
           </>
         )}
       </Stack>
-      <Register scan={scan}>{!blind && <Objects {...{ scan, viewer }} />}</Register>
+      <ScanRecord scan={scan}>{!blind && <Objects {...{ scan, viewer }} />}</ScanRecord>
     </>
   );
 }

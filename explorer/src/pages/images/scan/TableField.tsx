@@ -10,14 +10,14 @@ import { nameOf, type TableChoice } from "./table";
 export function TableField({ choice }: { choice: TableChoice }): ReactElement {
   const t = useText("scan");
   const { offered, current, chosen, labels } = choice;
-  const moves = current && chosen && nameOf(current) !== nameOf(chosen);
+  const changesTable = current && chosen && nameOf(current) !== nameOf(chosen);
   return (
     <>
       {offered.length > 1 && (
         <div className={css.narrow}>
           <Select
             label={t("labelTable")}
-            hint={moves ? t("movesTable", { table: nameOf(current) }) : undefined}
+            hint={changesTable ? t("movesTable", { table: nameOf(current) }) : undefined}
             blank={chosen ? false : undefined}
             options={offered.map((it) => [
               nameOf(it),

@@ -69,14 +69,14 @@ function LabelPicker({ tools, choice: { labels = [], classes, offered } }: Props
   }
   return (
     <>
-      {labels.map((it, at) => (
+      {labels.map((label, at) => (
         <Button
-          key={it}
-          title={classes.fullName(it)}
-          aria-pressed={it === tools.label}
-          onClick={() => tools.pickLabel(it)}
+          key={label}
+          title={classes.fullName(label)}
+          aria-pressed={label === tools.label}
+          onClick={() => tools.pickLabel(label)}
         >
-          <kbd>{at + 1}</kbd> <Swatch colour={classes.colour(it)} /> <span>{classes.name(it)}</span>
+          <kbd>{at + 1}</kbd> <Swatch colour={classes.colour(label)} /> <span>{classes.name(label)}</span>
         </Button>
       ))}
     </>

@@ -14,26 +14,26 @@ export type Task = "annotate" | "adjudicate";
  * The meaning of a label code in one table. The node treats two labels as one class if their codes and meanings are
  * equal.
  */
-export interface Sense {
+export interface LabelMeaning {
   meaning?: string;
   description?: string;
 }
 
 /** A shape in the editor. */
-export interface Drafted extends Mark {
+export interface DraftMark extends Mark {
   /** The id of the annotation from which an adjudicator took the shape. */
   source?: string;
   /** The label's meaning at the time when the user chose it; absent for a label that comes from the stored scan. */
-  sense?: Sense;
+  sense?: LabelMeaning;
 }
 
 export interface Marks {
-  all: Drafted[];
+  all: DraftMark[];
   /** Whether the shapes differ from those with which the editor starts. */
   changed: boolean;
   /** Consecutive changes with the same `step`, such as the keystrokes in one field, are undone together. */
-  set: (marks: Drafted[], step?: string) => void;
-  update: (at: number, changes: Partial<Drafted>, step?: string) => void;
+  set: (marks: DraftMark[], step?: string) => void;
+  update: (at: number, changes: Partial<DraftMark>, step?: string) => void;
   remove: (at: number) => void;
   undo?: () => void;
   redo?: () => void;
@@ -41,18 +41,18 @@ export interface Marks {
   select: (at: number | undefined) => void;
 }
 
-interface Bound<T> {
+interface Binding<T> {
   value: T;
   onChange: (value: T) => void;
 }
 
-export interface Work {
+export interface EditorDraft {
   marks: Marks;
   /** The label table that the user has chosen for the scan; empty if the scan keeps its current table. */
-  table: Bound<string>;
+  table: Binding<string>;
   /** The keys of the objects on which the adjudicator has decided. */
-  decided: Bound<string[]>;
-  reason: Bound<string>;
+  decided: Binding<string[]>;
+  reason: Binding<string>;
   /** Whether anything would be lost without a save. */
   changed: boolean;
   clear: () => void;
@@ -60,9 +60,9 @@ export interface Work {
 
 export const markOf = ({ image, label, shape }: Mark): Mark => ({ image, label, shape });
 
-export function useWork(scan: ScanData, task: Task): Work {
+export function useEditorDraft(scan: ScanData, task: Task): EditorDraft {
   const { pseudonym } = useSession().account;
-  const own: Drafted[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
+  const own: DraftMark[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
   const start = task === "adjudicate" ? proposalFor(scan) : { marks: own, decided: [] };
   const initial = { ...start, table: "", reason: "" };
   // `decided` is fixed at the user's first change. An object that appears later is not among the draft's shapes, so it
@@ -78,19 +78,19 @@ export function useWork(scan: ScanData, task: Task): Work {
   };
 }
 
-function useMarks({ value: all, onChange }: Bound<Drafted[]>, start: Drafted[]): Marks {
-  const [history, setHistory] = useState<{ past: Drafted[][]; future: Drafted[][]; step?: string }>({
+function useMarks({ value: all, onChange }: Binding<DraftMark[]>, start: DraftMark[]): Marks {
+  const [history, setHistory] = useState<{ past: DraftMark[][]; future: DraftMark[][]; step?: string }>({
     past: [],
     future: [],
   });
   const [selected, select] = useState<number>();
   const { past, future } = history;
 
-  function set(marks: Drafted[], step?: string): void {
+  function set(marks: DraftMark[], step?: string): void {
     setHistory({ past: step && step === history.step ? past : [...past, all].slice(-MAX_UNDO), future: [], step });
     onChange(marks);
   }
-  function restore(marks: Drafted[], past: Drafted[][], future: Drafted[][]): void {
+  function restore(marks: DraftMark[], past: DraftMark[][], future: DraftMark[][]): void {
     setHistory({ past, future });
     onChange(marks);
     select(undefined);

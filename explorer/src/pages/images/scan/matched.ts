@@ -1,35 +1,36 @@
 /** The objects in a scan. An object is a group of annotations that the node has matched across annotators. */
 import type { Annotation, ScanData, ScanObject } from "./record";
 
-export interface Numbered extends ScanObject {
+export interface MatchedObject extends ScanObject {
   number: number;
   marks: Annotation[];
   /** The accepted annotations. A record may accept several, with different labels. */
-  holding: Annotation[];
+  accepted: Annotation[];
 }
 
 /** Returns the scan's objects. If the node has not matched the annotations, each annotation is a separate object. */
-export function objectsOf({ review, annotations }: ScanData): Numbered[] {
+export function objectsOf({ review, annotations }: ScanData): MatchedObject[] {
   const byId = new Map(annotations.map((it) => [it.id, it]));
   const find = (ids: string[]): Annotation[] => ids.flatMap((id) => byId.get(id) ?? []);
   const single = ({ id, image, review }: Annotation): ScanObject => ({
     ...{ image, annotations: [id], overlap: 1, unanimous: true, settled: true },
     consensus: review === "rejected" ? undefined : id,
   });
-  return (review?.objects.length ? review.objects : annotations.map(single)).map((it, at) => ({
-    ...it,
+  return (review?.objects.length ? review.objects : annotations.map(single)).map((object, at) => ({
+    ...object,
     number: at + 1,
-    marks: find(it.annotations),
-    holding: find(it.annotations.filter((id) => id === it.consensus || review?.consensus.includes(id))),
+    marks: find(object.annotations),
+    accepted: find(object.annotations.filter((id) => id === object.consensus || review?.consensus.includes(id))),
   }));
 }
 
 /** Returns the accepted annotations of an object, or all of its annotations while the object is undecided. */
-export const standing = ({ marks, settled, holding }: Numbered): Annotation[] => (settled ? holding : marks);
+export const effectiveMarks = ({ marks, settled, accepted }: MatchedObject): Annotation[] =>
+  settled ? accepted : marks;
 
 /**
  * Whether the decision on the object rejects this annotation. An annotation with the same label as an accepted one is
  * overruled only if it is explicitly rejected.
  */
-export const isOverruled = ({ settled, holding }: Numbered, { review, label }: Annotation): boolean =>
-  settled && (review === "rejected" || !holding.some((it) => it.label === label));
+export const isOverruled = ({ settled, accepted }: MatchedObject, { review, label }: Annotation): boolean =>
+  settled && (review === "rejected" || !accepted.some((it) => it.label === label));

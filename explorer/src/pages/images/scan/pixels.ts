@@ -12,9 +12,9 @@ const MAX_WIDTH = 8192;
 const MAX_PIXELS = 16_000_000;
 const WHITE = 65_535;
 /** The share of the pixels that may exceed the recorded bit depth, such as those of defective detector cells. */
-const OUTLIERS = 0.01;
+const MAX_OUTLIER_SHARE = 0.01;
 /** The share of the darkest, and of the brightest pixels that automatic levels ignore. */
-const TRIMMED = 0.0001;
+const TRIMMED_SHARE = 0.0001;
 
 export interface Pixels extends DecodedPng {
   /** The values that are black and white before any adjustment. */
@@ -66,7 +66,7 @@ const sum = (counts: Uint32Array): number => counts.reduce((total, it) => total 
 /** Returns the lowest and the highest value, without the few samples at either end that a detector's faults cause. */
 function extremes(counts: Uint32Array): [low: number, high: number] {
   const total = sum(counts);
-  const ignored = total > 100 ? Math.ceil(total * TRIMMED) : 0;
+  const ignored = total > 100 ? Math.ceil(total * TRIMMED_SHARE) : 0;
   let below = 0;
   let above = 0;
   return [counts.findIndex((it) => (below += it) > ignored), counts.findLastIndex((it) => (above += it) > ignored)];
@@ -82,7 +82,7 @@ function rangeOf(png: DecodedPng, recorded = 0): Pick<Pixels, "low" | "high" | "
   // Ignore saturated pixels, because they are possible at every bit depth.
   counts[0] = counts[WHITE] = 0;
   const fits = ({ low, high }: { low: number; high: number }): boolean =>
-    sum(counts) - sum(counts.subarray(low, high + 1)) <= OUTLIERS * png.data.length;
+    sum(counts) - sum(counts.subarray(low, high + 1)) <= MAX_OUTLIER_SHARE * png.data.length;
   const lower = (bits: number) => ({ low: 0, high: 2 ** bits - 1 });
   // If zero means white in a TIFF file, the node inverts the values over all 16 bits. They are then at the top of the
   // range.

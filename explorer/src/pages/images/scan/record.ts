@@ -2,7 +2,7 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, queries, type Schemas } from "../../../api/client";
 import { usePerson } from "../../../api/session";
-import { SCANS, type Stored, type } from "../../../records/scans/scans";
+import { SCANS, type StoredRecord, type } from "../../../records/scans/scans";
 import { useText } from "../../../text";
 import type { Shape, Size } from "./geometry";
 
@@ -12,7 +12,7 @@ export type ScanObject = Schemas["ScanObject"];
 export type Taxonomy = { table: string; version: string };
 
 /** The id prefix of an adjudicator's shapes. */
-export const FINAL = "final:";
+export const FINAL_ID_PREFIX = "final:";
 
 /** One image file of a scan. */
 export interface View extends Size {
@@ -58,7 +58,7 @@ export interface Content {
 }
 
 export interface ScanData {
-  record: Stored;
+  record: StoredRecord;
   /** Absent if this node does not hold the document. */
   content?: Content;
   /** Absent for an earlier version. */
@@ -75,13 +75,13 @@ export interface ScanData {
  * as ordinary annotations.
  */
 export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotation): boolean =>
-  Boolean(content?.adjudication) && id?.startsWith(FINAL);
+  Boolean(content?.adjudication) && id?.startsWith(FINAL_ID_PREFIX);
 
 export const hasAnswered = ({ authors }: ScanData, pseudonym?: string | null): boolean =>
   authors.some((it) => it === pseudonym);
 
 /** Returns the number of the scan's annotators, without the person with this pseudonym. */
-export const othersOf = (scan: ScanData, pseudonym?: string | null): number =>
+export const countOtherAnnotators = (scan: ScanData, pseudonym?: string | null): number =>
   (scan.review?.annotators ?? 0) - Number(scan.review?.authors.some((it) => it === pseudonym) ?? false);
 
 /** Reads one version, by default the newest. */
@@ -97,9 +97,9 @@ export async function readScan({ member, id }: Id, version?: number): Promise<Sc
     : await ok(api.GET("/v1/library/scans/{id}", { params: { path: { id }, query: { member } } }));
   const content = (record.record ?? undefined) as Content | undefined;
   const annotations = content?.annotations?.filter((it) => it.shape) ?? [];
-  const drawers = annotations.filter((it) => !isFinal({ content }, it)).flatMap((it) => it.author ?? []);
+  const shapeAuthors = annotations.filter((it) => !isFinal({ content }, it)).flatMap((it) => it.author ?? []);
   const answered = review?.authors ?? content?.answers?.flatMap((it) => it.author ?? []) ?? [];
-  return { record, content, review, labels, annotations, authors: [...new Set([...answered, ...drawers])] };
+  return { record, content, review, labels, annotations, authors: [...new Set([...answered, ...shapeAuthors])] };
 }
 
 /** Loads a scan. Each read is reported to the owner, so ledger events do not refetch this query. */
@@ -124,7 +124,7 @@ export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined
 }
 
 /** Returns a function that names the annotator or adjudicator who drew an annotation. */
-export function useDrawer(scan: ScanData): (annotation: Annotation) => string {
+export function useAnnotationAuthor(scan: ScanData): (annotation: Annotation) => string {
   const t = useText("scan");
   const person = usePerson();
   const author = useAuthor(scan);

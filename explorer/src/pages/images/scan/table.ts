@@ -4,7 +4,7 @@ import { useSession } from "../../../api/session";
 import { useDraft } from "../../../ui/state";
 import { COMMON } from "../library";
 import { type Classes, classesOf, useClasses } from "./classes";
-import type { Drafted, Sense, Work } from "./draft";
+import type { DraftMark, LabelMeaning, EditorDraft } from "./draft";
 import type { ScanData, Taxonomy } from "./record";
 
 type LabelTable = Schemas["LabelTable"];
@@ -22,14 +22,14 @@ export interface TableChoice {
   /** Creates a shape's label from a code of the chosen table. */
   labelled: (code: string) => Label;
   /** Returns the old and the new meaning of a label if the chosen table changes its meaning. */
-  shiftOf: (label: Label) => { before: Sense; now: Sense } | undefined;
+  meaningChangeOf: (label: Label) => { before: LabelMeaning; now: LabelMeaning } | undefined;
   /** Returns the label's code, or an empty string if the chosen table changes its meaning. */
   labelOf: (label: Label) => string;
 }
 
-export type Label = Pick<Drafted, "label" | "sense">;
+export type Label = Pick<DraftMark, "label" | "sense">;
 
-function senseIn(table: Pick<LabelTable, "meanings" | "descriptions"> | undefined, code: string): Sense {
+function meaningIn(table: Pick<LabelTable, "meanings" | "descriptions"> | undefined, code: string): LabelMeaning {
   const entry = (texts: Record<string, string> = {}): string | undefined =>
     Object.hasOwn(texts, code) ? texts[code] : undefined;
   return { meaning: entry(table?.meanings), description: entry(table?.descriptions) };
@@ -47,35 +47,35 @@ function defaultOf(tables: LabelTable[]): LabelTable | undefined {
   return new Set(candidates.map((it) => it.table)).size === 1 ? candidates[0] : undefined;
 }
 
-export function useTableChoice(scan: ScanData, tables: LabelTable[], work: Work): TableChoice {
+export function useTableChoice(scan: ScanData, tables: LabelTable[], work: EditorDraft): TableChoice {
   const { member } = useSession();
   const stored = useClasses(scan);
   // The table chosen for a scan that has none is remembered for the next such scans. Changing an existing table affects
   // only that scan.
-  const usual = useDraft("label-table", { table: "" });
+  const remembered = useDraft("label-table", { table: "" });
   const current = scan.labels?.table ?? scan.content?.taxonomy;
   const usable = tables.filter((it) => it.owner === member || it.owner === COMMON);
   const isListed = !current || usable.some((it) => nameOf(it) === nameOf(current));
   const offered = isListed ? usable : [current, ...usable];
-  const wanted = current ? work.table.value : usual.value.table;
+  const wanted = current ? work.table.value : remembered.value.table;
   const chosen = offered.find((it) => nameOf(it) === wanted) ?? current ?? defaultOf(usable);
-  const held = chosen && tables.find((it) => nameOf(it) === nameOf(chosen));
-  const moves = current && chosen && nameOf(current) !== nameOf(chosen);
-  const shiftOf: TableChoice["shiftOf"] = ({ label, sense }) => {
-    const before = sense ?? senseIn(moves ? scan.labels : undefined, label);
-    const now = senseIn(held, label);
+  const chosenTable = chosen && tables.find((it) => nameOf(it) === nameOf(chosen));
+  const changesTable = current && chosen && nameOf(current) !== nameOf(chosen);
+  const meaningChangeOf: TableChoice["meaningChangeOf"] = ({ label, sense }) => {
+    const before = sense ?? meaningIn(changesTable ? scan.labels : undefined, label);
+    const now = meaningIn(chosenTable, label);
     // A code that is missing from the table needs no check here, because the node refuses it.
     return before.meaning && now.meaning && before.meaning !== now.meaning ? { before, now } : undefined;
   };
   return {
-    shiftOf,
-    labelled: (label) => ({ label, sense: held && senseIn(held, label) }),
-    labelOf: (it) => (shiftOf(it) ? "" : it.label),
+    meaningChangeOf,
+    labelled: (label) => ({ label, sense: chosenTable && meaningIn(chosenTable, label) }),
+    labelOf: (it) => (meaningChangeOf(it) ? "" : it.label),
     offered,
     current,
     chosen: chosen && { table: chosen.table, version: chosen.version },
-    choose: current ? work.table.onChange : usual.bind("table").onChange,
-    labels: chosen ? held?.labels : [],
-    classes: held ? classesOf(held.labels, held.descriptions) : stored,
+    choose: current ? work.table.onChange : remembered.bind("table").onChange,
+    labels: chosen ? chosenTable?.labels : [],
+    classes: chosenTable ? classesOf(chosenTable.labels, chosenTable.descriptions) : stored,
   };
 }

@@ -1,7 +1,7 @@
 /** The state of the light table: the chosen view, its pixels, zoom, position and levels. All panes share this state. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { useState } from "react";
-import type { Stored } from "../../../records/scans/scans";
+import type { StoredRecord } from "../../../records/scans/scans";
 import { useFilters } from "../../../ui/state";
 import { hasPreview } from "../library";
 import { type Bounds, clamp, type Point, type Size } from "./geometry";
@@ -14,7 +14,7 @@ const MAX_SCALE = 32;
  * The camera that shows the whole image. `x` and `y` locate the pane's centre as fractions of the image's size. At
  * `zoom` 1, the image just fits the pane.
  */
-const WHOLE = { x: 0.5, y: 0.5, zoom: 1 };
+const FIT_CAMERA = { x: 0.5, y: 0.5, zoom: 1 };
 
 export interface Viewer {
   id: Id;
@@ -49,11 +49,11 @@ export interface Viewer {
   setOverlay: (shown: boolean) => void;
 }
 
-export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
+export function useViewer(id: StoredRecord, views: [View, ...View[]]): Viewer {
   const filters = useFilters("view");
   const view = views[Number(filters.value.view) - 1] ?? views[0];
   const [pane, setPane] = useState<Size>({ width: 1, height: 1 });
-  const [camera, setCamera] = useState(WHOLE);
+  const [camera, setCamera] = useState(FIT_CAMERA);
   const [levels, setLevels] = useState(NEUTRAL);
   const [overlay, setOverlay] = useState(true);
   const enabled = hasPreview(view.format);
@@ -69,15 +69,15 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
   const [seen, setSeen] = useState<string[]>([]);
   if (pixels.data && !seen.includes(view.sha256)) setSeen([...seen, view.sha256]);
 
-  const fitting = Math.min(pane.width / view.width, pane.height / view.height);
-  const limit = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitting));
+  const fitScale = Math.min(pane.width / view.width, pane.height / view.height);
+  const limit = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitScale));
   /**
    * Clamps the camera. An image that is smaller than the pane is centred, and a larger one leaves no gap at the edges.
    */
-  function bounded({ x, y, zoom: wanted }: typeof WHOLE): typeof WHOLE {
+  function bounded({ x, y, zoom: wanted }: typeof FIT_CAMERA): typeof FIT_CAMERA {
     const zoom = limit(wanted);
     const within = (centre: number, side: keyof Size): number => {
-      const half = Math.min(0.5, pane[side] / (2 * fitting * zoom * view[side]));
+      const half = Math.min(0.5, pane[side] / (2 * fitScale * zoom * view[side]));
       return clamp(centre, half, 1 - half);
     };
     return { x: within(x, "width"), y: within(y, "height"), zoom };
@@ -91,19 +91,19 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
       const before = bounded(stored);
       const zoom = limit(before.zoom * factor);
       const shift = (axis: keyof Point, side: keyof Size): number =>
-        ((around[axis] - pane[side] / 2) * (1 / before.zoom - 1 / zoom) - by[axis] / zoom) / (fitting * view[side]);
+        ((around[axis] - pane[side] / 2) * (1 / before.zoom - 1 / zoom) - by[axis] / zoom) / (fitScale * view[side]);
       return { x: before.x + shift("x", "width"), y: before.y + shift("y", "height"), zoom };
     });
 
   const { x, y, zoom } = bounded(camera);
-  const scale = fitting * zoom;
+  const scale = fitScale * zoom;
   const middle = { x: pane.width / 2, y: pane.height / 2 };
   const origin = { x: middle.x - x * view.width * scale, y: middle.y - y * view.height * scale };
   const toImage = (it: Point): Point => ({ x: (it.x - origin.x) / scale, y: (it.y - origin.y) / scale });
   const adjust = (changes: Partial<Levels>): void => setLevels((before) => ({ ...before, ...changes }));
   function choose(index: number): void {
     filters.set({ view: index > 0 ? String(index + 1) : "" });
-    setCamera(WHOLE);
+    setCamera(FIT_CAMERA);
   }
   return {
     ...{ id, views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
@@ -113,7 +113,7 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
     toPane: (it) => ({ x: origin.x + it.x * scale, y: origin.y + it.y * scale }),
     zoomBy: (factor, around = middle) => move(factor, around, { x: 0, y: 0 }),
     pan: (by) => move(1, middle, by),
-    fit: () => setCamera(WHOLE),
+    fit: () => setCamera(FIT_CAMERA),
     show(index, area) {
       const { width, height } = views[index] ?? view;
       choose(index);
@@ -131,7 +131,7 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
       adjust(levelsFor(pixels.data, view, toImage({ x: 0, y: 0 }), toImage({ x: pane.width, y: pane.height })));
     },
     reset() {
-      setCamera(WHOLE);
+      setCamera(FIT_CAMERA);
       setLevels(NEUTRAL);
     },
   };

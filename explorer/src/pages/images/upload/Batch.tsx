@@ -22,7 +22,7 @@ import { galleryPath } from "../library";
 import { BLANK, MAX_FILE_GIB } from "./document";
 import { Facts } from "./Facts";
 import { FaultLine, FaultList, NewTab, useFaults } from "./Faults";
-import { type Common, isCommon, type Item, referenceOf, startRun, type State } from "./filing";
+import { type BatchMetadata, isCommon, type Item, referenceOf, startRun, type State } from "./filing";
 import { UsedDepth } from "./Views";
 
 const MAX_FILES = 1_000;
@@ -35,7 +35,7 @@ export default function Batch(): ReactElement {
   const c = useText("common");
   const { member, account } = useSession();
   const [, navigate] = useLocation();
-  const draft = useDraft<Common>("scans", { ...BLANK, threats: [NOT_EXAMINED], fileTimes: false, used: "" });
+  const draft = useDraft<BatchMetadata>("scans", { ...BLANK, threats: [NOT_EXAMINED], fileTimes: false, used: "" });
   const faults = useFaults();
   const running = useRef<AbortController>(null);
   const keys = useRef(0);
@@ -152,10 +152,10 @@ export default function Batch(): ReactElement {
                   { title: c("status"), cell: (it) => <Outcome state={it.state} /> },
                   {
                     title: c("actions"),
-                    cell: (it) =>
+                    cell: (item) =>
                       !isRunning &&
-                      !isDone(it) && (
-                        <Button kind="link" onClick={() => remove(it.key)}>
+                      !isDone(item) && (
+                        <Button kind="link" onClick={() => remove(item.key)}>
                           {c("remove")}
                         </Button>
                       ),

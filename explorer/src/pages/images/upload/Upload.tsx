@@ -1,7 +1,7 @@
 /** The form that files a new scan. The node checks the record before any file is sent. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useLocation } from "wouter";
-import { api, ApiError, filed, ok, queries } from "../../../api/client";
+import { api, ApiError, requireFiled, ok, queries } from "../../../api/client";
 import { upload } from "../../../api/files";
 import { useSession } from "../../../api/session";
 import { isProposed } from "../../../records/proposals";
@@ -56,7 +56,7 @@ export default function Upload(): ReactElement {
     const answer = await send(record);
     // An upload can take long enough for a colleague to use the reference.
     if (refused(answer?.error ? await conflicts(member, reference) : answer?.faults)) return;
-    const { outcome, id } = filed(answer);
+    const { outcome, id } = requireFiled(answer);
     draft.clear();
     announce(t(outcome === "proposed" ? "proposed" : "filed"));
     if (!signal.aborted) navigate(outcome === "proposed" || !id ? "/images/approvals" : scanPath({ member, id }));

@@ -47,9 +47,9 @@ export interface View extends Header {
   used?: string;
 }
 
-type Described = Omit<View, "key" | "share" | "typed">;
+type ViewMetadata = Omit<View, "key" | "share" | "typed">;
 
-export function documentOf(entry: Entry, views: Described[], pseudonym: string): object {
+export function documentOf(entry: Entry, views: ViewMetadata[], pseudonym: string): object {
   const text = (field: Field): string | undefined => entry[field].trim() || undefined;
   const captured = text("/captured");
   const container = text("/identifiers/0/value");
@@ -59,14 +59,14 @@ export function documentOf(entry: Entry, views: Described[], pseudonym: string):
     nature: text("/nature"),
     captured: captured && `${captured}:00${zoneAt(new Date(captured))}`,
     entered: now(),
-    images: views.map((it) => ({
-      sha256: it.sha256,
-      bytes: it.file.size,
-      format: it.format,
-      width: Number(it.width),
-      height: Number(it.height),
-      bit_depth: Number((it.bit_depth === "16" && it.used) || it.bit_depth),
-      view: it.view || undefined,
+    images: views.map((view) => ({
+      sha256: view.sha256,
+      bytes: view.file.size,
+      format: view.format,
+      width: Number(view.width),
+      height: Number(view.height),
+      bit_depth: Number((view.bit_depth === "16" && view.used) || view.bit_depth),
+      view: view.view || undefined,
     })),
     device: { maker: text("/device/maker"), model: text("/device/model") },
     identifiers: container && [{ scheme: "container", value: container }],

@@ -2,7 +2,7 @@
  * Uploads and records the scans of a batch, one scan per file. An image that is already in the library, or awaits
  * approval, is skipped.
  */
-import { api, ApiError, filed, ok } from "../../../api/client";
+import { api, ApiError, requireFiled, ok } from "../../../api/client";
 import { digestOf, upload } from "../../../api/files";
 import { localTime } from "../../../records/draft";
 import { isWithin } from "../../../records/json";
@@ -16,15 +16,15 @@ import type { Fault } from "./Faults";
 import { readHeader } from "./header";
 
 /** The facts that all scans share. `/reference` is the prefix of their references. */
-export type Common = Entry & { fileTimes: boolean; used: string };
+export type BatchMetadata = Entry & { fileTimes: boolean; used: string };
 
 /** A scan or a proposal. */
-type Found = { reference: string; href: string };
+type ScanLink = { reference: string; href: string };
 
 export type State =
   | { is: "waiting" }
   | { is: "reading" | "uploading"; share: number }
-  | ({ is: "filed" | "proposed" | "known" | "knownProposed" } & Found)
+  | ({ is: "filed" | "proposed" | "known" | "knownProposed" } & ScanLink)
   | {
       is: "failed";
       why?: "empty" | "tooLarge" | "damaged" | "otherFormat" | "noDepth";
@@ -58,11 +58,11 @@ export function referenceOf({ file, typed }: Item, prefix: string): string {
 }
 
 /** Whether an error is in a fact that all scans share, so that every other file would fail too. */
-export const isCommon = ({ pointer }: Fault, { fileTimes }: Common): boolean =>
+export const isCommon = ({ pointer }: Fault, { fileTimes }: BatchMetadata): boolean =>
   !["/reference", "/images", ...(fileTimes ? ["/captured", "/entered"] : [])].some((it) => isWithin(pointer, it));
 
 interface Run {
-  common: Common;
+  common: BatchMetadata;
   member: string;
   pseudonym: string;
   signal: AbortSignal;
@@ -73,14 +73,14 @@ interface Run {
 /** Starts a run, and returns the function that files one item. */
 export async function startRun({ common, member, pseudonym, signal, tooLarge }: Run) {
   const proposals = (await allPending(type)).filter((it) => !it.withdrawal).map((it) => (it.record ?? {}) as Content);
-  let covers: Map<string, Found> | undefined;
+  let covers: Map<string, ScanLink> | undefined;
 
   /**
    * Reads the member's scans, keyed by the digest of their cover image. In a scan from a batch, the cover is the only
    * image.
    */
-  async function readCovers(): Promise<Map<string, Found>> {
-    const all = new Map<string, Found>();
+  async function readCovers(): Promise<Map<string, ScanLink>> {
+    const all = new Map<string, ScanLink>();
     const limits = { maxPages: MAX_SEARCHED_PAGES, tooLong: tooLarge, signal };
     for await (const scans of pagesOf((cursor) => scansOf({ member, cursor }), limits))
       for (const it of scans)
@@ -101,8 +101,8 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
     const proposal = proposals.find(hasImage);
     if (copy) return { is: "known", ...copy };
     if (proposal) return { is: "knownProposed", reference: proposal.reference ?? "", href: APPROVALS };
-    if (scan) return taken("exists", scanPath(scan));
-    return proposals.some((it) => it.reference === reference) ? taken("proposed", APPROVALS) : undefined;
+    if (scan) return referenceConflict("exists", scanPath(scan));
+    return proposals.some((it) => it.reference === reference) ? referenceConflict("proposed", APPROVALS) : undefined;
   }
 
   return async (item: Item, report: (state: State) => void): Promise<State> => {
@@ -128,9 +128,9 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
     signal.throwIfAborted();
     const answer = await send(record);
     // A colleague may have filed the reference during the upload.
-    const overtaken = answer?.error && (await lookUp(reference, sha256));
-    if (overtaken) return overtaken;
-    const { outcome, id } = filed(answer);
+    const conflict = answer?.error && (await lookUp(reference, sha256));
+    if (conflict) return conflict;
+    const { outcome, id } = requireFiled(answer);
     if (outcome === "proposed" || !id) {
       proposals.push(record);
       return { is: "proposed", reference, href: APPROVALS };
@@ -141,7 +141,7 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
   };
 }
 
-const taken = (code: string, href: string): State => ({
+const referenceConflict = (code: string, href: string): State => ({
   is: "failed",
   faults: [{ pointer: "/reference", code, hint: "", href }],
 });

@@ -4,7 +4,7 @@ import { ApiError, queries } from "../../../api/client";
 import { useSession } from "../../../api/session";
 import { Notices } from "../../../import/parts";
 import { asTexts, type Question, Questions, questionsOf } from "../../../import/Questions";
-import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../../import/reading";
+import { MAX_FILE_MIB, read, type FilePreview, type Upload } from "../../../import/reading";
 import { READERS } from "../../../records/paths";
 import { useSchemeOptions } from "../../../shared/operators";
 import { useText } from "../../../text";
@@ -14,7 +14,7 @@ import { Form } from "../../../ui/forms";
 import { Row } from "../../../ui/layout";
 import { useDraft, useFilters } from "../../../ui/state";
 import css from "./check.module.css";
-import { CHECKED, kept, MAX_ENTRIES, PARTS } from "./checking";
+import { CHECK_QUERY, checkState, MAX_ENTRIES, PARTS } from "./checking";
 import { Results } from "./Results";
 
 /** Longer text would fill the tab's storage, so it is treated as a file. */
@@ -29,11 +29,11 @@ const withoutBlanks = (values: Record<string, string>): Record<string, string> =
  * Whether a notice is shown with the results instead of in the form. These notices are about unread sheets, unclear
  * columns and the role.
  */
-const isOfSheets = ({ code }: { code: string }): boolean =>
+const isResultNotice = ({ code }: { code: string }): boolean =>
   ["other-sheets", "unclear-columns", "other-role"].includes(code);
 
 /** Returns each part of an entry (identifier, number, name or country) with the column from which the node read it. */
-const partsOf = (reading?: Reading): [string, string][] =>
+const partsOf = (reading?: FilePreview): [string, string][] =>
   reading?.fields.flatMap(({ name, column }): [string, string][] =>
     name !== "entry" && column ? [[name, column]] : [],
   ) ?? [];
@@ -47,28 +47,35 @@ export function CheckList(): ReactElement {
   const withFindings = useSession().can(...READERS);
   const view = useFilters("outcome", "page");
   const [, render] = useReducer((count: number) => count + 1, 0);
-  const { file, reading, column, parts, request, problem } = kept;
+  const { file, reading, column, parts, request, problem } = checkState;
   const [isEditing, setEditing] = useState(false);
-  const [asked, setAsked] = useState<Question[]>([]);
-  const otherSheets = reading?.notices?.filter(isOfSheets) ?? [];
+  const [questions, setQuestions] = useState<Question[]>([]);
+  const resultNotices = reading?.notices?.filter(isResultNotice) ?? [];
   const parties = (reading?.parties?.length ?? 0) > 1 ? (reading?.parties ?? []) : [];
   const party = parties.find((it) => it.column === column) ?? parties.find((it) => it.chosen);
   // Counts the edits, so that a late response for an earlier input is ignored.
   const edits = useRef(0);
 
   /** Changes the input, and removes the results of the earlier input. */
-  function keep(changes: Partial<typeof kept>): void {
+  function updateInput(changes: Partial<typeof checkState>): void {
     edits.current++;
-    Object.assign(kept, { request: undefined, problem: undefined }, changes);
-    queries.removeQueries({ queryKey: CHECKED.queryKey });
+    Object.assign(checkState, { request: undefined, problem: undefined }, changes);
+    queries.removeQueries({ queryKey: CHECK_QUERY.queryKey });
     render();
   }
-  function choose(chosen: Upload | undefined, problem?: typeof kept.problem): void {
-    keep({ file: chosen, problem, reading: undefined, column: undefined, parts: undefined, decisions: new Map() });
+  function choose(chosen: Upload | undefined, problem?: typeof checkState.problem): void {
+    updateInput({
+      file: chosen,
+      problem,
+      reading: undefined,
+      column: undefined,
+      parts: undefined,
+      decisions: new Map(),
+    });
     draft.set({ text: "", ...OPTIONS });
-    setAsked([]);
+    setQuestions([]);
   }
-  async function take(chosen: File | undefined): Promise<void> {
+  async function loadFile(chosen: File | undefined): Promise<void> {
     if (!chosen) return;
     if (chosen.size > LIMITS.size << 20) return choose(undefined, "tooLarge");
     const buffer = await chosen.arrayBuffer().catch(() => undefined);
@@ -81,8 +88,8 @@ export function CheckList(): ReactElement {
       // If the new role belongs to another party in the file, reset the columns so that the node reads that party. A
       // new scheme clears the decisions, because an accepted identifier may not fit it.
       const isOtherParty = name === "role" && parties.some((it) => it.role === value && it !== party);
-      keep(isOtherParty ? { reading: undefined, column: undefined, parts: undefined } : {});
-      if (name === "scheme") kept.decisions.clear();
+      updateInput(isOtherParty ? { reading: undefined, column: undefined, parts: undefined } : {});
+      if (name === "scheme") checkState.decisions.clear();
       draft.set({ [name]: value });
     }
     return { value: draft.value[name], onChange };
@@ -93,25 +100,25 @@ export function CheckList(): ReactElement {
     const input = file ?? pasted(text);
     const edit = ++edits.current;
     const mapping = withoutBlanks({ sheet, encoding, separator });
-    const readColumn = (choices: Pick<typeof kept, "column" | "parts">): Promise<Reading> =>
+    const readColumn = (choices: Pick<typeof checkState, "column" | "parts">): Promise<FilePreview> =>
       read("entries", input, { ...choices, mapping, role: question.role || undefined }).catch((error: unknown) => {
-        if (edit === edits.current) setAsked(questionsOf([error as Error]));
+        if (edit === edits.current) setQuestions(questionsOf([error as Error]));
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
     const first = await readColumn({ column, parts });
     // The user may have chosen the columns for an earlier input. If they do not fit, let the node detect the columns.
     const isFitting = !first.problem || !(column ?? parts);
-    const { rows, ...how } = isFitting ? first : await readColumn({});
+    const { rows, ...layout } = isFitting ? first : await readColumn({});
     if (edit !== edits.current) return;
     const entries = rows.map((it) => ({ line: it.lines[0] ?? 0, parts: it.understood ?? {}, cells: it.cells ?? [] }));
     view.set({ outcome: "", page: "" });
     setEditing(false);
-    keep({
-      reading: { ...how, rows: [] },
+    updateInput({
+      reading: { ...layout, rows: [] },
       ...(!isFitting && { column: undefined, parts: undefined }),
-      request: how.problem
+      request: layout.problem
         ? undefined
-        : { entries, question: withoutBlanks({ ...question, role: how.role ?? "" }), withFindings },
+        : { entries, question: withoutBlanks({ ...question, role: layout.role ?? "" }), withFindings },
     });
   }
 
@@ -122,7 +129,7 @@ export function CheckList(): ReactElement {
   if (request && !isEditing) {
     return (
       <Results key={edits.current} columnsRead={columnsRead} onEdit={() => setEditing(true)}>
-        <Notices notices={otherSheets} />
+        <Notices notices={resultNotices} />
       </Results>
     );
   }
@@ -137,7 +144,7 @@ export function CheckList(): ReactElement {
           error={problem && (problem === "tooLarge" ? t(problem, LIMITS) : i(problem))}
         >
           {(control) => (
-            <FileDrop {...control} onFile={take}>
+            <FileDrop {...control} onFile={loadFile}>
               <p role="status">{file && <strong>{file.name}</strong>}</p>
               <span>{t("drop")}</span>
             </FileDrop>
@@ -163,14 +170,14 @@ export function CheckList(): ReactElement {
             autoFocus={!party}
             value={party?.column ?? ""}
             onChange={(column) => {
-              keep({ column: column || undefined, parts: undefined });
+              updateInput({ column: column || undefined, parts: undefined });
               if (parties.find((it) => it.column === column)?.role) draft.set({ role: "" });
             }}
           />
         </Row>
       )}
       {reading && !(reading.problem && parties.length > 0) && (
-        <Column reading={reading} value={column} onChange={(column) => keep({ column, parts: undefined })} />
+        <Column reading={reading} value={column} onChange={(column) => updateInput({ column, parts: undefined })} />
       )}
       {reading && !reading.problem && reading.columns.length > 1 && <b>{i("option.parts")}</b>}
       {reading && !reading.problem && reading.columns.length > 1 && (
@@ -182,17 +189,17 @@ export function CheckList(): ReactElement {
               blank={columns.length > 1 || part === "country" ? t("notRead") : i("automatic")}
               options={reading.columns.map(({ heading }) => [heading, heading])}
               value={parts?.[part] ?? (columns.length > 1 ? (Object.fromEntries(columns)[part] ?? "") : "")}
-              onChange={(it) => keep({ parts: { ...parts, [part]: it } })}
+              onChange={(it) => updateInput({ parts: { ...parts, [part]: it } })}
             />
           ))}
         </Row>
       )}
-      {asked.length > 0 && (
+      {questions.length > 0 && (
         <Questions
-          questions={asked}
+          questions={questions}
           answers={withoutBlanks({ sheet, encoding, separator })}
           onChange={(changes) => {
-            keep({});
+            updateInput({});
             draft.set(asTexts(changes));
           }}
         />
@@ -203,7 +210,7 @@ export function CheckList(): ReactElement {
         <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
         <Select label={t("scheme")} blank={i("automatic")} options={schemes} {...bind("scheme")} />
       </Row>
-      <details open={otherSheets.length > 0 || undefined}>
+      <details open={resultNotices.length > 0 || undefined}>
         <summary>{i("options")}</summary>
         <Row>
           {(file ? (["sheet", "encoding", "separator"] as const) : (["separator"] as const)).map((name) => (
@@ -216,7 +223,7 @@ export function CheckList(): ReactElement {
 }
 
 /** Says which lines and which column the node read, and offers the other columns. */
-function Column(props: { reading: Reading; value?: string; onChange: (column: string) => void }): ReactElement {
+function Column(props: { reading: FilePreview; value?: string; onChange: (column: string) => void }): ReactElement {
   const t = useText("listCheck");
   const { columns, fields, heading_line, notices, problem } = props.reading;
   const example = (samples: string[]): string => (samples[0] ? ` (${samples[0].slice(0, 30)})` : "");
@@ -237,7 +244,7 @@ function Column(props: { reading: Reading; value?: string; onChange: (column: st
         </Row>
       )}
       {heading_line > 0 && <small>{t("heading", { line: heading_line })}</small>}
-      <Notices notices={notices?.filter((it) => !isOfSheets(it))} />
+      <Notices notices={notices?.filter((it) => !isResultNotice(it))} />
     </>
   );
 }

@@ -13,14 +13,14 @@ import { Button, Check } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
 import { Member, useMembers } from "../../../ui/marks";
 import css from "./check.module.css";
-import { type Checked, decide, type Decision, type Row } from "./checking";
+import { type CheckResult, decide, type Decision, type Row } from "./checking";
 import { Company, useReason, Values } from "./parts";
 
 /** The keyboard shortcuts of the candidates. A row has at most ten candidates. */
 const KEYS = "1234567890";
 
 interface Props {
-  checked: Checked;
+  checked: CheckResult;
   /** The first row of each group that is still unconfirmed. */
   open: Row[];
   row: Row;
@@ -86,10 +86,10 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
         {count > 1 && <small>{t("sameRows", { count })}</small>}
       </div>
       <ul className={css.candidates}>
-        {row.others.map((it, index) => (
-          <li key={`${it.member}/${it.number}`}>
+        {row.others.map((candidate, index) => (
+          <li key={`${candidate.member}/${candidate.number}`}>
             <Button
-              aria-label={`${KEYS[index] ?? ""} ${t("pick")}: ${it.name ?? ""} ${it.number}`}
+              aria-label={`${KEYS[index] ?? ""} ${t("pick")}: ${candidate.name ?? ""} ${candidate.number}`}
               aria-keyshortcuts={KEYS[index]}
               aria-disabled={decision.isPending}
               onClick={() => accept(index)}
@@ -97,11 +97,11 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
               <kbd>{KEYS[index]}</kbd> {t("pick")}
             </Button>
             <div>
-              <Company of={it} />
+              <Company of={candidate} />
             </div>
-            {it.identifier && <code>{identifierText(it.identifier)}</code>}
-            <Member id={it.member} />
-            <Standing standing={it.standing} isRefused />
+            {candidate.identifier && <code>{identifierText(candidate.identifier)}</code>}
+            <Member id={candidate.member} />
+            <Standing standing={candidate.standing} isRefused />
           </li>
         ))}
       </ul>

@@ -16,7 +16,16 @@ import { Outdated } from "../../../ui/Outdated";
 import { useFilters } from "../../../ui/state";
 import { Table } from "../../../ui/tables";
 import css from "./check.module.css";
-import { CHECKED, type Checked, decide, kept, type Outcome, OUTCOMES, proofOf, type Row } from "./checking";
+import {
+  CHECK_QUERY,
+  type CheckResult,
+  decide,
+  checkState,
+  type Outcome,
+  OUTCOMES,
+  proofOf,
+  type Row,
+} from "./checking";
 import { Company, Findings, shortened, useEvidence, useReason, Values, valuesOf } from "./parts";
 import { Queue } from "./Queue";
 
@@ -42,7 +51,7 @@ interface Props {
 export function Results({ columnsRead, onEdit, children }: Props): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const format = useFormat();
-  const query = useQuery(CHECKED);
+  const query = useQuery(CHECK_QUERY);
   const top = useRef<HTMLElement>(null);
   const wasLoaded = useRef(query.isSuccess);
   useEffect(() => {
@@ -52,13 +61,13 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     top.current?.focus({ preventScroll: true });
     top.current?.firstElementChild?.scrollIntoView({ block: innerWidth < 480 ? "start" : "center" });
   }, [query.isSuccess, top]);
-  function answer(checked: Checked): ReactElement {
+  function answer(checked: CheckResult): ReactElement {
     const { rows, eligible, question, effective_ms, known_ms, cut_off } = checked;
-    const asked = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
-    const party = kept.reading?.parties?.find((it) => it.chosen);
+    const timesText = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
+    const party = checkState.reading?.parties?.find((it) => it.chosen);
     const role = `${t("role")}: ${question.role ? t.code("role", question.role) : t("any")}`;
     const facts = [
-      asked,
+      timesText,
       party && `${t("party")}: ${party.column}`,
       role,
       t.code("type", question.type ?? ""),
@@ -84,7 +93,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
         {query.data && answer(query.data)}
         <Button onClick={onEdit}>{t("edit")}</Button>
       </div>
-      <Outdated list={CHECKED.queryKey} />
+      <Outdated list={CHECK_QUERY.queryKey} />
       {children}
       <Loaded query={query}>
         {(checked) => (
@@ -101,11 +110,11 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
 
 /** Returns the headings of the list, if it has several columns. */
 function ownHeadings(): string[] {
-  const headings = kept.reading?.columns.map((it) => it.heading) ?? [];
+  const headings = checkState.reading?.columns.map((it) => it.heading) ?? [];
   return headings.length > 1 ? headings : [];
 }
 
-function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string }): ReactElement {
+function Files({ checked, columnsRead }: { checked: CheckResult; columnsRead: string }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const reasonOf = useReason(checked);
   const evidenceOf = useEvidence();
@@ -115,10 +124,10 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
   const withholding = useText("withholding");
   const proof = useMutation({
     async mutationFn() {
-      const made = await proofOf(checked);
-      if (!made) throw new Error(t("proofDiffers"));
-      download(`${name}.precinto`, made.file);
-      return made.disclosesGrounds;
+      const result = await proofOf(checked);
+      if (!result) throw new Error(t("proofDiffers"));
+      download(`${name}.precinto`, result.file);
+      return result.disclosesGrounds;
     },
   });
   const watch = useMutation({
@@ -193,7 +202,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
   );
 }
 
-function Rows({ checked }: { checked: Checked }): ReactElement {
+function Rows({ checked }: { checked: CheckResult }): ReactElement {
   const t = useText("listCheck", "operators", "common");
   const i = useText("import");
   const format = useFormat();
@@ -202,15 +211,15 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   const evidenceOf = useEvidence();
   const top = useRef<HTMLDivElement>(null);
   const notPermitted = useNotPermitted(checked);
-  const having = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
-  const rows = having(view.value.outcome);
+  const rowsWith = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
+  const rows = rowsWith(view.value.outcome);
   const groups = new Map<string, Row>();
-  for (const row of having("undecided")) groups.set(row.group, groups.get(row.group) ?? row);
+  for (const row of rowsWith("undecided")) groups.set(row.group, groups.get(row.group) ?? row);
   const open = [...groups.values()];
   const mayForget = useSession().can("officer");
   const pages = Math.ceil(rows.length / PAGE_ROWS);
-  const within = (page: number): number => Math.max(1, Math.min(page, pages));
-  const page = within(Math.trunc(Number(view.value.page)) || 1);
+  const clampPage = (page: number): number => Math.max(1, Math.min(page, pages));
+  const page = clampPage(Math.trunc(Number(view.value.page)) || 1);
 
   // After a decision, the queue shows the next unconfirmed row.
   const [from, setFrom] = useState<number>();
@@ -228,12 +237,12 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
 
   function go(name: "first" | "previous" | "next" | "last", to: number): ReactElement {
     function turn(): void {
-      if (within(to) === page) return;
-      view.set({ page: String(within(to)) });
+      if (clampPage(to) === page) return;
+      view.set({ page: String(clampPage(to)) });
       top.current?.scrollIntoView();
     }
     return (
-      <Button aria-disabled={within(to) === page} onClick={turn}>
+      <Button aria-disabled={clampPage(to) === page} onClick={turn}>
         {i(`page.${name}`)}
       </Button>
     );
@@ -252,7 +261,7 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   const validOther = (row: Row): Authorization | undefined =>
     row.outcome === "not-eligible" ? row.others.find((it) => it.standing === "valid") : undefined;
   // The first column that was not read is usually the reference of the consignment.
-  const reference = ownHeadings().findIndex((it) => kept.reading?.unread.includes(it));
+  const reference = ownHeadings().findIndex((it) => checkState.reading?.unread.includes(it));
   return (
     <div ref={top} className={css.rows} tabIndex={-1}>
       <div className={css.totals} role="group" aria-label={t("totals")}>
@@ -263,7 +272,7 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
             aria-pressed={outcome === view.value.outcome}
             onClick={() => view.set({ outcome: outcome ?? "", page: "" })}
           >
-            <b>{format.number(having(outcome).length)}</b>{" "}
+            <b>{format.number(rowsWith(outcome).length)}</b>{" "}
             {outcome ? <Status tone={TONES[outcome]}>{t(`outcome.${outcome}`)}</Status> : t("all")}
           </button>
         ))}

@@ -2,7 +2,7 @@
  * The check of a list of operators. The entries stay in the page's memory and in request bodies, and never appear in a
  * URL.
  */
-import { api, cutOffSince, type Kept, ok, queries, type Schemas } from "../../../api/client";
+import { api, cutOffSince, type CachedResult, ok, queries, type Schemas } from "../../../api/client";
 import type { Upload } from "../../../import/reading";
 import type { Authorization } from "../../../shared/operators";
 import { type ListProof, listProof } from "../../../shared/withholdings";
@@ -21,7 +21,7 @@ export interface Entry {
 }
 
 /** The user's decision about the rows of one firm. */
-interface Decided {
+interface GroupDecision {
   /** The `group` that these rows had before the decision. */
   group: string;
   /** The values that identify the candidate that the user accepted. */
@@ -42,7 +42,7 @@ export interface Request {
 }
 
 /** The input that does not fit into the tab's storage. It outlives the page, so that Back shows the results again. */
-export const kept: {
+export const checkState: {
   file?: Upload;
   /** The reason why the chosen file was refused. */
   problem?: "tooLarge" | "unreadable";
@@ -55,7 +55,7 @@ export const kept: {
   /**
    * The user's decisions, keyed by the row's values, so that they still apply after a change of the role or the day.
    */
-  decisions: Map<string, Decided>;
+  decisions: Map<string, GroupDecision>;
 } = { decisions: new Map() };
 
 const keyOf = ({ parts }: Entry): string => JSON.stringify(parts);
@@ -66,17 +66,17 @@ export type Outcome = (typeof OUTCOMES)[number];
  * A checked row. Rows with the same normalized spelling, or else with equal values, share a `group` and are decided
  * together.
  */
-export type Row = Schemas["CheckRow"] & Entry & Decided & { position: number; outcome: Outcome };
+export type Row = Schemas["CheckRow"] & Entry & GroupDecision & { position: number; outcome: Outcome };
 /** `findings` says whether the rows have the counts of findings; absent if none were requested. */
 type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
-export type Checked = Omit<Answer, "rows"> &
-  Kept & {
+export type CheckResult = Omit<Answer, "rows"> &
+  CachedResult & {
     rows: Row[];
     question: Question;
     changes_ms?: number | null;
   };
 
-function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, decided?: Decided): Row {
+function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, decided?: GroupDecision): Row {
   const { authorization, eligible, match, spelling } = result;
   const open = match === "invalid" ? "invalid" : match === "none" || decided?.isRejected ? "unknown" : "undecided";
   const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : open;
@@ -96,24 +96,24 @@ async function send(question: Question & { known?: string }, rows: Parts[], with
   return counted ? { ...counted, findings: "counted" } : { ...(await post()), findings: "failed" };
 }
 
-const sent = (entry: Entry): Parts => kept.decisions.get(keyOf(entry))?.picked ?? entry.parts;
+const partsToSend = (entry: Entry): Parts => checkState.decisions.get(keyOf(entry))?.picked ?? entry.parts;
 
 /**
  * Returns the query of a check with its exact effective and recorded times, so that a repetition sees the same ledger
  * state.
  */
-const repeated = ({ question, effective_ms, known_ms }: Checked) => ({
+const pinnedQuestion = ({ question, effective_ms, known_ms }: CheckResult) => ({
   ...question,
   date: String(effective_ms),
   known: String(known_ms),
 });
 
-async function check({ entries, question, withFindings }: Request): Promise<Checked> {
+async function check({ entries, question, withFindings }: Request): Promise<CheckResult> {
   // The next scheduled change of any authorization makes the results outdated.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
-  const answer = await send(question, entries.map(sent), withFindings);
+  const answer = await send(question, entries.map(partsToSend), withFindings);
   const rows = entries.map((it, at) =>
-    rowOf(answer.rows[at] as Schemas["CheckRow"], it, at, kept.decisions.get(keyOf(it))),
+    rowOf(answer.rows[at] as Schemas["CheckRow"], it, at, checkState.decisions.get(keyOf(it))),
   );
   return { ...answer, rows, question, changes_ms, cutOffSince: answer.cut_off?.since_ms ?? cutOffSince };
 }
@@ -122,9 +122,9 @@ async function check({ entries, question, withFindings }: Request): Promise<Chec
  * The query for the results of `checkState.request`. It is never refetched automatically, because every check reports
  * the names that it reads to their owners.
  */
-export const CHECKED = {
+export const CHECK_QUERY = {
   queryKey: ["list-check"],
-  queryFn: (): Promise<Checked> => check(kept.request as Request),
+  queryFn: (): Promise<CheckResult> => check(checkState.request as Request),
   staleTime: Infinity,
   gcTime: Infinity,
   structuralSharing: false,
@@ -138,12 +138,13 @@ export type Decision = { candidate: Authorization; country?: string; remember: b
  * Applies a decision to all rows of a group, and checks only one of them again. Returns `false` if neither the
  * candidate's identifier nor its number identifies it uniquely.
  */
-export async function decide(checked: Checked, row: Row, decision: Decision): Promise<boolean> {
-  const { request } = kept;
+export async function decide(checked: CheckResult, row: Row, decision: Decision): Promise<boolean> {
+  const { request } = checkState;
   const { group, parts } = row;
-  const again = async (rows: Parts[]) => (await send(repeated(checked), rows, checked.findings === "counted")).rows;
+  const again = async (rows: Parts[]) =>
+    (await send(pinnedQuestion(checked), rows, checked.findings === "counted")).rows;
   let result: Schemas["CheckRow"] | undefined = row;
-  let decided: Decided | undefined;
+  let decided: GroupDecision | undefined;
   if (decision === "reject") decided = { group, isRejected: true };
   else if (decision === "undo") {
     if (row.isRemembered || row.confirmed)
@@ -163,12 +164,12 @@ export async function decide(checked: Checked, row: Row, decision: Decision): Pr
     if (result && decision.remember) await ok(api.POST("/v1/aeo/spellings", { body }));
   }
   if (!result) return false;
-  if (!request || request !== kept.request) return true;
+  if (!request || request !== checkState.request) return true;
   for (const key of checked.rows.filter((it) => it.group === group).map(keyOf)) {
-    if (decided) kept.decisions.set(key, decided);
-    else kept.decisions.delete(key);
+    if (decided) checkState.decisions.set(key, decided);
+    else checkState.decisions.delete(key);
   }
-  queries.setQueryData<Checked>(CHECKED.queryKey, (all) => {
+  queries.setQueryData<CheckResult>(CHECK_QUERY.queryKey, (all) => {
     const rows = all?.rows.map((it) => (it.group === group ? rowOf(result, it, it.position, decided) : it));
     return all && rows && { ...all, rows, eligible: rows.filter((it) => it.eligible).length };
   });
@@ -178,19 +179,20 @@ export async function decide(checked: Checked, row: Row, decision: Decision): Pr
 /**
  * Returns a proof of the results as of the time of the check; undefined if the node would now give different results.
  */
-export async function proofOf(checked: Checked): Promise<ListProof | undefined> {
+export async function proofOf(checked: CheckResult): Promise<ListProof | undefined> {
   const { rows } = checked;
-  const then = repeated(checked);
-  const body = { ...then, rows: rows.map(sent) };
+  const pinned = pinnedQuestion(checked);
+  const body = { ...pinned, rows: rows.map(partsToSend) };
   const proof = await listProof(body);
   // The ledger state at those times cannot change, but a private record may have arrived or been erased since. Check
   // again the rows that may depend on one.
-  const unfixed = rows.filter(
-    (it) => (it.match !== "identifier" && it.match !== "number") || sent(it).name || it.evidence?.includes("name"),
+  const rowsToRecheck = rows.filter(
+    (it) =>
+      (it.match !== "identifier" && it.match !== "number") || partsToSend(it).name || it.evidence?.includes("name"),
   );
-  if (unfixed.length === 0) return proof;
-  const again = await send(then, unfixed.map(sent));
-  const essence = (all: Schemas["CheckRow"][]): string =>
+  if (rowsToRecheck.length === 0) return proof;
+  const again = await send(pinned, rowsToRecheck.map(partsToSend));
+  const matchKey = (all: Schemas["CheckRow"][]): string =>
     JSON.stringify(all.map((it) => [it.match, it.authorization?.member, it.authorization?.number]));
-  return essence(again.rows) === essence(unfixed) ? proof : undefined;
+  return matchKey(again.rows) === matchKey(rowsToRecheck) ? proof : undefined;
 }

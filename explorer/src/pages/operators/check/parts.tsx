@@ -7,7 +7,7 @@ import { useRefusalText } from "../../../shared/withholdings";
 import { useFormat, useText } from "../../../text";
 import { Status } from "../../../ui/marks";
 import css from "./check.module.css";
-import { type Checked, PARTS, type Row } from "./checking";
+import { type CheckResult, PARTS, type Row } from "./checking";
 
 /**
  * The length at which a cell's text is truncated. A cell can contain megabytes, but the node checks only entries
@@ -63,7 +63,7 @@ export function Findings({
 }
 
 /** Returns a function that says why a row is eligible or not. */
-export function useReason({ names, unnamed }: Checked): (row: Row) => string {
+export function useReason({ names, unnamed }: CheckResult): (row: Row) => string {
   const t = useText("listCheck", "operators");
   const flawText = useFlawText();
   const refusal = useRefusalText();

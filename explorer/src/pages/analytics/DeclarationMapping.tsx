@@ -3,11 +3,11 @@ import type { ReactElement } from "react";
 import { errorsOf } from "../../import/causes";
 import { Columns } from "../../import/Columns";
 import { useDeclarationWords } from "../../import/declarations";
-import { columnsOf, fold, type Mapping, ruleOf } from "../../import/mapping";
+import { columnsOf, normalizeName, type Mapping, ruleOf } from "../../import/mapping";
 import { MappingFile, Options } from "../../import/Options";
-import { HowRead, Notices, Problem } from "../../import/parts";
-import { isAsked, Questions, questionsOf } from "../../import/Questions";
-import type { Reading, Upload } from "../../import/reading";
+import { FileFormatSummary, Notices, Problem } from "../../import/parts";
+import { isQuestion, Questions, questionsOf } from "../../import/Questions";
+import type { FilePreview, Upload } from "../../import/reading";
 import { SavedMappings } from "../../import/Saved";
 import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
@@ -22,17 +22,17 @@ export interface Settings {
 }
 
 /** The node's preview, with the file and the settings that produced it. */
-export interface Read extends Settings {
+export interface PreviewState extends Settings {
   file: Upload;
-  reading: Reading;
+  reading: FilePreview;
 }
 
-export const isReadWith = (last: Read, { mapping, defaults }: Settings): boolean =>
+export const isReadWith = (last: PreviewState, { mapping, defaults }: Settings): boolean =>
   JSON.stringify([last.mapping, last.defaults]) === JSON.stringify([mapping, defaults]);
 
 interface Props {
   /** The latest preview; undefined if the node could not parse the file. A file option may fix that. */
-  last: Read | undefined;
+  last: PreviewState | undefined;
   /** The error of the latest preview request. */
   error: Error | null;
   settings: Settings;
@@ -43,7 +43,13 @@ interface Props {
 /** The fields that are often the same in a whole file. */
 const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
 
-export function Understood({ last, error, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
+export function DeclarationMapping({
+  last,
+  error,
+  settings: { mapping, defaults },
+  onChange,
+  onLoad,
+}: Props): ReactElement {
   const t = useText("analytics");
   const i = useText("import");
   const format = useFormat();
@@ -56,20 +62,22 @@ export function Understood({ last, error, settings: { mapping, defaults }, onCha
     const rule = ruleOf(mapping, field) ?? {};
     return Boolean(defaults[field]) || columnsOf(rule).length > 0 || (rule.value ?? "") !== "";
   }
-  const lacking = isStale ? missing.filter((it) => !isSupplied(it)) : missing;
-  const mapped = Object.keys(mapping.fields ?? {}).flatMap((it) => columnsOf(ruleOf(mapping, it) ?? {}).map(fold));
-  const unused = isStale ? unread.filter((it) => !mapped.includes(fold(it))) : unread;
+  const stillMissing = isStale ? missing.filter((it) => !isSupplied(it)) : missing;
+  const mapped = Object.keys(mapping.fields ?? {}).flatMap((it) =>
+    columnsOf(ruleOf(mapping, it) ?? {}).map(normalizeName),
+  );
+  const unused = isStale ? unread.filter((it) => !mapped.includes(normalizeName(it))) : unread;
   const props = { kind: "declarations", mapping, onChange: (mapping: Mapping) => onChange({ mapping }) } as const;
   // A missing field that can have a default value gets an input in the form of defaults. The table of columns lists the
   // other required fields.
-  const asked = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
+  const defaultFields = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
     CONSTANT.test(it),
   );
   const listed = fields.map((it) => ({
     ...it,
-    required: (it.required || missing.includes(it.name)) && !asked.includes(it.name),
+    required: (it.required || missing.includes(it.name)) && !defaultFields.includes(it.name),
   }));
-  const isUnfit = !!problem && missing.length === 0 && !isAsked(problem);
+  const hasBadColumns = !!problem && missing.length === 0 && !isQuestion(problem);
   function defaultOf(field: string): ReactElement {
     const options = words.choices(field);
     const input = {
@@ -81,24 +89,24 @@ export function Understood({ last, error, settings: { mapping, defaults }, onCha
   }
   return (
     <Stack>
-      {last && <HowRead {...last} />}
+      {last && <FileFormatSummary {...last} />}
       <Questions
         questions={questionsOf([error, problem])}
         answers={mapping}
         onChange={(changes) => onChange({ mapping: { ...mapping, ...changes } })}
       />
-      {problem && lacking.length > 0 && (
+      {problem && stillMissing.length > 0 && (
         <Problem detail={isStale ? "" : problem.detail}>
-          {t("missingFields", { list: lacking.map(words.title).join("; ") })}
+          {t("missingFields", { list: stillMissing.map(words.title).join("; ") })}
         </Problem>
       )}
-      {isUnfit && <Problem detail={problem.detail}>{i("badColumns")}</Problem>}
-      {asked.length > 0 && (
+      {hasBadColumns && <Problem detail={problem.detail}>{i("badColumns")}</Problem>}
+      {defaultFields.length > 0 && (
         <fieldset>
           <legend>
             <b>{t("defaults")}</b>
           </legend>
-          <div className={css.fields}>{asked.map(defaultOf)}</div>
+          <div className={css.fields}>{defaultFields.map(defaultOf)}</div>
         </fieldset>
       )}
       {last && (
@@ -107,7 +115,7 @@ export function Understood({ last, error, settings: { mapping, defaults }, onCha
       {unused.length > 0 && <Note tone="suspended">{i("unread", { list: format.list(unused) })}</Note>}
       <Notices notices={notices} />
       {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
-      <details open={!last || isUnfit}>
+      <details open={!last || hasBadColumns}>
         <summary>{t("readingOptions")}</summary>
         <Options {...props} errors={isStale ? [] : errorsOf(last?.reading)}>
           <SavedMappings {...props} onChange={onLoad} />

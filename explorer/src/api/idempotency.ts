@@ -1,31 +1,31 @@
 /** Gives each write to the ledger an idempotency key, and repeats the write if its response is lost. */
 
 /** The delay before each retry, in milliseconds. */
-const PAUSES_MS = [300, 1000, 3000];
+const RETRY_DELAYS_MS = [300, 1000, 3000];
 
 /** The timeout of the request that reads how long the node remembers idempotency keys. */
 const PROBE_TIMEOUT_MS = 5000;
 
 /** The writes to the ledger that have no parameter `wait`. */
-const GOVERNANCE = /\/v1\/proposals(\/\d+\/\w+)?$/;
+const GOVERNANCE_PATH = /\/v1\/proposals(\/\d+\/\w+)?$/;
 
 /**
  * Sends a request, and retries a write whose outcome is unknown. If no retry gets a definite outcome, returns the
  * result of the first attempt.
  */
-export async function fetchOnce(request: Request, baseUrl: string): Promise<Response> {
+export async function fetchIdempotent(request: Request, baseUrl: string): Promise<Response> {
   const { pathname, searchParams } = new URL(request.url);
-  if (request.method === "GET" || !(searchParams.has("wait") || GOVERNANCE.test(pathname))) return fetch(request);
+  if (request.method === "GET" || !(searchParams.has("wait") || GOVERNANCE_PATH.test(pathname))) return fetch(request);
   // `randomUUID` exists only on pages that are served with TLS.
   request.headers.set("Idempotency-Key", crypto.getRandomValues(new Uint32Array(4)).join("-"));
   const started = Date.now();
   const first = fetch(request.clone());
-  if (!(await isLost(first))) return first;
-  for (const pause of PAUSES_MS) {
+  if (!(await isOutcomeUnknown(first))) return first;
+  for (const pause of RETRY_DELAYS_MS) {
     await new Promise((resolve) => setTimeout(resolve, pause));
-    const remembered = await rememberedMs(baseUrl);
-    if (remembered === undefined) continue;
-    if (remembered <= Date.now() - started || request.signal.aborted) break;
+    const retentionMs = await keyRetentionMs(baseUrl);
+    if (retentionMs === undefined) continue;
+    if (retentionMs <= Date.now() - started || request.signal.aborted) break;
     const response = await fetch(request.clone()).catch(() => undefined);
     if (response && response.status < 500 && ![401, 403, 429].includes(response.status)) return response;
   }
@@ -35,7 +35,7 @@ export async function fetchOnce(request: Request, baseUrl: string): Promise<Resp
 /**
  * Whether the outcome of an attempt is unknown, because the connection broke or because the node or a proxy timed out.
  */
-async function isLost(attempt: Promise<Response>): Promise<boolean> {
+async function isOutcomeUnknown(attempt: Promise<Response>): Promise<boolean> {
   const response = await attempt.catch(() => undefined);
   if (!response) return true;
   if (response.status < 502 || response.status > 504) return false;
@@ -50,7 +50,7 @@ async function isLost(attempt: Promise<Response>): Promise<boolean> {
  * Returns how long the node remembers idempotency keys: 0 if its release does not support them, and undefined if the
  * node is down.
  */
-async function rememberedMs(baseUrl: string): Promise<number | undefined> {
+async function keyRetentionMs(baseUrl: string): Promise<number | undefined> {
   try {
     const response = await fetch(`${baseUrl}/v1/idempotency`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
     if (response.ok) return ((await response.json()) as { remembered_ms: number }).remembered_ms;

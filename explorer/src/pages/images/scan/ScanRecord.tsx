@@ -20,7 +20,7 @@ const hasDigests = ({ disclosure: { fields } }: Disclosed, views: View[]): boole
   views.every((it, at) => fields.get(`${IMAGES}/${at}/sha256`) === it.sha256) &&
   !fields.has(`${IMAGES}/${views.length}/sha256`);
 
-export function Register({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
+export function ScanRecord({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
   const t = useText("scan");
   const { member } = useSession();
   const change = useChange();
