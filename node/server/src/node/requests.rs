@@ -72,8 +72,8 @@ pub(super) async fn answer_requests(
                 });
             }
             Ok(PeerRequest::IdKeys(keys)) => {
-                if let Some(all) = exchange.merge_id_keys(request.from, &keys) {
-                    let _ = request.respond.respond(cbor::encode(&all));
+                if let Some(merged_keys) = exchange.merge_id_keys(request.from, &keys) {
+                    let _ = request.respond.respond(cbor::encode(&merged_keys));
                 }
             }
             Ok(PeerRequest::Reclaim(requested)) => {
@@ -91,8 +91,8 @@ pub(super) async fn answer_requests(
                 });
             }
             Ok(PeerRequest::Reading(until_ms)) => {
-                if let Ok(list) = exchange.serve_report(request.from, until_ms) {
-                    let _ = request.respond.respond(cbor::encode(&list));
+                if let Ok(report) = exchange.serve_report(request.from, until_ms) {
+                    let _ = request.respond.respond(cbor::encode(&report));
                 }
             }
             Ok(PeerRequest::Receipt(id)) => {

@@ -58,8 +58,8 @@ use super::{
 };
 use crate::node_config::{NodeConfig, RECOVERY_FILE};
 
-/// Number of attempts by a stopping leader to transfer leadership, each to the next voter. The
-/// first voter may be unfit to lead, or may not have replied recently.
+/// Number of times a stopping leader tries to transfer leadership. Each attempt goes to the next
+/// voter, because a voter may be unfit to lead, or may not have replied recently.
 const TRANSFER_ATTEMPTS: u32 = 3;
 
 /// Timeout of each attempt. A leadership transfer takes one round trip.
@@ -99,8 +99,8 @@ struct Shared {
 }
 
 impl RunningChannel {
-    /// Starts the channel of `files`, and registers its metrics in `registry`. Also returns the
-    /// router of the channel's HTTP API.
+    /// Starts the channel that `files` defines, and registers its metrics in `registry`. Also
+    /// returns the router of the channel's HTTP API.
     pub(super) async fn start(
         files: ChannelFiles,
         host: Host,
@@ -129,8 +129,8 @@ impl RunningChannel {
         let nodes = Registry::new(&StatePort(ledger.view())).nodes()?;
         let node = this_node(&config, &nodes, &contacts, &raft_log)?;
         metrics.set_info(&genesis.name, node.id, &node.member);
-        let known = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
-        let replica_config = replica_config(&config, known, origin, &executor)?;
+        let known_nodes = KnownNodes { node: &node, nodes: &nodes, contacts: &contacts };
+        let replica_config = replica_config(&config, known_nodes, origin, &executor)?;
         let replica = Replica::new(replica_config, LogPort(raft_log.clone()), applied(&head))?;
         let (raft, raft_inbox) = raft::channel(&replica);
         raft.send_internal(Input::Protocol(Registry::new(&StatePort(ledger.view())).protocol()?));
@@ -144,7 +144,7 @@ impl RunningChannel {
         let peers = contacts.peers(&nodes, executor.membership());
         let (network, inbox) = start_network(&config, hello, peers).await?;
         let (nodes, registered) = watch::channel(Arc::new(nodes));
-        let (heights, height) = watch::channel(head.block.height);
+        let (heights, height_receiver) = watch::channel(head.block.height);
         let code = Arc::new(CodeDirectory(config.code.clone()));
         let modules =
             Modules { code, runtime: host.tools.runtime.clone(), network: network.clone() };
@@ -170,7 +170,7 @@ impl RunningChannel {
             metrics,
             network,
             raft,
-            heights: height,
+            heights: height_receiver,
             registered,
         };
         let (allow_list, contact_reports, retired) = shared.allow_list(contacts);
@@ -189,11 +189,11 @@ impl RunningChannel {
         owner::spawn_task("roster", allow_list.run());
         owner::spawn_task("introductions", shared.introducer(contact_reports.clone()).run());
         let parts = ServeParts { inbox, snapshots, config, registry, contact_reports };
-        let served = shared.serve(parts);
-        if served.is_err() {
+        let serve_result = shared.serve(parts);
+        if serve_result.is_err() {
             shared.raft.stop();
         }
-        let api_router = served?;
+        let api_router = serve_result?;
         housekeeping.start();
         owner::spawn_task("link", shared.link_watch().run());
         fetcher.start();
@@ -221,8 +221,8 @@ impl RunningChannel {
         let mut status = self.raft.watch();
         for _ in 0..TRANSFER_ATTEMPTS {
             self.raft.send_internal(Input::TransferLeadership);
-            let gone = status.wait_for(|status| status.leader != Some(self.node));
-            if timeout(TRANSFER_TIMEOUT, gone).await.is_ok() {
+            let leader_changed = status.wait_for(|status| status.leader != Some(self.node));
+            if timeout(TRANSFER_TIMEOUT, leader_changed).await.is_ok() {
                 return;
             }
         }
@@ -238,8 +238,8 @@ impl RunningChannel {
     pub(super) async fn stop(self) {
         self.network.shutdown().await;
         self.stop_replica();
-        let synced = tokio::task::spawn_blocking(move || self.ledger.get().sync());
-        match synced.await {
+        let sync_task = tokio::task::spawn_blocking(move || self.ledger.get().sync());
+        match sync_task.await {
             Ok(Ok(applied)) => tracing::info!(raft_index = applied.index, "stopped"),
             Ok(Err(error)) => {
                 tracing::error!(%error, "failed to sync the ledger; the next start replays the Raft log")
@@ -351,8 +351,8 @@ impl Shared {
     }
 
     /// Starts serving peers, and returns the router of the HTTP API.
-    fn serve(&self, served: ServeParts) -> anyhow::Result<Router> {
-        let ServeParts { inbox, snapshots, config, registry, contact_reports } = served;
+    fn serve(&self, parts: ServeParts) -> anyhow::Result<Router> {
+        let ServeParts { inbox, snapshots, config, registry, contact_reports } = parts;
         let submitter = self.submitter();
         let endorser = self.endorser(&config)?;
         let calls = OwnCalls {
@@ -543,7 +543,7 @@ impl Shared {
 async fn forward_to_raft(mut frames: tokio::sync::mpsc::Receiver<Frame>, raft: RaftHandle) {
     while let Some(frame) = frames.recv().await {
         let input = Input::Message { from: frame.from, bytes: frame.bytes.to_vec() };
-        // A full queue drops the message, as the network also may. Raft retransmits.
+        // Drop the message if the queue is full. Raft tolerates lost messages and retransmits them.
         let _ = raft.send_external(input);
     }
 }

@@ -91,8 +91,8 @@ pub(super) fn replica_config(
     })
 }
 
-/// Returns the channel and its epoch. The epoch is the ledger's, or for a node that joins after a
-/// recovery, the one in its epoch file.
+/// Returns the channel and its epoch. The epoch normally comes from the ledger. A node that joins
+/// after a recovery reads it from its epoch file.
 pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result<Origin> {
     let origin = executor.tip().origin;
     let file = config.contacts.with_file_name(EPOCH_FILE);
@@ -106,8 +106,8 @@ pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result
     Ok(Origin { epoch: epoch_in_file.max(origin.epoch), ..origin })
 }
 
-/// Returns the ledger's name for the hello message. The name differs between epochs, so that nodes
-/// of different epochs refuse each other.
+/// Returns the hash that identifies the ledger in the hello message. It differs between epochs, so
+/// that nodes of different epochs refuse each other.
 pub(super) fn ledger_name(origin: Origin) -> Hash {
     match origin.epoch {
         0 => origin.channel,

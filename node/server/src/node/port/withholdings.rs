@@ -1,4 +1,4 @@
-//! Keeps the parties' withholdings current with their record log on the ledger.
+//! Caches the parties' withholdings, and updates the cache from their record log on the ledger.
 
 use std::sync::Arc;
 
@@ -28,13 +28,13 @@ impl LiveWithholdings {
             return Ok(Arc::default());
         };
         let key = StateKey::new(contract.id).component(WITHHOLDINGS)?;
-        let mut known = self.0.lock();
+        let mut cached = self.0.lock();
         while let Some(bytes) =
-            state.0.record_log_entry(key.as_bytes(), known.recorded().len() as u64)?
+            state.0.record_log_entry(key.as_bytes(), cached.recorded().len() as u64)?
         {
             let entry = RecordedWithholding::read(&cbor::decode(&bytes)?);
-            Arc::make_mut(&mut known).push(entry.context("failed to decode a withholding")?);
+            Arc::make_mut(&mut cached).push(entry.context("failed to decode a withholding")?);
         }
-        Ok(known.clone())
+        Ok(cached.clone())
     }
 }

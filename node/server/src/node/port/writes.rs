@@ -1,6 +1,6 @@
-//! The write path: signs, endorses and submits a request's transactions, which continue in
-//! `ledger::submit`. Each step passes on the errors of earlier steps, so every item gets exactly
-//! one result.
+//! The write path: signs and endorses a request's transactions, and passes them to
+//! `ledger::submit`. Each step forwards the errors of earlier steps, so every item gets exactly one
+//! result.
 
 use std::time::Instant;
 
@@ -15,7 +15,8 @@ use crate::node::{
     ledger::{endorse::CollectError, submit::SubmitError},
 };
 
-/// Number of transactions at which a request forms its own batch, and waits for no other request.
+/// A request with at least this many transactions forms its own batch, and waits for no other
+/// request.
 const MIN_BULK: usize = 32;
 
 /// One result for each item of a request.
@@ -49,8 +50,12 @@ impl<T> Batch<T> {
         Batch { items: Vec::new(), clients: Vec::new() }
     }
 
-    fn push(&mut self, items: impl ExactSizeIterator<Item = T>, to: oneshot::Sender<WriteResults>) {
-        self.clients.push((items.len(), to));
+    fn push(
+        &mut self,
+        items: impl ExactSizeIterator<Item = T>,
+        client: oneshot::Sender<WriteResults>,
+    ) {
+        self.clients.push((items.len(), client));
         self.items.extend(items);
     }
 }
@@ -72,26 +77,27 @@ impl Port {
     }
 
     /// Submits the requests that need no further endorsement, so that no partner delays them.
-    /// Returns the transactions of the other requests, each with whether it is missing
+    /// Returns the transactions of the other requests. Each is paired with `true` if it is missing
     /// endorsements.
     fn submit_endorsed(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
-        let collects = |write: &Write| write.endorsements == Endorsements::Collected;
-        let examined = writes.iter().filter(|it| collects(it)).flat_map(|it| &it.transactions);
-        let mut lack = self.collector.needs_endorsements(examined).into_iter();
+        let should_collect = |write: &Write| write.endorsements == Endorsements::Collected;
+        let examined =
+            writes.iter().filter(|it| should_collect(it)).flat_map(|it| &it.transactions);
+        let mut needs_endorsements = self.collector.needs_endorsements(examined).into_iter();
         let mut complete = Batch::new();
-        let mut lacking = Batch::new();
+        let mut incomplete = Batch::new();
         for write in writes {
-            let count = if collects(&write) { write.transactions.len() } else { 0 };
-            let lacks: Vec<bool> = lack.by_ref().take(count).collect();
+            let count = if should_collect(&write) { write.transactions.len() } else { 0 };
+            let is_incomplete: Vec<bool> = needs_endorsements.by_ref().take(count).collect();
             let transactions = write.transactions.into_iter();
-            if lacks.contains(&true) {
-                lacking.push(transactions.zip(lacks), write.answers);
+            if is_incomplete.contains(&true) {
+                incomplete.push(transactions.zip(is_incomplete), write.answers);
             } else {
                 complete.push(transactions.map(Ok), write.answers);
             }
         }
         self.submit_batch(complete);
-        lacking
+        incomplete
     }
 }
 
@@ -119,7 +125,7 @@ impl SharedPort {
         Some(NodeError { hint, ..NodeError::new(codes::NO_LEADER, message).retryable() })
     }
 
-    /// Submits the transactions that `signed` yields, of which there are `count`.
+    /// Submits the `count` transactions that `signed` yields.
     pub(super) async fn write(
         &self,
         count: usize,
@@ -134,7 +140,7 @@ impl SharedPort {
         let _preparing = submissions.submit(count);
         self.pace(count).await;
         let (transactions, slots) = split_errors(signed.await);
-        let (answers, answered) = oneshot::channel();
+        let (answers, result_receiver) = oneshot::channel();
         let write = Write { transactions, endorsements, answers };
         let port = self.clone();
         // Do not combine requests while writes are stopped. During a dispute, the node accepts a
@@ -147,7 +153,7 @@ impl SharedPort {
         } else {
             port.write_all(vec![write], count >= MIN_BULK).await;
         }
-        match answered.await {
+        match result_receiver.await {
             Ok(answers) => fill(slots, answers.into_iter()),
             Err(_) => vec![Err(internal(&anyhow::anyhow!("the node is stopping"))); count],
         }

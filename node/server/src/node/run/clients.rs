@@ -83,12 +83,12 @@ impl Shared {
         let lookup_key = port.lookup_key.clone();
         let metrics = HttpMetrics::register(&registry)?;
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
-        let received = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
+        let arrivals = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
         let controls = Arc::new(Live::new(exchange.clone()));
         let search = Indexes::start(exchange.clone(), controls.clone());
         let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
         let library = Library::start(exchange.clone());
-        let records = Arc::new(RecordService::open(config, node.clone(), exchange, received)?);
+        let records = Arc::new(RecordService::open(config, node.clone(), exchange, arrivals)?);
         Ok(precinto_api::router(ApiConfig {
             decoder: &crate::decoding::UPLOADS,
             webhooks: Webhooks::open_with(
@@ -145,18 +145,19 @@ impl Shared {
             network: self.network.clone(),
             witnessed: watch::Sender::new(WitnessedCheckpoint::load(config, self.origin.epoch)),
         });
-        let witnessed = self.metrics.witnessed.clone();
+        let witnessed_gauge = self.metrics.witnessed.clone();
         let outbound = self.host.outbound.clone();
-        let missing = self.metrics.witnesses_missing.clone();
-        let rounds = WitnessTask::new(&tlog, config, witnessed, missing, outbound)?;
+        let missing_gauge = self.metrics.witnesses_missing.clone();
+        let witness_task =
+            WitnessTask::new(&tlog, config, witnessed_gauge, missing_gauge, outbound)?;
         if !config.witnesses.is_empty() {
-            tokio::spawn(rounds.run(self.heights.clone()));
+            tokio::spawn(witness_task.run(self.heights.clone()));
         }
         Ok(tlog)
     }
 }
 
-/// Forwards `heights` until the node stops. The streams that follow the returned receiver then end
+/// Forwards `heights` until the node stops. The streams that watch the returned receiver then end
 /// with a final message, instead of being cut off.
 fn until_stopped(
     mut heights: watch::Receiver<u64>,

@@ -23,8 +23,8 @@ use crate::{
     vault_copy,
 };
 
-/// Maximum number of delivery notifications queued for the counters. On overflow, all records are
-/// counted again.
+/// Maximum number of delivery notifications that wait to be counted. If the queue overflows, the
+/// delivery counters are rebuilt from all records.
 const MAX_NOTICES: usize = 4096;
 
 impl Shared {
@@ -36,13 +36,13 @@ impl Shared {
     ) -> anyhow::Result<Arc<Exchange>> {
         let vault = config.vault_key.open(&config.vault);
         let vault = vault.map_err(|error| {
-            let place = config.vault.display();
+            let path = config.vault.display();
             match error.downcast_ref().is_some_and(VaultError::is_damage) {
                 true => error.context(format!(
-                    "the vault {place} is damaged: run `precinto fsck` on this node, then restore the vault \
+                    "the vault {path} is damaged: run `precinto fsck` on this node, then restore the vault \
                      from a backup or repair it (docs/operating/RECOVERY.md, \"A damaged vault\")"
                 )),
-                false => error.context(format!("cannot open the vault {place}")),
+                false => error.context(format!("cannot open the vault {path}")),
             }
         })?;
         let (arrived, _) = watch::channel(vault.newest_arrival());
@@ -118,15 +118,15 @@ async fn serve_copies(
         let ledger = ledger.get();
         let directory = directory.clone();
         let disk = disk.clone();
-        let served = owner::blocking(move || {
+        let result = owner::blocking(move || {
             vault_copy::serve(&vault)
                 .and(vault_copy::serve_ledger(&directory, &ledger, || disk.has_space_for(0)))
         })
         .await;
-        if !is_failing && let Err(error) = &served {
+        if !is_failing && let Err(error) = &result {
             tracing::error!(%error, "failed to create or remove a copy for a backup");
         }
-        is_failing = served.is_err();
+        is_failing = result.is_err();
         sleep(vault_copy::POLL_INTERVAL).await;
     }
 }

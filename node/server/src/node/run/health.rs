@@ -16,14 +16,14 @@ use crate::{
     node_config::NodeConfig,
 };
 
-/// Guards the free space of every directory that the channel writes to.
+/// Creates the guard that checks the free space in every directory that the channel writes to.
 pub(super) fn open_disk(config: &NodeConfig) -> anyhow::Result<Arc<Disk>> {
     let NodeConfig { data, vault, audit, saved, code, users, .. } = config;
     let disk = Disk::open(data, config.disk_reserve)
         .with_context(|| format!("cannot reserve disk space in {}", data.display()))?;
-    let others =
+    let other_directories =
         [users.with_file_name("."), vault.clone(), audit.clone(), saved.clone(), code.clone()];
-    Ok(Arc::new(disk.guarding(others.into())))
+    Ok(Arc::new(disk.guarding(other_directories.into())))
 }
 
 impl Shared {

@@ -34,32 +34,39 @@ impl Tracker for Controls {
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
-        let counted = self.counters.review(exchange, agreed, versions, &mut schedule)?;
-        let seized = self.seizures.review(exchange, agreed, versions, &mut schedule)?;
-        let rated = match self.has_rates {
+        let for_counters = self.counters.review(exchange, agreed, versions, &mut schedule)?;
+        let for_seizures = self.seizures.review(exchange, agreed, versions, &mut schedule)?;
+        let for_rates = match self.has_rates {
             true => self.rates.review(exchange, agreed, versions, &mut schedule)?,
             false => vec![None; versions.len()],
         };
         schedule.extend(each_document(
             exchange,
             versions,
-            |at| counted[at].is_some() || seized[at].is_some() || rated[at].is_some(),
-            |at, copy| {
-                let counted =
-                    counted[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy));
-                let seized =
-                    seized[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy));
+            |index| {
+                for_counters[index].is_some()
+                    || for_seizures[index].is_some()
+                    || for_rates[index].is_some()
+            },
+            |index, copy| {
+                let for_counters = for_counters[index]
+                    .map(|basis| ParsedDocument::new(basis, &versions[index], copy));
+                let for_seizures = for_seizures[index]
+                    .map(|basis| ParsedDocument::new(basis, &versions[index], copy));
                 (
-                    counted,
-                    seized,
-                    rated[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy)),
+                    for_counters,
+                    for_seizures,
+                    for_rates[index]
+                        .map(|basis| ParsedDocument::new(basis, &versions[index], copy)),
                 )
             },
-            |at, (counted, seized, rated)| {
-                let seized = seized.and_then(|it| self.seizures.add(&versions[at], it));
-                let counted = counted.and_then(|it| self.counters.add(&versions[at], it));
-                let rated = rated.and_then(|it| self.rates.add(&versions[at], it));
-                counted.into_iter().chain(seized).chain(rated).min()
+            |index, (for_counters, for_seizures, for_rates)| {
+                let for_seizures =
+                    for_seizures.and_then(|it| self.seizures.add(&versions[index], it));
+                let for_counters =
+                    for_counters.and_then(|it| self.counters.add(&versions[index], it));
+                let for_rates = for_rates.and_then(|it| self.rates.add(&versions[index], it));
+                for_counters.into_iter().chain(for_seizures).chain(for_rates).min()
             },
         )?);
         Ok(schedule)

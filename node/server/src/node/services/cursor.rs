@@ -1,4 +1,4 @@
-//! Cursors of listings that follow the ledger's order of records.
+//! Cursors for listings that return records in the ledger's order.
 
 use std::{fmt, str::FromStr};
 
@@ -9,8 +9,8 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-/// Maximum length of the owner in a cursor, in bytes. It exceeds every member id, and still fits in
-/// a state key.
+/// Maximum length of the owner in a cursor, in bytes. The limit is enough for every member id, and
+/// small enough for a state key.
 const MAX_OWNER_BYTES: usize = 32;
 
 /// Owner and id of a record. As a cursor it is written `owner.id`.
@@ -26,7 +26,7 @@ impl RecordKey {
         RecordKey { owner: version.member.clone(), id: version.id }
     }
 
-    /// Returns the reference to the record of this key and type.
+    /// Combines this key with a record type into a [`RecordRef`].
     pub(in crate::node) fn with(self, record_type: RecordType) -> RecordRef {
         RecordRef { owner: self.owner, record_type, id: self.id }
     }

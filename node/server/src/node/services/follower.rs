@@ -1,11 +1,12 @@
-//! Keeps an in-memory value, such as a projection or the feed's journal, current with the ledger
-//! and the vault. The value advances when a reader requests it, and the first pass after a start
-//! covers all records.
+//! Keeps an in-memory value, such as a projection or the feed's journal, up to date with the ledger
+//! and the vault. The value is updated when a reader requests it. The first update after a start is
+//! a *pass*: a scan of all records.
 //!
-//! A record is reconsidered when the ledger has a new version of it, when its document arrives,
-//! when its authorization changes, and at a time that the [`Tracker`] chooses. All records are
-//! reconsidered when an agreement changes, and at midnight UTC, when agreements begin and end.
-//! Short steps let a node stop while it reads a large vault.
+//! To *reconsider* a record is to recompute its contribution to the value. This happens when the
+//! ledger has a new version of the record, when its document arrives, when its authorization
+//! changes, and at a time that the [`Tracker`] chooses. All records are reconsidered when an
+//! agreement changes, and at midnight UTC, when agreements begin and end. The work is split into
+//! short steps, so that a node can stop while it reads a large vault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -37,10 +38,10 @@ use super::{
 use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
 
 /// Maximum number of records that one step handles for each kind of work.
-const STEP: usize = 2000;
+const STEP_SIZE: usize = 2000;
 
-/// Records are scheduled at most this far ahead, in milliseconds. The daily pass schedules later
-/// times before they are due.
+/// A recheck is scheduled at most this far ahead, in milliseconds. A later recheck is dropped, and
+/// a daily pass schedules it again in time.
 const HORIZON_MS: u64 = 2 * DAY_MS;
 
 /// Maximum time that a request waits for a current value before it uses an incomplete one.
@@ -51,13 +52,13 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     /// Name of the index in progress reports.
     const NAME: &str;
 
-    /// The record types to follow.
+    /// The record types from which the value is computed.
     const TYPES: &[RecordType];
 
     /// Whether a record is also reconsidered when the node delivers or erases it.
     const FOLLOWS_DELIVERIES: bool;
 
-    /// Updates the value for the newest versions of distinct records.
+    /// Updates the value from the newest versions in `records`. No record occurs twice.
     fn reconsider(
         &mut self,
         exchange: &Exchange,
@@ -78,7 +79,7 @@ pub(in crate::node) enum Recheck {
     OnDelivery,
 }
 
-/// A value that follows the ledger and the vault, shared between requests.
+/// A value that is kept up to date with the ledger and the vault, and is shared between requests.
 pub(in crate::node) struct Live<T> {
     exchange: Arc<Exchange>,
     follower: Arc<RwLock<Follower<T>>>,
@@ -113,8 +114,8 @@ impl<T: Tracker> Live<T> {
         }
     }
 
-    /// Changes the value for a reason other than a record. `change` may block, and returns whether
-    /// all records must be reconsidered.
+    /// Modifies the value directly, for example after its settings have changed. `change` may
+    /// block, and returns whether all records must be reconsidered.
     pub(in crate::node) async fn change(
         &self,
         change: impl FnOnce(&mut T) -> bool + Send + 'static,
@@ -158,7 +159,7 @@ struct Pass {
     seen: u64,
 }
 
-/// A value, and the position up to which it has followed the ledger and the vault.
+/// A value, and the positions up to which it includes the ledger's events and the vault's arrivals.
 pub(in crate::node) struct Follower<T> {
     tracker: T,
     /// Records to reconsider, each with its due time. A time of 0 means now.
@@ -203,7 +204,7 @@ impl<T: Tracker> Follower<T> {
             && !self.has_work(now_ms)
             // Use the ledger's head, not the announced height: a client can learn of a commit
             // before it is announced.
-            && end_of(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
+            && end_position(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
             && self.next_arrival > exchange.vault.newest_arrival()
             && self.deliveries.has_changed().is_ok_and(|changed| !changed)
             && self.touched.as_ref().is_none_or(broadcast::Receiver::is_empty)
@@ -226,17 +227,18 @@ impl<T: Tracker> Follower<T> {
             self.pass = Some(Pass::default());
         }
         self.report_progress(exchange, &agreed)?;
-        let due = self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP);
-        let due: Vec<_> = due.cloned().collect();
+        let due_records =
+            self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP_SIZE);
+        let due_records: Vec<_> = due_records.cloned().collect();
         let mut versions: BTreeMap<RecordType, Vec<_>> = BTreeMap::new();
-        for record in due.iter().map(|(_, record)| record).collect::<BTreeSet<_>>() {
+        for record in due_records.iter().map(|(_, record)| record).collect::<BTreeSet<_>>() {
             versions.entry(record.record_type).or_default().extend(agreed.version(record)?);
         }
         for (record_type, versions) in versions {
             self.reconsider(exchange, &agreed, record_type, &versions)?;
         }
-        for done in &due {
-            self.due.remove(done);
+        for entry in &due_records {
+            self.due.remove(entry);
         }
         self.continue_pass(exchange, &agreed)?;
         self.report_progress(exchange, &agreed)?;
@@ -248,7 +250,7 @@ impl<T: Tracker> Follower<T> {
         exchange: &Exchange,
         agreed: &AgreementView,
     ) -> Result<(), NodeError> {
-        let mut remaining = STEP;
+        let mut remaining = STEP_SIZE;
         while let Some(pass) = self.pass.clone().filter(|_| remaining > 0) {
             let record_type = T::TYPES[pass.record_type];
             let mut versions = Vec::new();
@@ -260,8 +262,12 @@ impl<T: Tracker> Follower<T> {
             remaining -= versions.len();
             let after = versions.last().filter(|_| remaining == 0).map(RecordKey::of);
             let next = pass.record_type + usize::from(after.is_none());
-            let seen = pass.seen + versions.len() as u64;
-            self.pass = (next < T::TYPES.len()).then_some(Pass { record_type: next, after, seen });
+            let seen_count = pass.seen + versions.len() as u64;
+            self.pass = (next < T::TYPES.len()).then_some(Pass {
+                record_type: next,
+                after,
+                seen: seen_count,
+            });
         }
         Ok(())
     }
@@ -280,25 +286,26 @@ impl<T: Tracker> Follower<T> {
         Ok(())
     }
 
-    fn mark(&mut self, records: impl IntoIterator<Item = RecordRef>) {
+    fn mark_due(&mut self, records: impl IntoIterator<Item = RecordRef>) {
         let tracked = records.into_iter().filter(|it| T::TYPES.contains(&it.record_type));
         self.due.extend(tracked.map(|record| (0, record)));
     }
 
-    /// Marks the records that arrived. Returns whether there are no further arrivals.
+    /// Marks the newly arrived records as due. Returns `true` if all arrivals have been read.
     fn follow_arrivals(&mut self, exchange: &Exchange) -> Result<bool, NodeError> {
         if self.deliveries.borrow_and_update().has_changed() {
             let awaited = std::mem::take(&mut self.awaited);
-            self.mark(awaited);
+            self.mark_due(awaited);
         }
         if self.day.is_none() {
             // The first pass reads everything that has arrived so far.
             self.next_arrival = exchange.vault.newest_arrival() + 1;
         }
-        let arrivals = exchange.vault.arrivals(self.next_arrival, STEP).map_err(vault_error)?;
-        let is_last = arrivals.len() < STEP;
+        let arrivals =
+            exchange.vault.arrivals(self.next_arrival, STEP_SIZE).map_err(vault_error)?;
+        let is_last = arrivals.len() < STEP_SIZE;
         self.next_arrival = arrivals.last().map_or(self.next_arrival, |it| it.number + 1);
-        self.mark(arrivals.into_iter().map(|it| RecordRef {
+        self.mark_due(arrivals.into_iter().map(|it| RecordRef {
             owner: it.owner,
             record_type: it.record.record_type,
             id: it.record.id,
@@ -306,30 +313,31 @@ impl<T: Tracker> Follower<T> {
         Ok(is_last)
     }
 
-    /// Marks the records that were delivered or erased. Starts a pass if notices were dropped.
+    /// Marks the delivered or erased records as due. Starts a pass if notifications were dropped.
     fn follow_touched(&mut self) {
         for _ in 0..self.touched.as_ref().map_or(0, broadcast::Receiver::len) {
             match self.touched.as_mut().map(broadcast::Receiver::try_recv) {
-                Some(Ok(records)) => self.mark(records),
+                Some(Ok(records)) => self.mark_due(records),
                 Some(Err(TryRecvError::Lagged(_))) => self.pass = Some(Pass::default()),
                 _ => break,
             }
         }
     }
 
-    /// Marks the records that changed on the ledger. Returns whether there are no further events.
+    /// Marks the records that changed on the ledger as due. Returns `true` if all events have been
+    /// read.
     fn follow_events(
         &mut self,
         exchange: &Exchange,
         agreed: &AgreementView,
     ) -> Result<bool, NodeError> {
         let view = agreed.ledger.view();
-        let end = end_of(view)?;
+        let end = end_position(view)?;
         if self.next_event >= end {
             return Ok(true);
         }
-        // Installing a snapshot leaves a gap in the events. The snapshot's own block has a summary
-        // but no events, so check the summary of the previous block.
+        // Start a pass if an installed snapshot has left a gap in the events. The snapshot's own
+        // block has a summary but no events, so check the summary of the previous block.
         let block = view
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;
@@ -342,15 +350,17 @@ impl<T: Tracker> Follower<T> {
             return Ok(true);
         };
         self.next_event = Position { height: changes.last.height, index: changes.last.index + 1 };
-        self.mark(changes.affected);
+        self.mark_due(changes.affected);
         if changes.agreements_changed {
             self.pass = Some(Pass::default());
         }
         let versions = changes.versions.iter();
         let versions =
             versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreed.affects_deliveries(it));
-        self.mark(versions.map(|(of, version)| RecordKey::of(version).with(*of)));
-        self.mark(changes.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
+        self.mark_due(
+            versions.map(|(record_type, version)| RecordKey::of(version).with(*record_type)),
+        );
+        self.mark_due(changes.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
         if changes.has_more {
             return Ok(false);
         }
@@ -366,13 +376,14 @@ impl<T: Tracker> Follower<T> {
         versions: &[Version<Facts>],
     ) -> Result<(), NodeError> {
         let mut schedule = Schedule::new();
-        for (at, version) in versions.iter().enumerate() {
-            schedule.extend(self.details.watch(agreed, version)?.map(|it| (at, Recheck::At(it))));
+        for (index, version) in versions.iter().enumerate() {
+            schedule
+                .extend(self.details.watch(agreed, version)?.map(|it| (index, Recheck::At(it))));
         }
         schedule.extend(self.tracker.reconsider(exchange, agreed, (record_type, versions))?);
         let horizon_ms = wall_clock_ms() + HORIZON_MS;
-        for (at, recheck) in schedule {
-            let record = || RecordKey::of(&versions[at]).with(record_type);
+        for (index, recheck) in schedule {
+            let record = || RecordKey::of(&versions[index]).with(record_type);
             match recheck {
                 Recheck::At(time_ms) if time_ms > horizon_ms => {}
                 Recheck::At(time_ms) => self.due.extend([(time_ms, record())]),
@@ -384,7 +395,7 @@ impl<T: Tracker> Follower<T> {
 }
 
 /// Returns the position after the last event of a ledger.
-fn end_of(view: &LedgerView) -> Result<Position, NodeError> {
+fn end_position(view: &LedgerView) -> Result<Position, NodeError> {
     let head = view.head().map_err(|error| internal(&error.into()))?;
     Ok(Position { height: head.map_or(0, |head| head.block.height) + 1, index: 0 })
 }

@@ -50,8 +50,8 @@ pub(in crate::node) struct LedgerState {
     contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
     /// All mutual recognition arrangements, cached on first use.
     arrangements: OnceLock<Vec<aeo::Mra>>,
-    /// The last authorization found. One decision on an operator's details needs it up to three
-    /// times.
+    /// Caches the last authorization found. Deciding whether an operator's details are shared reads
+    /// it up to three times.
     last_authorization: Mutex<Option<Authorization>>,
     /// Whether any member has ordered the erasure of received copies, cached on first use.
     has_copy_orders: OnceLock<bool>,
@@ -82,38 +82,38 @@ impl LedgerState {
     /// Returns the newest version of a record.
     pub(in crate::node) fn version(
         &self,
-        it: &RecordRef,
+        record: &RecordRef,
     ) -> Result<Option<Version<Facts>>, NodeError> {
-        let Some(key) = self.record_key(RECORD, it)? else { return Ok(None) };
-        let version = |bytes: Vec<u8>| read(decode_version(it.record_type, &bytes));
+        let Some(key) = self.record_key(RECORD, record)? else { return Ok(None) };
+        let version = |bytes: Vec<u8>| read(decode_version(record.record_type, &bytes));
         read(self.state.get(&key))?.map(version).transpose()
     }
 
     /// Returns the newest version of a record, with the transaction that recorded it.
     pub(in crate::node) fn record(
         &self,
-        it: &RecordRef,
+        record: &RecordRef,
     ) -> Result<Option<RecordedVersion>, NodeError> {
-        let Some(key) = self.record_key(HISTORY, it)? else { return Ok(None) };
+        let Some(key) = self.record_key(HISTORY, record)? else { return Ok(None) };
         let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
-        self.entry(it.record_type, &key, log.size() - 1)
+        self.entry(record.record_type, &key, log.size() - 1)
     }
 
-    /// Returns the version of a record with this number, and the transaction that recorded it.
+    /// Returns version `number` of a record, and the transaction that recorded it.
     pub(in crate::node) fn version_by_number(
         &self,
-        it: &RecordRef,
+        record: &RecordRef,
         number: u32,
     ) -> Result<Option<RecordedVersion>, NodeError> {
-        let Some(key) = self.record_key(HISTORY, it)? else { return Ok(None) };
+        let Some(key) = self.record_key(HISTORY, record)? else { return Ok(None) };
         let size = read(self.state.record_log(&key))?.map_or(0, |log| log.size());
         match u64::from(number) {
-            number @ 1.. if number <= size => self.entry(it.record_type, &key, number - 1),
+            number @ 1.. if number <= size => self.entry(record.record_type, &key, number - 1),
             _ => Ok(None),
         }
     }
 
-    /// Returns the versions before `newest`, the latest first, up to [`MAX_EARLIER`].
+    /// Returns at most [`MAX_EARLIER`] of the versions before `newest`, in descending order.
     pub(in crate::node) fn earlier(
         &self,
         record_type: RecordType,
@@ -126,8 +126,8 @@ impl LedgerState {
             .map(|it| Ok(it?.0))
     }
 
-    /// Passes the newest version of each of a member's records of one type to `visit`. Does nothing
-    /// if the network does not have the contract for that type.
+    /// Calls `visit` with the newest version of every record of this type and member. Does nothing
+    /// if the type's contract is not installed.
     pub(in crate::node) fn each(
         &self,
         record_type: RecordType,
@@ -137,8 +137,9 @@ impl LedgerState {
         self.each_after(record_type, Some(member), None, |version| visit(version).map(|()| true))
     }
 
-    /// Passes the newest versions of one member's or of all members' records to `visit`, in the
-    /// order of owner and id, after a position and until `visit` returns false.
+    /// Calls `visit` with the newest version of each record, ordered by owner and id. If `member`
+    /// is set, visits only that member's records. Starts after the key `after`, and stops when
+    /// `visit` returns false.
     pub(in crate::node) fn each_after(
         &self,
         record_type: RecordType,
@@ -204,9 +205,9 @@ impl LedgerState {
         Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
     }
 
-    /// Passes a table's versions that are not withdrawn to `visit`, until `visit` returns false.
-    /// The version with the latest start date comes first. Does nothing if the network does not
-    /// have the tables contract.
+    /// Calls `visit` with each version of a table, until `visit` returns false. Skips withdrawn
+    /// versions. The version with the latest start date comes first. Does nothing if the network
+    /// does not have the tables contract.
     pub(in crate::node) fn each_edition(
         &self,
         owner: &str,
@@ -216,7 +217,7 @@ impl LedgerState {
         self.each_publication(owner, name, |it| it.withdrawn.is_some() || visit(it))
     }
 
-    /// Like [`LedgerState::each_edition`], and includes the withdrawn versions.
+    /// Like [`LedgerState::each_edition`], but includes the withdrawn versions.
     pub(in crate::node) fn each_publication(
         &self,
         owner: &str,
@@ -238,14 +239,14 @@ impl LedgerState {
         Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
-    /// Returns a node's notarized access report by its zero-based number, with its log entry.
+    /// Returns a node's notarized access report and its log entry. `index` starts at zero.
     pub(in crate::node) fn notarized_report(
         &self,
         node: (&str, NodeId),
-        number: u64,
+        index: u64,
     ) -> Result<Option<(Reading, RecordLogEntry)>, NodeError> {
         let Some(key) = self.reading_key(node)? else { return Ok(None) };
-        let entry = read(self.state.record_log_entry(&key, number))?;
+        let entry = read(self.state.record_log_entry(&key, index))?;
         let reading = |bytes: Vec<u8>| {
             let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
             Ok((read(cbor::decode(&entry.payload))?, entry))
@@ -264,24 +265,24 @@ impl LedgerState {
         Ok(read(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
     }
 
-    /// Whether a reporting period ends at `until_ms`, under the current period length or under a
-    /// length that a proposal has replaced since then.
+    /// Whether `until_ms` is the end of a reporting period. Checks the current period length, and
+    /// every earlier length that governance has replaced since `until_ms`.
     pub(in crate::node) fn ends_reading_period(&self, until_ms: u64) -> Result<bool, NodeError> {
         if until_ms.is_multiple_of(self.reading_period_ms()?) {
             return Ok(true);
         }
         let registry = Registry::new(&self.state);
-        let fitted = |change: &Change| {
-            let before = change.before.as_ref().and_then(|it| it.parse::<u64>().ok());
+        let matches_old_period = |change: &Change| {
+            let old_period_ms = change.before.as_ref().and_then(|it| it.parse::<u64>().ok());
             change.subject == Subject::Parameter
                 && change.name == parameter::READING_PERIOD_MS
-                && until_ms.is_multiple_of(before.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
+                && until_ms.is_multiple_of(old_period_ms.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
         };
         for id in (1..=read(registry.proposal_count())?).rev() {
             if read(registry.proposal(id))?.is_some_and(|it| {
                 it.status == ProposalStatus::Enacted
                     && it.closed_ms >= Some(until_ms)
-                    && it.changes.iter().any(fitted)
+                    && it.changes.iter().any(matches_old_period)
             }) {
                 return Ok(true);
             }
@@ -303,27 +304,27 @@ impl LedgerState {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else {
             return Ok(SignedAgreements::default());
         };
-        let former = read(Registry::new(&self.state).former_members())?;
+        let former_members = read(Registry::new(&self.state).former_members())?;
         let mut signed = Vec::new();
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
             let agreement: Agreement = read(cbor::decode(bytes))?;
             if agreement.party(member).is_some_and(|party| party.signed_ms.is_some()) {
-                signed.push(agreement.after_removals(&former));
+                signed.push(agreement.after_removals(&former_members));
             }
             Ok(true)
         })?;
         Ok(SignedAgreements::new(signed))
     }
 
-    /// Returns the authorization that a member granted under this number.
+    /// Returns a member's authorization by its authorization number.
     pub(in crate::node) fn authorization(
         &self,
         member: &str,
         number: &str,
     ) -> Result<Option<Authorization>, NodeError> {
-        let mut last = self.last_authorization.lock();
-        if last.as_ref().is_some_and(|it| it.member == member && it.number == number) {
-            return Ok(last.clone());
+        let mut cached = self.last_authorization.lock();
+        if cached.as_ref().is_some_and(|it| it.member == member && it.number == number) {
+            return Ok(cached.clone());
         }
         let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(None) };
         let member = member.as_bytes();
@@ -331,9 +332,9 @@ impl LedgerState {
         let Some(operator) = self.value::<Hash>(&key(contract, &[NUMBER, member, number]))? else {
             return Ok(None);
         };
-        *last =
+        *cached =
             self.value(&key(contract, &[AUTHORIZATION, operator.as_bytes(), member, number]))?;
-        Ok(last.clone())
+        Ok(cached.clone())
     }
 
     fn value<T: Encode<()> + for<'b> Decode<'b, ()>>(
@@ -347,12 +348,12 @@ impl LedgerState {
         &self,
         prefix: &StateKey,
     ) -> Result<Vec<T>, NodeError> {
-        let mut all = Vec::new();
+        let mut values = Vec::new();
         self.walk(prefix, |bytes| {
-            all.push(read(cbor::decode(bytes))?);
+            values.push(read(cbor::decode(bytes))?);
             Ok(true)
         })?;
-        Ok(all)
+        Ok(values)
     }
 
     /// Passes the values under a prefix to `visit`, until `visit` returns false.
@@ -401,12 +402,12 @@ impl LedgerState {
         &self,
         name: &'static str,
     ) -> Result<Option<u32>, NodeError> {
-        let mut known = self.contracts.lock();
-        if let Some(id) = known.get(name) {
+        let mut cache = self.contracts.lock();
+        if let Some(id) = cache.get(name) {
             return Ok(*id);
         }
         let id = read(Registry::new(&self.state).contract(name))?.map(|it| it.id);
-        known.insert(name, id);
+        cache.insert(name, id);
         Ok(id)
     }
 

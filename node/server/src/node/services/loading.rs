@@ -14,7 +14,8 @@ impl Loading {
     /// Records the progress of an index; `None` when the index is complete.
     pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
         match progress {
-            // The total comes from a different ledger state than the records, so it may be too low.
+            // Raise the total to at least `done`. It comes from a different ledger state than the
+            // records, so it may be too low.
             Some((done, total)) => self.0.lock().insert(index, (done, total.max(done))),
             None => self.0.lock().remove(index),
         };
@@ -29,16 +30,16 @@ impl Loading {
         self.0.lock().iter().map(progress).collect()
     }
 
-    /// Waits while an index is loading and makes progress within each `pause`, but not beyond
-    /// `limit`.
-    pub(in crate::node) async fn yield_to_indexes(&self, pause: Duration, limit: Instant) {
-        let mut before = Vec::new();
+    /// Waits while any index is loading. Returns early at `deadline`, or if no index makes progress
+    /// during one `pause`.
+    pub(in crate::node) async fn yield_to_indexes(&self, pause: Duration, deadline: Instant) {
+        let mut previous_progress = Vec::new();
         loop {
             let progress = self.all();
-            if progress.is_empty() || progress == before || Instant::now() >= limit {
+            if progress.is_empty() || progress == previous_progress || Instant::now() >= deadline {
                 return;
             }
-            before = progress;
+            previous_progress = progress;
             sleep(pause).await;
         }
     }
@@ -66,12 +67,12 @@ mod tests {
     async fn other_work_waits_for_an_index_only_while_it_advances_and_up_to_a_limit() {
         let loading = Loading::default();
         let pause = Duration::from_millis(1);
-        let far = Instant::now() + Duration::from_secs(3_600);
+        let far_deadline = Instant::now() + Duration::from_secs(3_600);
         assert!(
-            loading.yield_to_indexes(pause, far).now_or_never().is_some(),
+            loading.yield_to_indexes(pause, far_deadline).now_or_never().is_some(),
             "nothing is loading"
         );
-        let mut waiting = std::pin::pin!(loading.yield_to_indexes(pause, far));
+        let mut waiting = std::pin::pin!(loading.yield_to_indexes(pause, far_deadline));
         for done in 0..3 {
             loading.set("names", Some((done, 100)));
             assert!(waiting.as_mut().now_or_never().is_none());

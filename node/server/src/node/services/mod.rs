@@ -1,7 +1,8 @@
 //! The services that read the ledger and the vault: records, their exchange, search, the library
 //! and analytics.
 //!
-//! The overview of [`records`] follows a record from the HTTP request to a partner's feed.
+//! The documentation of [`records`] describes a record's path from the HTTP request to a partner's
+//! feed.
 
 pub(super) mod analytics;
 pub(super) mod controls;

@@ -39,12 +39,12 @@ impl OfflineLedger {
         mut visit: impl FnMut(RecordType, Version<()>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         NOTARIZED.into_iter().try_for_each(|record_type| {
-            let mut seen = Ok(());
+            let mut result = Ok(());
             self.0.ledger.each_after(record_type, Some(member), None, |version| {
-                seen = visit(record_type, version.map(drop));
-                Ok(seen.is_ok())
+                result = visit(record_type, version.map(drop));
+                Ok(result.is_ok())
             })?;
-            seen
+            result
         })
     }
 
@@ -53,8 +53,8 @@ impl OfflineLedger {
         Ok(self.0.ledger.version(record)?.map(|it| it.map(drop)))
     }
 
-    /// Returns the version that filed one of the owner's documents, with the document's state;
-    /// `None` if the document was never notarized.
+    /// Returns the version with which the document `commitment` was filed, and the state of the
+    /// owner's copy. Returns `None` if the document was never notarized.
     pub fn version_with(
         &self,
         record: &RecordRef,
@@ -71,8 +71,8 @@ impl OfflineLedger {
         Ok(Some((ledger.filing_of(record_type, version)?.map(drop), state)))
     }
 
-    /// Returns the versions of own and common tables that a member has published and not withdrawn,
-    /// the oldest first.
+    /// Returns the table versions that `member` has published and not withdrawn, oldest first.
+    /// Covers both the member's tables and the common tables.
     pub fn published_by(&self, member: &str) -> anyhow::Result<Vec<(TableKind, TableVersion)>> {
         let mut published = Vec::new();
         for table in [self.0.ledger.tables(COMMON)?, self.0.ledger.tables(member)?].concat() {

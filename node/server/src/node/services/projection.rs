@@ -1,9 +1,9 @@
-//! In-memory projections of the records of one type that the member may use now. They are never
-//! written to disk.
+//! A projection is an in-memory value computed from the records of one type. It includes only
+//! records that the member may use now, and is never written to disk.
 //!
-//! An update has three parts, so that projections of the same type can share the second:
-//! [`Projected::review`] finds the documents that are needed, [`each_document`] reads them on
-//! several cores, and [`Projected::add`] includes them.
+//! An update has three steps: [`Projected::review`] finds the documents that are needed,
+//! [`each_document`] reads them on several cores, and [`Projected::add`] includes them. Projections
+//! of the same record type can share the reading step.
 
 mod documents;
 
@@ -61,7 +61,8 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
     fn exclude(&mut self, owner: &str, item: Self::Item);
 }
 
-/// A projection that follows the ledger and the vault, shared between requests.
+/// A projection that is kept up to date with the ledger and the vault, and is shared between
+/// requests.
 pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 
 /// The data that a projection stores for one included record.
@@ -85,12 +86,12 @@ impl<P: Projection> ParsedDocument<P> {
         version: &Version<Facts>,
         (entry, document): (&Entry, &Value),
     ) -> Self {
-        let counted = IncludedRecord {
+        let included = IncludedRecord {
             content: content(version, &entry.withheld, basis),
             item: P::read(version, &basis.visible(document, &entry.withheld), basis),
             keep_until_ms: entry.keep_until_ms.unwrap_or(u64::MAX),
         };
-        ParsedDocument { ends_ms: counted.ends_ms(version, basis), counted }
+        ParsedDocument { ends_ms: included.ends_ms(version, basis), counted: included }
     }
 }
 
@@ -103,7 +104,7 @@ impl<T> IncludedRecord<T> {
 }
 
 /// Returns a digest of the version, the fields that the copy lacks, and the restrictions of the
-/// basis. The digest has only 64 bits, so it uses a secret key.
+/// basis. The digest has only 64 bits, so a secret key prevents deliberate collisions.
 fn content(version: &Version<Facts>, absent: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     KEY.hash_one((
@@ -128,8 +129,9 @@ impl<P: Projection> Default for Projected<P> {
 }
 
 impl<P: Projection> Projected<P> {
-    /// Removes the records that have changed or lost their basis, and schedules those that stay.
-    /// Returns the basis of each version whose document must be read.
+    /// Removes the records that have changed or may no longer be used, and schedules a recheck of
+    /// the others. Returns one item per version: its basis if its document must be read, or else
+    /// `None`.
     pub(in crate::node) fn review<'a>(
         &mut self,
         exchange: &Exchange,
@@ -137,23 +139,24 @@ impl<P: Projection> Projected<P> {
         versions: &[Version<Facts>],
         schedule: &mut Schedule,
     ) -> Result<Vec<Option<Basis<'a>>>, NodeError> {
-        let review = |(at, version): (usize, &Version<Facts>)| {
+        let review = |(index, version): (usize, &Version<Facts>)| {
             let basis = P::basis(exchange, agreed, version)?;
-            let counted = self.counted.get(&version.member).and_then(|it| it.get(version.id));
-            if let (Some(basis), Some(counted)) = (basis, counted) {
+            let included = self.counted.get(&version.member).and_then(|it| it.get(version.id));
+            if let (Some(basis), Some(included)) = (basis, included) {
                 let absent = exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
-                if counted.content == content(version, &absent, basis)
-                    && wall_clock_ms() < counted.keep_until_ms
+                if included.content == content(version, &absent, basis)
+                    && wall_clock_ms() < included.keep_until_ms
                 {
-                    schedule
-                        .extend(counted.ends_ms(version, basis).map(|it| (at, Recheck::At(it))));
+                    schedule.extend(
+                        included.ends_ms(version, basis).map(|it| (index, Recheck::At(it))),
+                    );
                     return Ok(None);
                 }
             }
-            if let Some(before) =
+            if let Some(removed) =
                 self.counted.get_mut(&version.member).and_then(|it| it.remove(version.id))
             {
-                self.projection.exclude(&version.member, before.item);
+                self.projection.exclude(&version.member, removed.item);
             }
             Ok(basis)
         };
@@ -201,13 +204,15 @@ impl<P: Projection> Tracker for Projected<P> {
         (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
-        let needed = self.review(exchange, agreed, versions, &mut schedule)?;
+        let bases = self.review(exchange, agreed, versions, &mut schedule)?;
         schedule.extend(each_document(
             exchange,
             versions,
-            |at| needed[at].is_some(),
-            |at, copy| needed[at].map(|basis| ParsedDocument::new(basis, &versions[at], copy)),
-            |at, parsed| self.add(&versions[at], parsed?),
+            |index| bases[index].is_some(),
+            |index, copy| {
+                bases[index].map(|basis| ParsedDocument::new(basis, &versions[index], copy))
+            },
+            |index, parsed| self.add(&versions[index], parsed?),
         )?);
         Ok(schedule)
     }

@@ -27,8 +27,8 @@ impl<V> Default for RecordMap<V> {
 impl<V> RecordMap<V> {
     pub(in crate::node) fn get(&self, id: RecordId) -> Option<&V> {
         let (_, chunk) = self.chunks.range(..=id).next_back()?;
-        let at = chunk.binary_search_by_key(&id, |it| it.0).ok()?;
-        Some(&chunk[at].1)
+        let index = chunk.binary_search_by_key(&id, |it| it.0).ok()?;
+        Some(&chunk[index].1)
     }
 
     /// Inserts a value, replacing any existing value of the record.
@@ -38,26 +38,26 @@ impl<V> RecordMap<V> {
             None => self.chunks.entry(RecordId([0; 16])).or_default(),
         };
         match chunk.binary_search_by_key(&id, |it| it.0) {
-            Ok(at) => chunk[at].1 = value,
-            Err(at) => {
+            Ok(index) => chunk[index].1 = value,
+            Err(index) => {
                 if chunk.len() == chunk.capacity() {
                     chunk.reserve_exact(GROWTH);
                 }
-                chunk.insert(at, (id, value));
+                chunk.insert(index, (id, value));
             }
         }
         if chunk.len() == MAX_CHUNK {
-            let upper = chunk.split_off(MAX_CHUNK / 2);
+            let upper_half = chunk.split_off(MAX_CHUNK / 2);
             chunk.shrink_to_fit();
-            self.chunks.insert(upper[0].0, upper);
+            self.chunks.insert(upper_half[0].0, upper_half);
         }
     }
 
     pub(in crate::node) fn remove(&mut self, id: RecordId) -> Option<V> {
-        let (&first, chunk) = self.chunks.range_mut(..=id).next_back()?;
+        let (&chunk_key, chunk) = self.chunks.range_mut(..=id).next_back()?;
         let (_, value) = chunk.remove(chunk.binary_search_by_key(&id, |it| it.0).ok()?);
         if chunk.is_empty() {
-            self.chunks.remove(&first);
+            self.chunks.remove(&chunk_key);
         }
         Some(value)
     }

@@ -15,40 +15,40 @@ pub(super) fn scored(reference: &str, random: bool, score: Score) -> Declaration
         threat: threat.name(),
         score,
         line,
-        reasons: explained(reasons),
+        reasons: api_reasons(reasons),
         found_codes,
     };
-    let money = |AtStake { amount, currency, basis }| MoneyAtStake {
+    let convert_money = |AtStake { amount, currency, basis }| MoneyAtStake {
         amount,
         currency: currency.into(),
         basis,
     };
     let threats = threats.into_iter().map(threat).collect();
-    let at_stake = at_stake.map(money);
+    let at_stake = at_stake.map(convert_money);
     let details = ScoreDetails { threats, at_stake, absent, unchecked, later_results };
     DeclarationScore {
         reference: reference.into(),
         score,
         line,
         random,
-        reasons: explained(reasons),
+        reasons: api_reasons(reasons),
         details,
     }
 }
 
-fn explained(reasons: Vec<Reason>) -> Vec<ScoreReason> {
-    let reason = |it: Reason| ScoreReason {
-        feature: it.feature,
-        contribution: it.contribution,
-        value: it.value,
-        currency: it.currency.map(String::from),
-        controls: it.controls,
-        findings: it.findings,
-        members: it.members,
-        irregularities: it.irregularities,
-        text: it.text,
+fn api_reasons(reasons: Vec<Reason>) -> Vec<ScoreReason> {
+    let convert = |reason: Reason| ScoreReason {
+        feature: reason.feature,
+        contribution: reason.contribution,
+        value: reason.value,
+        currency: reason.currency.map(String::from),
+        controls: reason.controls,
+        findings: reason.findings,
+        members: reason.members,
+        irregularities: reason.irregularities,
+        text: reason.text,
     };
-    reasons.into_iter().map(reason).collect()
+    reasons.into_iter().map(convert).collect()
 }
 
 pub(super) fn health(

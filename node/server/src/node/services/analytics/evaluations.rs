@@ -1,6 +1,7 @@
-//! The evaluations of the member's models: their queue, and the latest result of each.
+//! The evaluations of the member's models: their queue, and the latest outcome of each.
 //!
-//! Results are kept in memory only, so they follow erasures and agreements as the rates do.
+//! Like the rates, outcomes are kept in memory only, so that erasures and changes of agreements
+//! also take effect on them.
 
 use std::{
     collections::VecDeque,
@@ -19,23 +20,23 @@ use tokio::{
 
 use super::{models::EvaluableModel, rates::Rates};
 
-/// Maximum number of remembered queries. `MAX_WAITING` limits the queued ones, which keep their
-/// models in memory.
+/// Maximum number of cached queries. Queued queries keep their models in memory, so they have the
+/// lower limit `MAX_WAITING`.
 const MAX_CACHED: usize = 200;
 const MAX_WAITING: usize = 8;
 
-/// A verdict stays current until this fraction of the results has changed, and for at most
-/// [`MAX_VERDICT_AGE`], because its cases age.
+/// A verdict stays current until this fraction of the control results has changed. It also expires
+/// after [`MAX_VERDICT_AGE`], because the cases that it is based on get older.
 const TOLERATED_CHANGES: f64 = 0.02;
 const MAX_VERDICT_AGE: Duration = Duration::from_secs(24 * 3600);
 
-/// A background evaluation is repeated only after a pause of this many times its duration, and of
-/// at least [`MIN_PAUSE`].
+/// The pause before a background evaluation is repeated, as a multiple of the evaluation's
+/// duration. The pause is at least [`MIN_PAUSE`].
 const PAUSE_FACTOR: u32 = 10;
 const MIN_PAUSE: Duration = Duration::from_secs(5);
 
-/// Time for which a failure is returned without a new attempt, and for which a result is kept for
-/// the client that requested it.
+/// A failed evaluation is not retried for at least this long. A finished one stays valid this long
+/// for the client that requested it.
 const RETENTION: Duration = Duration::from_secs(30);
 
 /// An evaluation query: one or two models, and a period.
@@ -72,10 +73,11 @@ impl RatesVersion {
     }
 }
 
-/// The use of an evaluation, which determines how recent the evaluation must be.
+/// The purpose of an evaluation, which determines how recent the evaluation must be.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Freshness {
-    /// Metrics that include all results that the node had at the client's first request.
+    /// Metrics. They must include every control result that the node had when the client first
+    /// requested them.
     Metrics,
     /// A verdict for which a client waits.
     Verdict,
@@ -88,7 +90,7 @@ pub(super) type Outcome = Result<Arc<Review>, NodeError>;
 /// The latest outcome of a query.
 pub(super) struct LatestOutcome {
     pub(super) outcome: Option<Outcome>,
-    /// Whether the outcome meets the need.
+    /// Whether the outcome is recent enough for the requested [`Freshness`].
     pub(super) is_current: bool,
 }
 
@@ -105,58 +107,60 @@ struct Entry {
     done: Option<Evaluation>,
     /// The query, while it is queued or being evaluated.
     open: Option<EvaluationJob>,
-    /// The change count that an evaluation must reach to satisfy the client that waits for its
-    /// metrics.
+    /// The value of `RatesVersion::changes` when a client first requested the metrics. An
+    /// evaluation of at least this version satisfies that client.
     required_changes: Option<u64>,
 }
 
 #[derive(Default)]
 pub(super) struct Evaluations {
-    /// One entry per query. The open queries are in the order of their requests.
+    /// One entry per query. Queued queries appear in the order in which they were requested.
     entries: Mutex<VecDeque<Entry>>,
     queued: Notify,
     finished: watch::Sender<()>,
 }
 
 impl Evaluation {
-    fn meets(&self, need: Freshness, now: &RatesVersion) -> bool {
+    fn meets(&self, freshness: Freshness, current_version: &RatesVersion) -> bool {
         let Some(rates_version) = self.rates_version.as_ref().filter(|_| self.outcome.is_ok())
         else {
             return self.at.elapsed() < RETENTION.max(self.took);
         };
-        let changes = now.changes.saturating_sub(rates_version.changes);
-        let is_tolerated = need != Freshness::Metrics
+        let changes = current_version.changes.saturating_sub(rates_version.changes);
+        let is_tolerated = freshness != Freshness::Metrics
             && changes as f64 <= TOLERATED_CHANGES * rates_version.results as f64;
         self.at.elapsed() < MAX_VERDICT_AGE
-            && Arc::ptr_eq(&now.references, &rates_version.references)
+            && Arc::ptr_eq(&current_version.references, &rates_version.references)
             && (changes == 0 || is_tolerated)
     }
 }
 
 impl Evaluations {
-    /// Returns the latest outcome, and queues an evaluation if that outcome does not meet `need`.
+    /// Returns the latest outcome, and queues an evaluation if that outcome is too old for
+    /// `freshness`.
     pub(super) fn latest(
         &self,
         job: &EvaluationJob,
-        need: Freshness,
-        now: &RatesVersion,
+        freshness: Freshness,
+        current_version: &RatesVersion,
     ) -> LatestOutcome {
         let key = job.key();
         let mut entries = self.entries.lock();
-        let waiting = entries.iter().filter(|it| it.open.is_some()).count();
-        let at = entries.iter().position(|it| it.key == key).unwrap_or_else(|| {
+        let queued_count = entries.iter().filter(|it| it.open.is_some()).count();
+        let index = entries.iter().position(|it| it.key == key).unwrap_or_else(|| {
             if entries.len() >= MAX_CACHED {
                 let oldest = entries.iter().position(|it| it.open.is_none());
-                oldest.and_then(|at| entries.remove(at));
+                oldest.and_then(|index| entries.remove(index));
             }
             entries.push_back(Entry { key, done: None, open: None, required_changes: None });
             entries.len() - 1
         });
-        let entry = &mut entries[at];
-        let mut is_current = entry.done.as_ref().is_some_and(|it| it.meets(need, now));
-        if need == Freshness::Metrics {
-            // While results keep arriving, no evaluation includes the newest one. So accept an
-            // evaluation that includes those of the client's first request.
+        let entry = &mut entries[index];
+        let mut is_current =
+            entry.done.as_ref().is_some_and(|it| it.meets(freshness, current_version));
+        if freshness == Freshness::Metrics {
+            // While control results keep arriving, no evaluation includes the newest one. So accept
+            // an evaluation that includes the results that existed at the client's first request.
             let required_changes = entry.required_changes.take();
             is_current |=
                 entry.done.as_ref().filter(|it| it.at.elapsed() < RETENTION).is_some_and(|it| {
@@ -165,15 +169,17 @@ impl Evaluations {
                         .zip(required_changes)
                         .is_some_and(|(rates_version, changes)| rates_version.changes >= changes)
                 });
-            let earlier = required_changes.filter(|_| entry.open.is_some());
-            entry.required_changes = (!is_current).then_some(earlier.unwrap_or(now.changes));
+            let earlier_requirement = required_changes.filter(|_| entry.open.is_some());
+            entry.required_changes =
+                (!is_current).then_some(earlier_requirement.unwrap_or(current_version.changes));
         }
         let is_paused = |it: &Evaluation| it.at.elapsed() < MIN_PAUSE.max(it.took * PAUSE_FACTOR);
-        let is_due = need != Freshness::Background || !entry.done.as_ref().is_some_and(is_paused);
+        let is_due =
+            freshness != Freshness::Background || !entry.done.as_ref().is_some_and(is_paused);
         let outcome = entry.done.as_ref().map(|it| it.outcome.clone());
-        if !is_current && is_due && entry.open.is_none() && waiting < MAX_WAITING {
+        if !is_current && is_due && entry.open.is_none() && queued_count < MAX_WAITING {
             entry.open = Some(job.clone());
-            let entry = entries.remove(at);
+            let entry = entries.remove(index);
             entries.extend(entry);
             self.queued.notify_one();
         }
@@ -184,17 +190,17 @@ impl Evaluations {
     pub(super) async fn wait_for_current(
         &self,
         job: &EvaluationJob,
-        (need, now): (Freshness, &RatesVersion),
+        (freshness, current_version): (Freshness, &RatesVersion),
         max_wait: Duration,
     ) -> LatestOutcome {
         let mut finished = self.finished.subscribe();
-        let mut latest = self.latest(job, need, now);
-        let follow = async {
+        let mut latest = self.latest(job, freshness, current_version);
+        let wait = async {
             while !latest.is_current && finished.changed().await.is_ok() {
-                latest = self.latest(job, need, now);
+                latest = self.latest(job, freshness, current_version);
             }
         };
-        let _ = timeout(max_wait, follow).await;
+        let _ = timeout(max_wait, wait).await;
         latest
     }
 
@@ -203,11 +209,11 @@ impl Evaluations {
         self.entries.lock().iter().any(|it| it.open.is_some())
     }
 
-    /// Waits for an open query, and returns the oldest.
+    /// Waits until a query is queued, and returns the oldest one.
     pub(super) async fn next(&self) -> EvaluationJob {
         loop {
-            let open = self.entries.lock().iter().find_map(|it| it.open.clone());
-            match open {
+            let oldest_job = self.entries.lock().iter().find_map(|it| it.open.clone());
+            match oldest_job {
                 Some(job) => return job,
                 None => self.queued.notified().await,
             }

@@ -1,5 +1,5 @@
-//! External models: checks the right to train on each record of a manifest. The node never parses
-//! such a model's file.
+//! Checks that the member may train on each record in an external model's manifest. The node never
+//! parses the model's file.
 
 use precinto_analytics::{
     Health,
@@ -44,13 +44,13 @@ fn unusable(
         let Some(newest) = agreed.ledger.version(&record)? else {
             return Ok(Some("is not on the ledger"));
         };
-        let used = match newest.number == it.version {
+        let ledger_commitment = match newest.number == it.version {
             true => Some(newest.commitment),
             false => {
                 agreed.ledger.version_by_number(&record, it.version)?.map(|it| it.0.commitment)
             }
         };
-        Ok::<_, NodeError>(if used != Some(it.commitment) {
+        Ok::<_, NodeError>(if ledger_commitment != Some(it.commitment) {
             Some("has no such version and commitment on the ledger")
         } else if newest.withdrawn.is_some() {
             Some("was withdrawn")
@@ -67,8 +67,8 @@ fn unusable(
     Ok(unusable)
 }
 
-/// Refuses a card unless its uploaded manifest matches it, and lists only records on which the
-/// member may train.
+/// Checks that the uploaded manifest matches the card, and that the member may train on every
+/// record in the manifest.
 pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), NodeError> {
     let digest: Hash = card.manifest.sha256.parse().map_err(|it| invalid(&it))?;
     let mut file = Vec::new();
@@ -90,11 +90,11 @@ pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), Node
     {
         return Err(invalid(&"the manifest does not match the card"));
     }
-    let all = manifest.records.len();
+    let record_count = manifest.records.len();
     let unusable = unusable(exchange, card, manifest.records)?;
     let Some((first, cause)) = unusable.first() else { return Ok(()) };
     let problem = format!(
-        "{} of its {all} records may not be used for training; the first, {} {} of {}, {cause}",
+        "{} of its {record_count} records may not be used for training; the first, {} {} of {}, {cause}",
         unusable.len(),
         card.external.record_type,
         first.id,
@@ -111,11 +111,11 @@ pub(super) fn health(
     manifest: &[u8],
 ) -> Result<Health, NodeError> {
     let Manifest { records, .. } = cbor::decode(manifest).map_err(|it| internal(&it.into()))?;
-    let all = records.len() as u64;
+    let record_count = records.len() as u64;
     let unusable = unusable(exchange, card, records)?;
     let warning = unusable.first().map(|(first, cause)| {
         let message = format!(
-            "{} of the model's {all} training records are withdrawn, erased or no longer covered by an agreement. The \
+            "{} of the model's {record_count} training records are withdrawn, erased or no longer covered by an agreement. The \
              first, {} of {}, {cause}. Train the model again without them.",
             unusable.len(),
             first.id,
@@ -125,7 +125,7 @@ pub(super) fn health(
     });
     let uncovered = unusable.len() as u64;
     Ok(Health {
-        records: all,
+        records: record_count,
         uncovered,
         new_members: Vec::new(),
         warnings: Vec::from_iter(warning),

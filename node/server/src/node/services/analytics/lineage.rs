@@ -1,4 +1,5 @@
-//! The training records of the member's models, compared with the results that may be used now.
+//! Checks whether the control results on which a model was trained may still be used. A training
+//! record that may no longer be used is *uncovered*.
 
 use std::{
     collections::VecDeque,
@@ -32,22 +33,23 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 /// The training records of one model.
 pub(super) struct Lineage {
     pub(super) trained_on: TrainingRecords,
-    /// The last comparison: [`Rates::added`] and [`Rates::removed`] at that time, and the uncovered
-    /// records by owner.
+    /// The cached result of the last check: the values of [`Rates::added`] and [`Rates::removed`]
+    /// at that time, and the number of uncovered records per owner.
     compared: Mutex<Option<([u64; 2], Vec<u64>)>>,
 }
 
 impl Lineage {
     pub(super) fn health(&self, rates: &Rates) -> Health {
-        let mut compared = self.compared.lock();
-        // An added result changes the comparison only if a training record was uncovered.
-        let current = compared.take().filter(|([added, removed], uncovered)| {
+        let mut last_comparison = self.compared.lock();
+        // Reuse the last comparison if no control result was removed. An added result matters only
+        // if a training record was uncovered.
+        let still_valid = last_comparison.take().filter(|([added, removed], uncovered)| {
             *removed == rates.removed
                 && (*added == rates.added || uncovered.iter().all(|it| *it == 0))
         });
         let uncovered =
-            current.map_or_else(|| self.trained_on.uncovered(&rates.history), |it| it.1);
-        let (_, uncovered) = compared.insert(([rates.added, rates.removed], uncovered));
+            still_valid.map_or_else(|| self.trained_on.uncovered(&rates.history), |it| it.1);
+        let (_, uncovered) = last_comparison.insert(([rates.added, rates.removed], uncovered));
         self.trained_on.health(&rates.history, uncovered)
     }
 }
@@ -70,18 +72,18 @@ impl Lineages {
     /// Returns the lineage of a model that is not withdrawn.
     pub(super) async fn of(self: &Arc<Self>, id: RecordId) -> LineageResult {
         let (record, commitment) = self.models.locate(id, &id.to_string())?;
-        if let Some(read) = self.cached(id) {
-            return read;
+        if let Some(lineage) = self.cached(id) {
+            return lineage;
         }
         let load_lock = self.load_lock.clone().lock_owned().await;
         let this = self.clone();
-        if let Some(read) = self.cached(id) {
-            return read;
+        if let Some(lineage) = self.cached(id) {
+            return lineage;
         }
-        // The read continues if its request is cancelled, as the load of a model does.
-        let reading = tokio::spawn(async move {
+        // Read in a separate task, so that the read continues if the request is cancelled.
+        let load_task = tokio::spawn(async move {
             let _guard = load_lock;
-            let read = async {
+            let lineage = async {
                 let card = this.models.card(&record, &commitment)?;
                 let file = this.models.file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
                 let decode = move || TrainingRecords::read(&file);
@@ -89,28 +91,29 @@ impl Lineages {
                     owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
                 Ok(Arc::new(Lineage { trained_on, compared: Mutex::default() }))
             };
-            let read = read.await;
-            this.insert(id, read.clone());
-            read
+            let lineage = lineage.await;
+            this.insert(id, lineage.clone());
+            lineage
         });
-        reading.await.map_err(|error| unreadable(id, &error))?
+        load_task.await.map_err(|error| unreadable(id, &error))?
     }
 
     fn cached(&self, id: RecordId) -> Option<LineageResult> {
         let mut cache = self.cache.lock();
-        cache.retain(|(_, read, at)| read.is_ok() || at.elapsed() < RETRY_AFTER);
+        cache.retain(|(_, lineage, at)| lineage.is_ok() || at.elapsed() < RETRY_AFTER);
         let at = cache.iter().position(|it| it.0 == id)?;
         let entry = cache.remove(at)?;
         cache.push_front(entry.clone());
         Some(entry.1)
     }
 
-    fn insert(&self, id: RecordId, read: LineageResult) {
+    fn insert(&self, id: RecordId, lineage: LineageResult) {
         let mut cache = self.cache.lock();
-        cache.push_front((id, read, Instant::now()));
-        let records = |read: &LineageResult| read.as_ref().map_or(0, |it| it.trained_on.records());
+        cache.push_front((id, lineage, Instant::now()));
+        let record_count =
+            |lineage: &LineageResult| lineage.as_ref().map_or(0, |it| it.trained_on.records());
         while cache.len() > MAX_MODELS
-            || cache.iter().map(|it| records(&it.1)).sum::<usize>() > MAX_RECORDS
+            || cache.iter().map(|it| record_count(&it.1)).sum::<usize>() > MAX_RECORDS
         {
             cache.pop_back();
         }

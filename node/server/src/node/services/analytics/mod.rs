@@ -1,8 +1,10 @@
-//! Analytics at a node: the purpose-bound read of control results, and scoring with live rates.
+//! Analytics at a node: reads control results for training, and scores declarations with live
+//! rates.
 //!
 //! Training and evaluation ([`testing`]) run in other processes. The node only loads validated
-//! models ([`models`]) and keeps the rates of all usable results in memory ([`rates`]), computed
-//! with the published [`tables`]. Neither rates nor declarations are ever written to disk.
+//! models ([`models`]) and keeps the rates of all usable results in memory ([`rates`]). It computes
+//! the rates with the published [`tables`]. Neither rates nor declarations are ever written to
+//! disk.
 
 mod answers;
 mod evaluations;
@@ -57,15 +59,16 @@ use crate::node::{owner, port::internal};
 /// Interval at which the rates are updated from the ledger between scoring requests.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Maximum time that a request waits for current rates, and separately for its turn.
+/// Timeout of each wait during a request, such as the wait for current rates or for a free scoring
+/// slot.
 const WAIT: Duration = Duration::from_secs(15);
 
 /// Maximum number of requests that are scored concurrently. Others wait, so that scoring cannot
 /// starve consensus.
 const CONCURRENT_REQUESTS: usize = 4;
 
-/// Work limit of a request with reasons: the number of declarations times the nodes of the model's
-/// overall head. It corresponds to a few seconds.
+/// Limits the work of a request that asks for reasons to a few seconds. Work is measured as the
+/// number of declarations times the number of tree nodes that compute the overall score.
 const MAX_EXPLAINED_NODES: usize = 10_000_000;
 
 const WITHOUT_REGISTRY: &str =
@@ -80,7 +83,8 @@ pub(in crate::node) struct Analytics {
     models: Arc<Models>,
     lineages: Arc<Lineages>,
     evaluations: Evaluations,
-    /// The commitment of the active model, and the declarations that it has scored lately.
+    /// The commitment of the active model, and statistics on the declarations that the model has
+    /// scored recently.
     observed: Mutex<(Option<Hash>, DriftMonitor)>,
     tables: Tables,
     controls: Arc<Live<Controls>>,
@@ -93,7 +97,7 @@ pub(in crate::node) struct Analytics {
 }
 
 impl Analytics {
-    /// Starts following the ledger. The rates are built only when a model is active or is used.
+    /// Starts the background tasks. The rates are built only when a model is active or is used.
     pub(in crate::node) fn start(
         exchange: Arc<Exchange>,
         controls: Arc<Live<Controls>>,
@@ -113,12 +117,12 @@ impl Analytics {
             manifests: Arc::default(),
             exchange,
         });
-        owner::spawn_task("rates", analytics.clone().follow());
+        owner::spawn_task("rates", analytics.clone().keep_rates_current());
         owner::spawn_task("evaluations", analytics.clone().evaluate_forever());
         analytics
     }
 
-    async fn follow(self: Arc<Self>) {
+    async fn keep_rates_current(self: Arc<Self>) {
         let mut timer = interval(UPDATE_INTERVAL);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut unloadable: Option<(RecordId, Instant)> = None;
@@ -134,9 +138,9 @@ impl Analytics {
             if !is_needed || self.exchange.check_caught_up().await.is_err() {
                 continue;
             }
-            // Enable the rates first, so that a request for the counters does not start a pass
-            // without them.
-            if let Err(error) = self.begin_rates().await {
+            // Enable the rates first. Otherwise a request for the counters could start a pass over
+            // all records that does not build the rates.
+            if let Err(error) = self.enable_rates().await {
                 tracing::error!(%error, "failed to read the tables for scoring");
                 continue;
             }
@@ -159,8 +163,9 @@ impl Analytics {
                 Ok((rates, _)) => {
                     self.watch(model.as_ref().zip(Some(&RatesVersion::of(&rates))));
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
-                    let (all, uncovered) = health.map_or((0, 0), |it| (it.records, it.uncovered));
-                    self.exchange.metrics.training_records(all, uncovered);
+                    let (record_count, uncovered) =
+                        health.map_or((0, 0), |it| (it.records, it.uncovered));
+                    self.exchange.metrics.training_records(record_count, uncovered);
                 }
                 Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
             }
@@ -170,7 +175,7 @@ impl Analytics {
     /// Returns the rates of the node's current results, computed with the currently published
     /// tables.
     async fn current_rates(&self) -> Result<(RatesGuard, Arc<tables::LoadedTables>), NodeError> {
-        self.begin_rates().await?;
+        self.enable_rates().await?;
         loop {
             let tables = self.tables.current().await?;
             let controls = self.controls.current().await?;
@@ -182,8 +187,9 @@ impl Analytics {
         }
     }
 
-    /// Sets the tables before the first result is counted, so that no result is counted twice.
-    async fn begin_rates(&self) -> Result<(), NodeError> {
+    /// Enables the rates. Sets their tables before the first result is counted, so that no recount
+    /// is needed.
+    async fn enable_rates(&self) -> Result<(), NodeError> {
         if !self.has_rates.load(Ordering::Acquire) {
             self.recount_with_tables().await?;
             self.has_rates.store(true, Ordering::Release);
@@ -205,10 +211,10 @@ impl Analytics {
     }
 
     async fn lock_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
-        let busy = |_| {
+        let busy_error = |_| {
             NodeError::new(codes::OVERLOADED, "the node is checking another manifest").retryable()
         };
-        timeout(WAIT, self.manifests.clone().lock_owned()).await.map_err(busy)
+        timeout(WAIT, self.manifests.clone().lock_owned()).await.map_err(busy_error)
     }
 
     /// Waits at most `WAIT` for data that the node loads after a start.
@@ -217,8 +223,9 @@ impl Analytics {
         loading: impl Future<Output = Result<T, NodeError>>,
     ) -> Result<T, NodeError> {
         let message = "the rates are not ready yet";
-        let late = |_| self.exchange.loading.error(Controls::NAME, codes::RATES_LOADING, message);
-        timeout(WAIT, loading).await.map_err(late)?
+        let timeout_error =
+            |_| self.exchange.loading.error(Controls::NAME, codes::RATES_LOADING, message);
+        timeout(WAIT, loading).await.map_err(timeout_error)?
     }
 
     /// Returns the id of the named model, or of the active model, and the name to use in errors.
@@ -247,8 +254,8 @@ impl Analytics {
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
         let lineage = self.wait_for_loading(self.lineages.of(loaded.record.id)).await;
-        let turn = timeout(WAIT, self.scoring_slots.clone().acquire_owned()).await;
-        let turn = turn.map_err(|_| {
+        let permit = timeout(WAIT, self.scoring_slots.clone().acquire_owned()).await;
+        let permit = permit.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
         let (rates, tables) = self.wait_for_loading(self.current_rates()).await?;
@@ -258,10 +265,10 @@ impl Analytics {
         let is_active = request.model.is_none()
             || active_model(&self.exchange).is_ok_and(|it| it == loaded.record.id);
         // This guard is dropped when the request is cancelled, which stops the scoring.
-        let waiting = Arc::new(());
-        let client = Arc::downgrade(&waiting);
+        let request_guard = Arc::new(());
+        let client = Arc::downgrade(&request_guard);
         let (scores, results, health) = owner::blocking(move || {
-            let _guard = turn;
+            let _guard = permit;
             let scorer = rates.history.scorer(&model.model, &member);
             let score = |text: &String| {
                 let declaration = read_declaration(text.as_bytes())?;
@@ -274,8 +281,9 @@ impl Analytics {
                     scorer.score(&model.model, &consignment, request.reasons),
                 ))
             };
-            let wanted = request.declarations.iter().take_while(|_| client.strong_count() > 0);
-            let scores: Vec<Result<_, _>> = wanted.map(score).collect();
+            let declarations =
+                request.declarations.iter().take_while(|_| client.strong_count() > 0);
+            let scores: Vec<Result<_, _>> = declarations.map(score).collect();
             (scores, scorer.results(), lineage.map(|it| it.health(&rates)))
         })
         .await;
@@ -292,12 +300,12 @@ impl Analytics {
         {
             warnings.push(warning("unusable-table", "use a published table", cause));
         }
-        let valid = Vec::from_iter(scores.iter().flatten().map(|it| &it.2));
+        let valid_scores = Vec::from_iter(scores.iter().flatten().map(|it| &it.2));
         let mut observed = DriftMonitor::default();
-        valid.iter().for_each(|it| observed.add(&loaded.model, it));
+        valid_scores.iter().for_each(|it| observed.add(&loaded.model, it));
         warnings.extend(observed.warnings(&loaded.model));
         if is_active {
-            self.observe(&loaded, &valid);
+            self.observe(&loaded, &valid_scores);
         }
         let scored =
             |(reference, random, score): (String, _, _)| answers::scored(&reference, random, score);
@@ -339,11 +347,11 @@ impl AnalyticsPort for Analytics {
             self.exchange.check_caught_up().await?;
             let model = self.models.evaluable(id, &id.to_string()).await?;
             if let EvaluableModel::External(it) = model.clone() {
-                let turn = self.lock_manifests().await?;
+                let permit = self.lock_manifests().await?;
                 let manifest =
                     self.models.file(&it.record, &it.card.manifest, MAX_MANIFEST_BYTES).await?;
                 let exchange = self.exchange.clone();
-                let check = move || (external::health(&exchange, &it.card, &manifest), turn).0;
+                let check = move || (external::health(&exchange, &it.card, &manifest), permit).0;
                 let health = owner::blocking(check).await?;
                 let rates_version =
                     RatesVersion::of(&self.wait_for_loading(self.current_rates()).await?.0);
@@ -397,16 +405,16 @@ impl AnalyticsPort for Analytics {
             // Schema validation refuses a card that cannot be parsed.
             let Ok(AnyCard::External(card)) = AnyCard::read(&card) else { return Ok(()) };
             self.exchange.check_caught_up().await?;
-            let turn = self.lock_manifests().await?;
+            let permit = self.lock_manifests().await?;
             let exchange = self.exchange.clone();
-            owner::blocking(move || (external::check(&exchange, &card), turn).0).await
+            owner::blocking(move || (external::check(&exchange, &card), permit).0).await
         })
     }
 
     fn hit_rates(&self, member: Option<String>) -> PortFuture<'_, (Vec<HitRateRow>, bool)> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            self.begin_rates().await?;
+            self.enable_rates().await?;
             let (controls, is_current) = self.controls.latest().await?;
             let row = |(member, rate): (&str, &HitRate)| {
                 let HitRate { month, model, controls, findings, unlabelled } = rate.clone();

@@ -86,7 +86,7 @@ impl Models {
         Ok((record, version.commitment))
     }
 
-    /// Returns a model of the member that is not withdrawn. Error messages use `name`.
+    /// Loads one of the member's models, unless the model is withdrawn. Error messages use `name`.
     pub(super) async fn load(
         self: &Arc<Self>,
         id: RecordId,
@@ -104,7 +104,7 @@ impl Models {
         // The load continues if its request is cancelled. Otherwise, a client with a short timeout
         // would restart it again and again.
         let this = self.clone();
-        let loading = tokio::spawn(async move {
+        let load_task = tokio::spawn(async move {
             let _guard = load_lock;
             let loaded = Arc::new(this.read(record, commitment).await?);
             let mut cache = this.cache.lock();
@@ -112,7 +112,7 @@ impl Models {
             cache.truncate(MAX_CACHED);
             Ok(loaded)
         });
-        loading.await.map_err(|error| {
+        load_task.await.map_err(|error| {
             NodeError::new(codes::INVALID_MODEL, format!("failed to load model {id}: {error}"))
         })?
     }
@@ -183,9 +183,12 @@ impl Models {
         let AnyCard::External(card) = self.card(&record, &commitment)? else {
             return self.load(id, name).await.map(EvaluableModel::BuiltIn);
         };
-        let first = LedgerState::newest(&self.exchange.ledger)?.version_by_number(&record, 1)?;
-        let registered_ms =
-            first.ok_or_else(|| invalid(&record, &"it has no first version"))?.0.recorded_ms;
+        let first_version =
+            LedgerState::newest(&self.exchange.ledger)?.version_by_number(&record, 1)?;
+        let registered_ms = first_version
+            .ok_or_else(|| invalid(&record, &"it has no first version"))?
+            .0
+            .recorded_ms;
         Ok(EvaluableModel::External(Arc::new(ExternalModel {
             commitment,
             record,
@@ -194,19 +197,19 @@ impl Models {
         })))
     }
 
-    /// Returns a file that a card lists, if it has at most `limit` bytes.
+    /// Reads a file that a card lists. Fails if the file is larger than `limit` bytes.
     pub(super) async fn file(
         &self,
         record: &RecordRef,
-        listed: &File,
+        listed_file: &File,
         limit: u64,
     ) -> Result<Vec<u8>, NodeError> {
-        if listed.bytes > limit {
+        if listed_file.bytes > limit {
             return Err(invalid(record, &format!("a file of the model exceeds {limit} bytes")));
         }
-        let digest: Hash = listed.sha256.parse().map_err(|error| invalid(record, &error))?;
-        let mut file = Vec::with_capacity(listed.bytes as usize);
-        for index in 0..listed.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
+        let digest: Hash = listed_file.sha256.parse().map_err(|error| invalid(record, &error))?;
+        let mut file = Vec::with_capacity(listed_file.bytes as usize);
+        for index in 0..listed_file.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
             file.extend(self.exchange.chunk(record.clone(), digest, index).await?);
         }
         if sha256(&[&file]) != digest {

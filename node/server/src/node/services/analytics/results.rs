@@ -12,10 +12,11 @@ use crate::node::services::{
 /// Maximum number of records that one page examines, usable or not.
 const MAX_EXAMINED: usize = 20_000;
 
-/// Size of the documents after which a page ends, in bytes.
+/// A page ends once its documents exceed this many bytes.
 const MAX_PAGE_BYTES: usize = 8 * 1024 * 1024;
 
-/// Returns the basis for training on the newest version of a control result, if there is one now.
+/// Returns the [`Basis`] that permits training on the newest version of a control result, or `None`
+/// if training is not permitted now.
 pub(super) fn training_basis<'a>(
     exchange: &Exchange,
     agreed: &'a AgreementView,
@@ -28,17 +29,20 @@ pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsP
     let agreed = AgreementView::newest(&exchange.ledger, &exchange.member)?;
     let after: Option<RecordKey> = query.after.as_deref().map(str::parse).transpose()?;
     let mut page = ResultsPage { results: Vec::new(), next: None };
-    let mut examined = 0;
+    let mut examined_count = 0;
     let mut bytes = 0;
     let member = query.member.as_deref();
     agreed.ledger.each_after(RecordType::ControlResult, member, after.as_ref(), |version| {
         let key = RecordKey::of(&version);
-        if let Some(result) = usable(exchange, &agreed, version, query.outline)? {
+        if let Some(result) = training_result(exchange, &agreed, version, query.outline)? {
             bytes += result.document.as_ref().map_or(0, String::len);
             page.results.push(result);
         }
-        examined += 1;
-        if page.results.len() == query.limit || examined == MAX_EXAMINED || bytes > MAX_PAGE_BYTES {
+        examined_count += 1;
+        if page.results.len() == query.limit
+            || examined_count == MAX_EXAMINED
+            || bytes > MAX_PAGE_BYTES
+        {
             page.next = Some(key.to_string());
         }
         Ok(page.next.is_none())
@@ -46,7 +50,7 @@ pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsP
     Ok(page)
 }
 
-fn usable(
+fn training_result(
     exchange: &Exchange,
     agreed: &AgreementView,
     version: Version<Facts>,

@@ -32,10 +32,11 @@ use crate::{
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
 };
 
-/// Number of the most recent effective dates for which the exchange rates of every date are loaded.
+/// Exchange rates are loaded for each of this many most recent effective dates.
 const DAILY_VERSIONS: usize = 100;
 
-/// Number of earlier months for which only the first exchange rates of each month are loaded.
+/// For dates older than the last [`DAILY_VERSIONS`], only the first exchange rates of each month
+/// are loaded, for this many months.
 const MONTHLY_VERSIONS: usize = 240;
 
 /// Maximum size of a file that is read, in bytes.
@@ -63,7 +64,7 @@ struct TableState {
     /// The tables on the ledger, with the times of their last changes.
     listed: Vec<Table>,
     loaded: Arc<LoadedTables>,
-    /// The aliases of `loaded`.
+    /// The aliases with which `loaded` was built.
     links: Arc<Links>,
     /// The time of the next attempt, if a file was missing.
     retry: Option<Instant>,
@@ -84,32 +85,32 @@ impl Tables {
     /// Returns the currently published tables, and the aliases in force. Returns the same `Arc`
     /// until they change.
     pub(super) async fn current(&self) -> Result<Arc<LoadedTables>, NodeError> {
-        let mut known = self.known.lock().await;
+        let mut state = self.known.lock().await;
         let links = self.indexes.links(&self.lookup_key).await?;
-        let tables = self.reload(&mut known).await?.filter(|it| *it != known.loaded.tables);
-        let has_links = links == known.links;
-        if tables.is_some() || !has_links {
-            let tables = tables.unwrap_or_else(|| known.loaded.tables.clone());
+        let tables = self.reload(&mut state).await?.filter(|it| *it != state.loaded.tables);
+        let links_unchanged = links == state.links;
+        if tables.is_some() || !links_unchanged {
+            let tables = tables.unwrap_or_else(|| state.loaded.tables.clone());
             let aliases = links.clone();
             let key = self.lookup_key.clone();
             let references = References::new(&tables).with_aliases(move |scheme, identifier| {
                 aliases.firm(scheme, identifier, &|scheme, it| lookup_tag(&key, scheme, it))
             });
-            known.loaded = Arc::new(LoadedTables { references: Arc::new(references), tables });
+            state.loaded = Arc::new(LoadedTables { references: Arc::new(references), tables });
         }
         // Keep the newest pointer, so that the next comparison can skip the contents.
-        known.links = links;
-        Ok(known.loaded.clone())
+        state.links = links;
+        Ok(state.loaded.clone())
     }
 
     /// Reads the tables, unless the ledger's list is unchanged and no retry is due. A cancelled
     /// call keeps the files that it has decoded.
-    async fn reload(&self, known: &mut TableState) -> Result<Option<PublishedTables>, NodeError> {
+    async fn reload(&self, state: &mut TableState) -> Result<Option<PublishedTables>, NodeError> {
         let ledger = LedgerState::newest(&self.exchange.ledger)?;
         let mut listed = ledger.tables(&self.exchange.member)?;
         listed.extend(ledger.tables(COMMON)?);
         listed.retain(|it| is_exchange_rates(it) || editions(it).is_some());
-        if listed == known.listed && known.retry.is_none_or(|at| Instant::now() < at) {
+        if listed == state.listed && state.retry.is_none_or(|retry_at| Instant::now() < retry_at) {
             return Ok(None);
         }
         let versions = versions(&ledger, &listed)?;
@@ -119,7 +120,7 @@ impl Tables {
         for (version, editions) in &versions {
             let digest = version.edition.digest;
             let source = version.edition.source.clone();
-            let added = if let Some(editions) = *editions {
+            let result = if let Some(editions) = *editions {
                 let read = self.decode(&CORRELATIONS, digest, ReadCorrelation { source, editions });
                 let correlation = |it: Arc<tables::Correlation>| Correlation {
                     editions,
@@ -128,7 +129,7 @@ impl Tables {
                 read.await.map(|it| tables.correlations.push(correlation(it)))
             } else {
                 let key = (digest, source.clone());
-                let read = match known.decoded.get(&key) {
+                let read = match state.decoded.get(&key) {
                     Some(rates) => Ok(rates.clone()),
                     None => {
                         self.decode(&EXCHANGE_RATES, digest, ReadExchangeRates { source }).await
@@ -139,9 +140,9 @@ impl Tables {
                     base: read.as_ref().ok().map(|it| it.base.clone()),
                     in_base: read.as_ref().map(|it| it.in_base.clone()).unwrap_or_default(),
                 });
-                read.map(|rates| drop(known.decoded.insert(key, rates)))
+                read.map(|rates| drop(state.decoded.insert(key, rates)))
             };
-            if let Err(error) = added {
+            if let Err(error) = result {
                 may_arrive |= error.retryable;
                 let TableVersion { owner, name, edition, .. } = version;
                 tables
@@ -149,11 +150,11 @@ impl Tables {
                     .push(format!("{owner}/{name} {}: {}", edition.label, error.message));
             }
         }
-        known
+        state
             .decoded
             .retain(|(digest, _), _| versions.iter().any(|it| it.0.edition.digest == *digest));
-        known.listed = listed;
-        known.retry = may_arrive.then(|| Instant::now() + RETRY_AFTER);
+        state.listed = listed;
+        state.retry = may_arrive.then(|| Instant::now() + RETRY_AFTER);
         Ok(Some(tables))
     }
 
@@ -199,9 +200,9 @@ type Version = (TableVersion, Option<[u16; 2]>);
 /// Returns the versions to load. If two tables have the same name, uses the first that has a
 /// version.
 fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
-    let mut all: Vec<Version> = Vec::new();
+    let mut selected: Vec<Version> = Vec::new();
     for table in tables {
-        if all.iter().any(|it| it.0.name == table.name) {
+        if selected.iter().any(|it| it.0.name == table.name) {
             continue;
         }
         let editions = editions(table);
@@ -213,14 +214,14 @@ fn versions(ledger: &LedgerState, tables: &[Table]) -> Result<Vec<Version>, Node
             // for a month, which is its earliest day.
             if days.insert(day) {
                 if days.len() <= DAILY_VERSIONS {
-                    all.push((version, editions));
+                    selected.push((version, editions));
                 } else {
                     months.insert((day.civil().0, day.civil().1), (version, editions));
                 }
             }
             editions.is_none() && months.len() < MONTHLY_VERSIONS
         })?;
-        all.extend(months.into_values());
+        selected.extend(months.into_values());
     }
-    Ok(all)
+    Ok(selected)
 }

@@ -47,21 +47,24 @@ impl Analytics {
 
     async fn run(&self, job: &EvaluationJob, rates_version: &mut Option<RatesVersion>) -> Outcome {
         let mut models = Vec::new();
-        for it in &job.models {
-            models.push(self.describe(it).await?);
+        for model in &job.models {
+            models.push(self.describe(model).await?);
         }
         let (rates, tables) = self.current_rates().await?;
         *rates_version = Some(RatesVersion::of(&rates));
         let member = self.exchange.member.clone();
         let period = job.period;
-        let today =
-            Date::of_ms(std::time::UNIX_EPOCH.elapsed().map_or(0, |it| it.as_millis() as u64));
-        let assign = move || {
+        let today = Date::of_ms(
+            std::time::UNIX_EPOCH.elapsed().map_or(0, |model| model.as_millis() as u64),
+        );
+        let build_assignment = move || {
             Assignment::new(&member, (&rates.history, &tables.tables), models, (period, today))
         };
-        let assignment = owner::blocking(assign).await;
+        let assignment = owner::blocking(build_assignment).await;
         let review = match assignment.is_empty() {
-            true => owner::blocking(move || assignment.run().map_err(|it| it.to_string())).await,
+            true => {
+                owner::blocking(move || assignment.run().map_err(|model| model.to_string())).await
+            }
             false => evaluating::evaluate(owner::blocking(move || assignment.encode()).await).await,
         };
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
@@ -125,7 +128,7 @@ impl Analytics {
     }
 
     /// Waits briefly for a current verdict. The wait is shorter while other evaluations are running
-    /// or queued, because a list of models waits once for each model.
+    /// or queued, because a client that lists the models waits once for each of them.
     pub(super) async fn verdict(
         &self,
         model: &EvaluableModel,
@@ -141,7 +144,7 @@ impl Analytics {
         )
     }
 
-    /// Adds scores of the active model to those that the metrics describe.
+    /// Adds the active model's scores to the drift monitor, which feeds the metrics.
     pub(super) fn observe(&self, active: &LoadedModel, scores: &[&Score]) {
         let mut observed = self.observed.lock();
         if observed.0 != Some(active.commitment) {

@@ -1,9 +1,10 @@
-//! The single place that decides on a read of a record: which fields the reader gets, and what the
-//! owner's access report says.
+//! Decides every read of a record: which fields the reader gets, and what the owner's access report
+//! says.
 //!
-//! The fields that an agreement in force withholds are removed, also from a copy that a wider
-//! agreement delivered. A copy that no agreement covers stays readable, but not for a purpose.
-//! Projections and training include only covered records, through the same [`Basis`].
+//! If an agreement in force withholds a field, the field is removed, even if the copy was delivered
+//! under a wider agreement. A copy that no agreement covers stays readable, unless the reader
+//! specifies a purpose. Projections and training use the same [`Basis`], and include only covered
+//! records.
 
 use std::collections::BTreeSet;
 
@@ -42,26 +43,27 @@ impl Terms<'_> {
 pub(in crate::node) struct Access {
     /// The copy without the withheld fields and their files.
     pub entry: Entry,
-    /// The terms of use; `None` for an own record.
+    /// The terms of use; `None` if this member owns the record.
     pub sharing: Option<Sharing>,
     /// The state of the copy.
     pub state: CopyState,
 }
 
 impl Exchange {
-    /// Returns the terms for reading a partner's copy that `grants` cover and that lacks the fields
-    /// `absent`. `None` means that the read is refused.
+    /// Returns the terms for reading a partner's copy, or `None` if the read is refused. `grants`
+    /// are the agreements that cover the copy, and `absent_fields` lists the fields that the copy
+    /// lacks.
     fn terms<'a>(
         &self,
         agreed: &'a AgreementView,
         Subject { record_type, version, newest }: Subject<'_>,
         mut grants: Vec<Grant<'a>>,
-        absent: &[String],
+        absent_fields: &[String],
         purpose: Option<Purpose>,
     ) -> Result<Option<Terms<'a>>, NodeError> {
         let agreements = agreed.agreements.of(version);
-        // An earlier version that is outside an agreement's scope must not reveal fields that the
-        // agreement withholds from the newest version.
+        // If no agreement covers an earlier version, apply the agreements of the newest version.
+        // Otherwise the earlier version would reveal fields that those agreements withhold.
         if grants.is_empty() && version.number != newest.number {
             grants = agreed.ledger.grants(agreements, &self.member, record_type, newest)?;
         }
@@ -69,22 +71,25 @@ impl Exchange {
         if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
-        // Either party can suspend or leave an agreement. If that agreement replaced a wider one,
-        // its withheld fields must stay hidden.
+        // Fall back to the last signed agreement if it replaced another one. Its withheld fields
+        // must stay hidden even after a party suspends or leaves it.
         let basis = basis.or_else(|| {
-            let last = agreed.signed_with(&version.member, record_type)?;
-            let agreement =
-                agreements.iter().find(|it| it.id == last.id && it.terms.replaces.is_some())?;
+            let last_signed = agreed.signed_with(&version.member, record_type)?;
+            let agreement = agreements
+                .iter()
+                .find(|it| it.id == last_signed.id && it.terms.replaces.is_some())?;
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
             Basis::among(&[Grant { agreement, share }], None)
         });
-        let is_hidden =
-            |field| absent.contains(field) || basis.is_some_and(|it| it.withheld().contains(field));
+        let is_hidden = |field| {
+            absent_fields.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
+        };
         grants.retain(|it| it.share.withheld.iter().all(is_hidden));
         Ok(Some(Terms { basis, grants }))
     }
 
-    /// Returns the readable part of a version's copy, for one purpose or for any.
+    /// Returns the part of a version's copy that may be read for `purpose`, or without a purpose if
+    /// that is `None`.
     pub(in crate::node) fn access(
         &self,
         agreed: &AgreementView,
@@ -113,16 +118,17 @@ impl Exchange {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
-        // Compute the end of use to report. An expired copy is fetched again while another
-        // agreement shares the same fields, so the latest end applies. For a read with a purpose,
-        // only the agreements with that purpose count.
+        // Compute until when the reader may keep the record. An expired copy is fetched again while
+        // another agreement shares the same fields, so the longest retention applies. If the read
+        // has a purpose, only agreements with that purpose are considered.
         if state.is_usable() && (ends_ms.is_some() || purpose.is_some()) {
             let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
-            let all = terms.grants.iter().map(|it| &it.agreement.terms);
-            let mut serving =
-                all.filter(|it| purpose.is_none_or(|wanted| it.purposes.contains(&wanted)));
-            let least_ms = ends_ms.filter(|_| purpose.is_none()).unwrap_or(0);
-            ends_ms = serving.try_fold(least_ms, |end, it| Some(end.max(filed_ms + it.kept_ms()?)));
+            let all_terms = terms.grants.iter().map(|it| &it.agreement.terms);
+            let mut matching_terms =
+                all_terms.filter(|it| purpose.is_none_or(|wanted| it.purposes.contains(&wanted)));
+            let min_end_ms = ends_ms.filter(|_| purpose.is_none()).unwrap_or(0);
+            ends_ms = matching_terms
+                .try_fold(min_end_ms, |end, it| Some(end.max(filed_ms + it.kept_ms()?)));
         }
         let sharing = Sharing {
             agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
@@ -147,7 +153,7 @@ impl Exchange {
         // The ledger and the vault are faster to read in key order.
         records.sort_unstable();
         let agreed = AgreementView::newest(&self.ledger, &self.member)?;
-        let mut read = Vec::new();
+        let mut reads = Vec::new();
         for record in records {
             let mut purposes = Vec::new();
             let mut roles = reader.roles.clone();
@@ -161,14 +167,16 @@ impl Exchange {
                     Content::Attachment => agreed.agreements.of(&version),
                 };
                 let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
-                let withholds = shares.any(|it| !it.withheld.is_empty());
-                let absent = withholds.then(|| self.vault.withheld(&version.commitment));
-                let absent = absent.transpose().map_err(vault_error)?.unwrap_or_default();
+                let withholds_fields = shares.any(|it| !it.withheld.is_empty());
+                let absent_fields =
+                    withholds_fields.then(|| self.vault.withheld(&version.commitment));
+                let absent_fields =
+                    absent_fields.transpose().map_err(vault_error)?.unwrap_or_default();
                 let mut grants =
                     agreed.ledger.grants(agreements, &self.member, versioned.0, versioned.1)?;
                 grants.retain(|it| content == Content::Document || shares_photos(it));
                 let terms = |purpose| {
-                    self.terms(&agreed, versioned.into(), grants.clone(), &absent, purpose)
+                    self.terms(&agreed, versioned.into(), grants.clone(), &absent_fields, purpose)
                 };
                 if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)
                     && terms(reader.purpose)?.is_none()
@@ -196,13 +204,13 @@ impl Exchange {
                 }
             }
             let RecordRef { owner, record_type, id } = record;
-            read.push((owner, Reads { record_type, id, content, roles, purposes, count: 1 }));
+            reads.push((owner, Reads { record_type, id, content, roles, purposes, count: 1 }));
         }
-        self.vault.record_reads(&read, wall_clock_ms()).map_err(vault_error)
+        self.vault.record_reads(&reads, wall_clock_ms()).map_err(vault_error)
     }
 
-    /// Whether every readable file of a record is shared for a purpose. A download is not limited
-    /// to one purpose.
+    /// Whether every readable file of a record is shared for `purpose`. All files are checked,
+    /// because a download is not limited to the files of one purpose.
     fn shares_files_for(
         &self,
         agreed: &AgreementView,

@@ -1,10 +1,11 @@
-//! Access reports (`Reading` on the ledger): a node reports reads of partners' records, and
-//! collects the reports about its own.
+//! Access reports (`Reading` on the ledger). A node reports its users' reads of partners' records,
+//! and collects the partners' reports about its member's records.
 //!
-//! After each period of ledger time, a node lists for every other member the reads of that member's
-//! records, and notarizes the root hash of all lists ([`precinto_protocol::agreements::reading`]).
-//! The owners' nodes see the root and request their lists. A node thus commits to its report before
-//! any request, and an owner notices a withheld report.
+//! After each period of ledger time, a node builds one list per partner, with the reads of that
+//! partner's records. It notarizes the root hash of all lists
+//! ([`precinto_protocol::agreements::reading`]). The partners' nodes see the root and request their
+//! lists. A node thus commits to its report before any request, and an owner notices a withheld
+//! report.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -44,7 +45,7 @@ impl Exchange {
     /// node.
     pub(in crate::node) async fn exchange_access_reports(self: Arc<Self>) {
         let mut timer = interval(POLL_INTERVAL);
-        let began_ms = wall_clock_ms();
+        let started_ms = wall_clock_ms();
         // While a new node catches up, it must not mistake old reports for new ones.
         while !self.is_up_to_date().await {
             timer.tick().await;
@@ -57,7 +58,7 @@ impl Exchange {
             let this = self.clone();
             let pending = owner::blocking(move || {
                 this.notarize_report()?;
-                this.pending_reports(began_ms)
+                this.pending_reports(started_ms)
             });
             match pending.await {
                 Ok(pending) => {
@@ -73,11 +74,11 @@ impl Exchange {
     /// Builds and notarizes this node's access report, if a period has ended.
     fn notarize_report(&self) -> Result<(), NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
-        let own = (&*self.member, self.node);
-        let Some(notarized) = ledger.report_count(own)? else { return Ok(()) };
-        let last = match notarized.checked_sub(1) {
+        let reporter = (&*self.member, self.node);
+        let Some(report_count) = ledger.report_count(reporter)? else { return Ok(()) };
+        let last = match report_count.checked_sub(1) {
             None => None,
-            Some(newest) => ledger.notarized_report(own, newest)?,
+            Some(newest) => ledger.notarized_report(reporter, newest)?,
         };
         let last_ms = last.map_or(self.created_ms, |(_, entry)| entry.time_ms);
         let now_ms = ledger.time_ms()?;
@@ -87,9 +88,9 @@ impl Exchange {
         }
         // A report that was built but is not on the ledger yet is submitted again, because the
         // transaction may have been lost.
-        let listed = self.vault.newest_reports().map_err(vault_error)?;
-        let (until_ms, root) = match listed.filter(|(until_ms, _)| *until_ms > last_ms) {
-            Some(listed) => listed,
+        let built_report = self.vault.newest_reports().map_err(vault_error)?;
+        let (until_ms, root) = match built_report.filter(|(until_ms, _)| *until_ms > last_ms) {
+            Some(built_report) => built_report,
             None => {
                 let owners = self.other_members();
                 (
@@ -109,8 +110,8 @@ impl Exchange {
         nodes.iter().map(|it| it.member.clone()).filter(|it| *it != self.member).collect()
     }
 
-    /// Returns the access report for the member of the node `from`, for the period that ended at
-    /// `until_ms`; `None` if this node does not have it.
+    /// Returns the access report that the peer `from` may see, or `None` if this node does not have
+    /// it. `until_ms` is the end of the report's period.
     pub(in crate::node) fn serve_report(
         &self,
         from: NodeId,
@@ -120,26 +121,26 @@ impl Exchange {
         self.vault.report_for(until_ms, &member).map_err(vault_error)
     }
 
-    /// Returns, for each active node of another member, the first report that it has notarized but
-    /// not delivered. For a node that was never asked, only reports notarized since this node
-    /// started (`began_ms`) count.
-    fn pending_reports(&self, began_ms: u64) -> Result<Vec<PendingReport>, NodeError> {
+    /// Returns the first notarized but undelivered report of each active partner node. When a
+    /// partner node is seen for the first time, its reports from before this node's start
+    /// (`started_ms`) are skipped.
+    fn pending_reports(&self, started_ms: u64) -> Result<Vec<PendingReport>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let nodes = self.nodes.borrow().clone();
         let mut pending = Vec::new();
         for node in nodes.iter().filter(|it| it.is_active() && it.member != self.member) {
             let reporter = (&*node.member, node.id);
-            let Some(mut before) = ledger.report_count(reporter)? else { continue };
+            let Some(mut old_report_count) = ledger.report_count(reporter)? else { continue };
             let Some(progress) = self.vault.report_progress(node.id).map_err(vault_error)? else {
-                while let Some(newest) = before.checked_sub(1)
+                while let Some(newest) = old_report_count.checked_sub(1)
                     && ledger
                         .notarized_report(reporter, newest)?
-                        .is_some_and(|(_, it)| it.time_ms >= began_ms)
+                        .is_some_and(|(_, it)| it.time_ms >= started_ms)
                 {
-                    before = newest;
+                    old_report_count = newest;
                 }
                 self.vault
-                    .set_report_progress(node.id, &ReportProgress::new(before))
+                    .set_report_progress(node.id, &ReportProgress::new(old_report_count))
                     .map_err(vault_error)?;
                 continue;
             };
@@ -160,14 +161,14 @@ impl Exchange {
     /// the request.
     async fn request_report(self: &Arc<Self>, pending: PendingReport) {
         let body = cbor::encode(&PeerRequest::Reading(pending.reading.until_ms));
-        let answer =
+        let reply =
             self.network.request(pending.reading.node, RequestLane::Request, body, REPORT_TIMEOUT);
-        let Ok(answer) = answer.await else { return };
+        let Ok(reply) = reply.await else { return };
         let this = self.clone();
-        let stored = owner::blocking(move || {
-            this.verify_report(pending, cbor::decode(&answer).ok().flatten())
+        let result = owner::blocking(move || {
+            this.verify_report(pending, cbor::decode(&reply).ok().flatten())
         });
-        if let Err(error) = stored.await {
+        if let Err(error) = result.await {
             tracing::error!(%error, "failed to store an access report");
         }
     }
@@ -179,24 +180,25 @@ impl Exchange {
         delivered: Option<ToldList>,
     ) -> Result<(), NodeError> {
         let PendingReport { member, reading, transaction, mut progress } = pending;
-        let is_due = LedgerState::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
+        let is_period_end =
+            LedgerState::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
         // Accept a report only for the end of a period. Otherwise a node could notarize reports
         // constantly and fill this node's disk.
-        let delivered = delivered.filter(|_| is_due);
+        let delivered = delivered.filter(|_| is_period_end);
         let opened = delivered
             .and_then(|delivered| delivered.open(&self.member, &reading.root).zip(Some(delivered)));
-        let Some((read, list)) = opened else {
+        let Some((contents, list)) = opened else {
             progress.add_missing_report();
             self.metrics.alarm("reading");
             tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
             return self.vault.set_report_progress(reading.node, &progress).map_err(vault_error);
         };
-        if progress.add_report(reading.until_ms, &read.reads) {
+        if progress.add_report(reading.until_ms, &contents.reads) {
             self.metrics.alarm("reading");
             tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
         }
         let report = ReceivedReport { member, reading, transaction, list };
-        self.vault.store_report(&progress, &report, read.reads).map_err(vault_error)
+        self.vault.store_report(&progress, &report, contents.reads).map_err(vault_error)
     }
 
     /// Returns the access report that a transaction notarized, if its node has delivered it.
@@ -206,7 +208,7 @@ impl Exchange {
     ) -> Result<Option<AccessReport>, NodeError> {
         let report = self.vault.received_report(transaction).map_err(vault_error)?;
         let Some(ReceivedReport { member, reading, list, .. }) = report else { return Ok(None) };
-        let read = list.open(&self.member, &reading.root);
-        Ok(read.map(|read| AccessReport { member, reading, list, reads: read.reads }))
+        let contents = list.open(&self.member, &reading.root);
+        Ok(contents.map(|contents| AccessReport { member, reading, list, reads: contents.reads }))
     }
 }

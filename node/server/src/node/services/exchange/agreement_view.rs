@@ -34,7 +34,7 @@ impl AgreementView {
         Ok(AgreementView { agreements: ledger.agreements(member)?, ledger })
     }
 
-    /// Returns the newest version of a record. A type whose contract the network lacks yields
+    /// Returns the newest version of a record. If the type's contract is not installed, returns
     /// `None` instead of an error, because a peer may request any type.
     pub(in crate::node) fn version(
         &self,
@@ -54,21 +54,22 @@ impl AgreementView {
         receiver: &str,
         version: &Version<Facts>,
     ) -> Result<&[Agreement], NodeError> {
-        let each = self.agreements.of(version);
-        let grants = || self.ledger.grants(each, receiver, RecordType::ControlResult, version);
+        let agreements = self.agreements.of(version);
+        let grants =
+            || self.ledger.grants(agreements, receiver, RecordType::ControlResult, version);
         let has_photos = can_have_photos(version) && grants()?.iter().any(shares_photos);
-        Ok(if has_photos { self.agreements.with_photos() } else { each })
+        Ok(if has_photos { self.agreements.with_photos() } else { agreements })
     }
 
-    /// Returns the agreement for a type that `partner` signed last, whether or not it is still in
-    /// force.
+    /// Among the agreements that share `record_type`, returns the one that `partner` signed last,
+    /// even if it is no longer in force.
     pub(super) fn signed_with(&self, partner: &str, record_type: RecordType) -> Option<&Agreement> {
-        let of_type =
+        let shares_type =
             |it: &&Agreement| it.terms.shares.iter().any(|it| it.record_type == record_type);
         let signed = self
             .agreements
             .iter()
-            .filter(of_type)
+            .filter(shares_type)
             .filter_map(|it| Some((it.party(partner)?.signed_ms?, it)));
         signed.max_by_key(|(signed_ms, _)| *signed_ms).map(|(_, it)| it)
     }
@@ -83,15 +84,15 @@ impl AgreementView {
         version.withdrawn.is_some() || shares.any(|it| it.record_type == *record_type)
     }
 
-    /// Whether an agreement shares operators' details by the types, the roles or the consent of
-    /// their authorization.
+    /// Whether any agreement makes the sharing of an operator's details depend on the
+    /// authorization: on its types, its roles or the operator's consent.
     pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
         self.agreements.iter().any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
     }
 
-    /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`. That
-    /// is the case if the operator does not consent, and no agreement for another purpose shares
-    /// all fields of the copy.
+    /// Whether `receiver` must neither use nor retain a copy. That is the case if the operator does
+    /// not consent, and no agreement for another purpose shares all fields of the copy. `withheld`
+    /// lists the fields that the copy lacks.
     pub(in crate::node) fn forbids_copy(
         &self,
         receiver: &str,

@@ -31,8 +31,8 @@ pub(in crate::node) struct AlertDocument {
 }
 
 impl Exchange {
-    /// Returns the basis for an alert from the newest version of a control result, if there is one
-    /// now.
+    /// Returns the [`Basis`] that permits an alert from the newest version of a control result, or
+    /// `None` if no alert is permitted now.
     pub(in crate::node) fn alert_basis<'a>(
         &self,
         agreed: &'a AgreementView,
@@ -41,8 +41,8 @@ impl Exchange {
         self.basis_by(agreed, (RecordType::ControlResult, version), for_alerts)
     }
 
-    /// Returns the fields of a partner's version that may appear in an alert. The version may be
-    /// replaced or withdrawn, because an alert also reports findings that no longer hold.
+    /// Returns the fields of a partner's version that may appear in an alert. Also accepts a
+    /// replaced or withdrawn version, because an alert also reports findings that no longer hold.
     pub(in crate::node) fn alert_document(
         &self,
         agreed: &AgreementView,
@@ -51,11 +51,11 @@ impl Exchange {
     ) -> Result<Option<AlertDocument>, NodeError> {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
-        let held = agreed.copy_terms(&self.member, subject, Some(&copy))?;
-        let (basis, copy) = match for_alerts(&held.grants) {
-            Some(basis) => (Some(basis), held.state.is_readable().then_some(copy)),
-            // The end of an agreement must not hide which firm a retracted finding named. The alert
-            // then shows no more than the result's own page does.
+        let terms = agreed.copy_terms(&self.member, subject, Some(&copy))?;
+        let (basis, copy) = match for_alerts(&terms.grants) {
+            Some(basis) => (Some(basis), terms.state.is_readable().then_some(copy)),
+            // Fall back to a former agreement, so that the alert still shows which firm a retracted
+            // finding was about. The alert then shows no more than the result's own page does.
             None if version.number != newest.number => (
                 self.former_alert_basis(agreed, version),
                 self.access(agreed, subject, copy, None)?.map(|it| it.entry),
@@ -64,7 +64,7 @@ impl Exchange {
         };
         let Some((basis, copy)) = basis.zip(copy) else { return Ok(None) };
         let document = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
-        let ends_ms = basis.keep_until_ms(version).into_iter().chain(held.ends_ms).min();
+        let ends_ms = basis.keep_until_ms(version).into_iter().chain(terms.ends_ms).min();
         let hides_operators = basis.withheld().iter().chain(&copy.withheld).any(is_of_operators);
         let document = basis.visible(&document, &copy.withheld).into_owned();
         Ok(Some(AlertDocument { document, ends_ms, hides_operators }))
@@ -80,15 +80,15 @@ impl Exchange {
         let record_type = RecordType::ControlResult;
         let facts = Some(version.facts.scope(version.recorded_ms));
         let query = Asked { owner: &version.member, receiver: &self.member, record_type, facts };
-        let all = agreed.agreements.of(version);
-        all.iter().filter(|it| permits_alerts(it)).find_map(|agreement| {
+        let agreements = agreed.agreements.of(version);
+        agreements.iter().filter(|it| permits_alerts(it)).find_map(|agreement| {
             let signed_ms = agreement.party(query.owner)?.signed_ms?;
             let signed_ms = signed_ms.max(agreement.party(query.receiver)?.signed_ms?);
             let began_ms = signed_ms.max(agreement.terms.valid_from.start_ms());
             let first_ms = began_ms.max(version.recorded_ms);
             let has_begun = agreement.terms.valid_from.start_ms() <= wall_clock_ms();
-            let then = as_at(all, first_ms);
-            let mut grants = covering(&then, &query, first_ms).into_iter();
+            let agreements_then = as_at(agreements, first_ms);
+            let mut grants = covering(&agreements_then, &query, first_ms).into_iter();
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
             (has_begun && grants.any(|it| it.agreement.id == agreement.id))
                 .then(|| Basis::under(Grant { agreement, share }))
@@ -119,24 +119,24 @@ impl Exchange {
     /// Returns the partners whose control results cannot raise an alert on a firm, because their
     /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
     pub(in crate::node) fn without_alerts(&self, agreed: &AgreementView) -> Vec<MemberId> {
-        let is_without = |owner: &&MemberId| {
+        let cannot_alert = |owner: &&MemberId| {
             let receiver = &*self.member;
             let record_type = RecordType::ControlResult;
             let query = Asked { owner, receiver, record_type, facts: None };
             let now_ms = wall_clock_ms();
-            let delivering = match granted(&agreed.agreements, &query, now_ms) {
+            let delivery_grant = match granted(&agreed.agreements, &query, now_ms) {
                 Ok(grant) => grant,
                 Err(obstacle) => return obstacle == Obstacle::Suspended,
             };
-            let permitting =
+            let alert_grant =
                 for_alerts(&covering(&agreed.agreements, &query, now_ms)).and_then(|it| it.grant);
-            permitting.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivering)
+            alert_grant.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivery_grant)
         };
         let parties = agreed.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
         BTreeSet::from_iter(parties)
             .into_iter()
             .filter(|it| **it != self.member)
-            .filter(is_without)
+            .filter(cannot_alert)
             .cloned()
             .collect()
     }
@@ -146,7 +146,7 @@ fn permits_alerts(agreement: &Agreement) -> bool {
     ALERT_PURPOSES.iter().any(|it| agreement.terms.purposes.contains(it))
 }
 
-/// Returns agreements without the suspensions and departures that came after a time.
+/// Returns the agreements as they were at `time_ms`, without later suspensions and departures.
 fn as_at(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
     let mut agreements = agreements.to_vec();
     for party in agreements.iter_mut().flat_map(|it| &mut it.parties) {

@@ -22,9 +22,9 @@ impl Exchange {
         let mut events = Vec::with_capacity(arrivals.len());
         for Arrival { number, owner, record, arrived_ms } in arrivals {
             let record_type = record.record_type;
-            let of = RecordRef { owner: owner.clone(), record_type, id: record.id };
+            let record_ref = RecordRef { owner: owner.clone(), record_type, id: record.id };
             let (Some((version, transaction)), Some(contract)) =
-                (ledger.record(&of)?, contract(record_type))
+                (ledger.record(&record_ref)?, contract(record_type))
             else {
                 continue;
             };

@@ -36,10 +36,10 @@ struct MissingFile {
 /// Copies missing files, for the life of the node.
 pub(super) async fn copy(exchange: Arc<Exchange>) {
     loop {
-        let (scan_time, has_all) = exchange.copy_files().await;
+        let (scan_time, is_complete) = exchange.copy_files().await;
         sleep(scan_time * PAUSE_FACTOR).await;
         let arrival = exchange.own_arrived.notified();
-        match has_all {
+        match is_complete {
             true => arrival.await,
             false => drop(timeout(REPEAT_AFTER, arrival).await),
         }
@@ -51,7 +51,7 @@ impl Exchange {
     /// file is left to retry.
     async fn copy_files(self: &Arc<Self>) -> (Duration, bool) {
         let mut scan_time = Duration::ZERO;
-        let mut has_all = true;
+        let mut is_complete = true;
         let mut after = (Hash::ZERO, Hash::ZERO);
         loop {
             let this = self.clone();
@@ -60,30 +60,30 @@ impl Exchange {
             scan_time += start.elapsed();
             let missing = missing.unwrap_or_else(|error| {
                 tracing::error!(%error, "failed to determine which files to copy");
-                has_all = false;
+                is_complete = false;
                 Vec::new()
             });
-            let Some(last) = missing.last() else { return (scan_time, has_all) };
+            let Some(last) = missing.last() else { return (scan_time, is_complete) };
             after = last.reference;
             for it in missing {
                 match self.copy_file(&it).await {
                     Ok(()) => {}
                     // The record was withdrawn, or replaced by a version without this file.
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
-                    // Another node of the member may still get the file.
+                    // Retry if the member has another node, which may still get the file.
                     Err(error) if error.code == codes::FILE_LOST => {
-                        has_all &= self.nodes_of(&self.member).is_empty()
+                        is_complete &= self.nodes_of(&self.member).is_empty()
                     }
                     Err(error) => {
                         tracing::debug!(%error, file = %it.reference.0, "a file is not copied yet");
-                        has_all = false;
+                        is_complete = false;
                     }
                 }
             }
         }
     }
 
-    /// Returns the next batch of missing files of own records.
+    /// Returns the next batch of files that this member's records refer to but the vault lacks.
     fn missing_files(&self, after: &Reference) -> Result<Vec<MissingFile>, VaultError> {
         let mut missing = Vec::new();
         for reference in self.vault.references(after) {
@@ -96,9 +96,9 @@ impl Exchange {
         Ok(missing)
     }
 
-    /// Returns the file to copy for a reference, if the file is missing and the record is an own
-    /// one. Returns `None` if the vault is damaged there: the damage is reported when a client
-    /// reads it.
+    /// Returns the file to copy for a reference, if the file is missing and this member owns the
+    /// record. Returns `None` if the vault's entry is damaged: the damage is reported when a client
+    /// reads the entry.
     fn missing_file(&self, reference: Reference) -> Option<MissingFile> {
         let (file, commitment) = &reference;
         if self.vault.file(file).ok()?.is_some_and(|it| it.complete) {

@@ -21,7 +21,8 @@ use crate::node::services::{
     record_map::RecordMap,
 };
 
-/// Maximum number of records per member that a report of outstanding erasures or of losses lists.
+/// Maximum number of records listed per member when outstanding erasures or lost records are
+/// reported.
 pub(super) const MAX_LISTED: usize = 20;
 
 /// The status of a record at one partner, under one agreement.
@@ -40,12 +41,12 @@ enum State {
     Verified,
     /// A partner's record that this node holds.
     Held,
-    /// A partner's record that this node may receive.
+    /// A partner's record that this node is entitled to, but does not hold.
     Missing,
 }
 
 /// The deliveries that the records of one class have in common. Every record stores this pointer,
-/// and the `Vec` keeps it one word wide, unlike a slice.
+/// so it points to a `Vec`: a pointer to a slice would be twice as large.
 type Class = Arc<Vec<Delivery>>;
 
 /// The key of a record among the records of one owner.
@@ -64,8 +65,8 @@ pub(super) struct Counters {
     classes: BTreeMap<Class, Tally>,
     /// Class and recorded time of each shared record, by owner and type.
     records: BTreeMap<(MemberId, RecordType), RecordMap<(Class, u64)>>,
-    /// For each partner, the own records that it has yet to erase, with the time at which each
-    /// erasure became due.
+    /// Maps each partner to the records of this member that the partner still has to erase, and
+    /// each record to the time at which its erasure became due.
     unerased: BTreeMap<MemberId, BTreeMap<Key, u64>>,
 }
 
@@ -81,17 +82,17 @@ impl Tracker for Counters {
         (record_type, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
-        for (at, version) in versions.iter().enumerate() {
+        for (index, version) in versions.iter().enumerate() {
             let end_ms = self.count(exchange, agreed, (record_type, version))?;
-            schedule.extend(end_ms.map(|it| (at, Recheck::At(it))));
+            schedule.extend(end_ms.map(|it| (index, Recheck::At(it))));
         }
         Ok(schedule)
     }
 }
 
 impl Counters {
-    /// Counts the newest version of a record. Returns the time at which its first retention period
-    /// ends.
+    /// Counts the newest version of a record. Returns the time at which the shortest of its
+    /// retention periods ends.
     fn count(
         &mut self,
         exchange: &Exchange,
@@ -121,11 +122,11 @@ impl Counters {
                 }
                 let replaced = erasures.replaced(&holder).filter(|it| it.destroyed_ms.is_none());
                 // A node that refused its copy has stored nothing.
-                let fully_erased_ms = match state(Some(&holder)) {
+                let erasure_due_ms = match state(Some(&holder)) {
                     State::Refused => None,
                     _ => must_erase_since(agreed, version, &holder)?,
                 };
-                if let Some(since_ms) = fully_erased_ms.or(replaced.map(|it| it.ordered_ms)) {
+                if let Some(since_ms) = erasure_due_ms.or(replaced.map(|it| it.ordered_ms)) {
                     self.unerased.entry(holder.member.clone()).or_default().insert(key, since_ms);
                 }
                 holders.push(holder);
@@ -138,8 +139,8 @@ impl Counters {
                     it.member == *receiver && it.record.commitment == version.commitment
                 };
                 // One verified copy at any of the partner's nodes is enough.
-                let release = holders.iter().filter(is_current).max_by_key(|it| it.is_verified());
-                (*receiver, state(release))
+                let delivery = holders.iter().filter(is_current).max_by_key(|it| it.is_verified());
+                (*receiver, state(delivery))
             } else {
                 let is_here = exchange.vault.has(&version.commitment).map_err(vault_error)?;
                 (&*version.member, if is_here { State::Held } else { State::Missing })
@@ -154,7 +155,7 @@ impl Counters {
         }
         self.set(&version.member, key, class, version.recorded_ms);
         let periods = grants.iter().filter_map(|(_, it)| it.agreement.terms.kept_ms());
-        Ok(periods.min().map(|kept_ms| version.recorded_ms + kept_ms))
+        Ok(periods.min().map(|retention_ms| version.recorded_ms + retention_ms))
     }
 }
 
@@ -177,35 +178,35 @@ fn must_erase_since(
     agreed.ledger.lacks_consent_since(&agreed.agreements, &holder.member, version)
 }
 
-/// Returns the receivers of an own record, or this member as the receiver of a partner's record,
-/// with their grants.
+/// Returns the receivers of a record, each with its grant. For a partner's record, only this member
+/// is considered as a receiver.
 fn grants<'a>(
     exchange: &'a Exchange,
     agreed: &'a AgreementView,
     record_type: RecordType,
     version: &Version<Facts>,
 ) -> Result<Vec<(&'a str, Grant<'a>)>, NodeError> {
-    let sharing = agreed.agreements.iter();
-    let sharing =
-        sharing.filter(|it| it.terms.shares.iter().any(|it| it.record_type == record_type));
+    let agreements = agreed.agreements.iter();
+    let agreements =
+        agreements.filter(|it| it.terms.shares.iter().any(|it| it.record_type == record_type));
     let is_receiver = |it: &&str| {
         *it != version.member && (version.member == exchange.member || *it == exchange.member)
     };
-    let parties = sharing.flat_map(|it| &it.parties).map(|it| it.member.as_str());
+    let parties = agreements.flat_map(|it| &it.parties).map(|it| it.member.as_str());
     let mut receivers: Vec<&str> = parties.filter(is_receiver).collect();
     receivers.sort_unstable();
     receivers.dedup();
     let mut grants = Vec::new();
     for receiver in receivers {
-        let held = agreed.copy_terms(receiver, (record_type, version).into(), None)?;
-        let grant = held.grants.into_iter().min_by_key(|it| it.share.withheld.len());
-        grants.extend(grant.filter(|_| held.state.is_usable()).map(|grant| (receiver, grant)));
+        let terms = agreed.copy_terms(receiver, (record_type, version).into(), None)?;
+        let grant = terms.grants.into_iter().min_by_key(|it| it.share.withheld.len());
+        grants.extend(grant.filter(|_| terms.state.is_usable()).map(|grant| (receiver, grant)));
     }
     Ok(grants)
 }
 
-fn state(release: Option<&DeliveryEntry>) -> State {
-    match release.map(|release| &release.answer) {
+fn state(delivery: Option<&DeliveryEntry>) -> State {
+    match delivery.map(|delivery| &delivery.answer) {
         Some(Some(answer)) if answer.fault.is_none() => State::Verified,
         Some(Some(_)) => State::Refused,
         Some(None) => State::Sent,
@@ -232,8 +233,8 @@ impl Counters {
         if class.is_empty() {
             return;
         }
-        let known = self.classes.get_key_value(&class).map(|(shared, _)| shared.clone());
-        let class = known.unwrap_or_else(|| class.into());
+        let existing_class = self.classes.get_key_value(&class).map(|(shared, _)| shared.clone());
+        let class = existing_class.unwrap_or_else(|| class.into());
         let tally = self.classes.entry(class.clone()).or_default();
         tally.count += 1;
         if class.iter().any(|it| !matches!(it.state, State::Verified | State::Held)) {
@@ -242,7 +243,7 @@ impl Counters {
         records.insert(id, (class, time_ms));
     }
 
-    /// Returns the counts of the exchange with one member.
+    /// Returns the delivery counts for one partner.
     pub(super) fn partner(&self, member: &MemberId) -> Partner {
         let mut partner = Partner { member: member.clone(), ..Partner::default() };
         for (class, tally) in &self.classes {
@@ -274,8 +275,9 @@ impl Counters {
 
 impl Tally {
     fn add_to(&self, deliveries: &mut Deliveries, state: State) {
-        let oldest =
-            |before: Option<u64>| before.into_iter().chain(self.times.keys().next().copied()).min();
+        let oldest = |current_ms: Option<u64>| {
+            current_ms.into_iter().chain(self.times.keys().next().copied()).min()
+        };
         match state {
             State::Verified => deliveries.given += self.count,
             State::Held => deliveries.held += self.count,

@@ -1,5 +1,5 @@
-//! An index from authorizations to the records of operators' details, so that a change of an
-//! authorization needs no pass over all records.
+//! An index from each authorization to the records with its operator's details. When an
+//! authorization changes, the affected records can be found without a full scan.
 
 use std::collections::BTreeSet;
 
@@ -18,9 +18,9 @@ use super::AgreementView;
 pub(in crate::node) struct DetailsIndex(BTreeSet<(MemberId, String, RecordId)>);
 
 impl DetailsIndex {
-    /// Adds a record if its sharing depends on an authorization, and returns the time of the next
-    /// scheduled change. Call this before deciding about the record, so that no change falls
-    /// between the two.
+    /// Adds a record if its sharing depends on an authorization, and returns the time of that
+    /// authorization's next scheduled change. Call this before deciding whether the record is
+    /// shared, so that a change just after the decision is not missed.
     pub(in crate::node) fn watch(
         &mut self,
         agreed: &AgreementView,

@@ -1,17 +1,18 @@
 //! Erases records that their owner withdrew or whose retention period has ended, and declares the
 //! erasure.
 //!
-//! After a withdrawal for the reason `rights`, every holder, including the owner, erases all of its
-//! versions and declares that on the ledger, so missing declarations are visible. Each node
-//! declares only for its own copy, and only after the vault has wiped the keys and search tokens
-//! from all of its files.
+//! After a withdrawal for the reason `rights`, every holder, including the owner, erases all
+//! versions of the record. Each holder declares the erasure on the ledger, where a missing
+//! declaration is visible. A node declares only for its own copy, and only after the vault has
+//! wiped the keys and search tokens from all of its files.
 //!
-//! A partner also erases an operator's details that lack a needed consent, and fetches them again
-//! if the consent returns. A partner's supervisor can order the erasure of that member's copies.
-//! [`replaced`](super::replaced) erases single versions.
+//! A partner also erases an operator's details if the operator's required consent is missing, and
+//! fetches them again if the operator consents again. A supervisor can order the erasure of the
+//! copies that their own member holds. The module [`replaced`](super::replaced) erases single
+//! versions.
 //!
-//! A vault restored from a backup may hold records that were erased since. A starting node
-//! therefore catches up with the ledger before it shows private records, and repeats those
+//! A vault restored from a backup may hold records that were erased after the backup. A starting
+//! node therefore catches up with the ledger before it shows private records, and repeats those
 //! erasures.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -50,18 +51,18 @@ impl Exchange {
         ledger: &LedgerState,
         records: &[RecordRef],
     ) -> Result<(), NodeError> {
-        for some in records.chunks(ERASURE_BATCH) {
-            let mut last = BTreeSet::new();
-            let mut stored = Vec::new();
-            for record in some {
+        for batch in records.chunks(ERASURE_BATCH) {
+            let mut fully_erased = BTreeSet::new();
+            let mut commitments = Vec::new();
+            for record in batch {
                 let versions = self.versions(record)?;
                 if !versions.is_empty() {
-                    last.insert(record.clone());
-                    stored.extend(versions);
+                    fully_erased.insert(record.clone());
+                    commitments.extend(versions);
                 }
             }
-            if !stored.is_empty() {
-                self.destroy(ledger, last, &stored)?;
+            if !commitments.is_empty() {
+                self.destroy(ledger, fully_erased, &commitments)?;
             }
         }
         Ok(())
@@ -76,48 +77,48 @@ impl Exchange {
     /// Erases the copies whose retention period has ended.
     fn erase_expired(&self, ledger: &LedgerState) -> Result<(), NodeError> {
         loop {
-            let mut ended = Vec::new();
+            let mut expired = Vec::new();
             let mut records = BTreeSet::new();
             let visit = |Entry { commitment, kind, member: owner, id, .. }: Entry| {
-                ended.push(commitment);
+                expired.push(commitment);
                 if let Ok(record_type) = kind.parse() {
                     records.insert(RecordRef { owner, record_type, id });
                 }
             };
-            let seen = self.vault.each_expired(wall_clock_ms(), ERASURE_BATCH, visit);
-            seen.map_err(vault_error)?;
-            if ended.is_empty() {
+            let scan_result = self.vault.each_expired(wall_clock_ms(), ERASURE_BATCH, visit);
+            scan_result.map_err(vault_error)?;
+            if expired.is_empty() {
                 return Ok(());
             }
-            let mut last = BTreeSet::new();
+            let mut fully_erased = BTreeSet::new();
             for record in records {
-                if self.versions(&record)?.iter().all(|it| ended.contains(it)) {
-                    last.insert(record);
+                if self.versions(&record)?.iter().all(|it| expired.contains(it)) {
+                    fully_erased.insert(record);
                 }
             }
-            self.destroy(ledger, last, &ended)?;
+            self.destroy(ledger, fully_erased, &expired)?;
         }
     }
 
-    /// Erases `versions`. `last_of` lists the records that then have no version left on this node,
-    /// so that their erasure must be declared.
+    /// Erases `versions`. `fully_erased` lists the records that lose their last version on this
+    /// node. Their erasure must be declared.
     fn destroy(
         &self,
         ledger: &LedgerState,
-        last_of: BTreeSet<RecordRef>,
+        fully_erased: BTreeSet<RecordRef>,
         versions: &[Hash],
     ) -> Result<(), NodeError> {
-        let mut recorded = Vec::new();
-        for record in last_of {
-            let before = self.declared_ms(ledger, &record)?;
-            recorded.push((record, before));
+        let mut erasures = Vec::new();
+        for record in fully_erased {
+            let previous_declared_ms = self.declared_ms(ledger, &record)?;
+            erasures.push((record, previous_declared_ms));
         }
         // Persist the erasure first. If the node stops between the two writes, it erases the
         // remaining versions before it declares anything.
-        self.vault.record_erasures(&recorded).map_err(vault_error)?;
+        self.vault.record_erasures(&erasures).map_err(vault_error)?;
         self.vault.destroy_all(versions).map_err(vault_error)?;
-        self.touch(recorded.iter().map(|(record, _)| record.clone()).collect());
-        for (RecordRef { owner, id, .. }, _) in &recorded {
+        self.touch(erasures.iter().map(|(record, _)| record.clone()).collect());
+        for (RecordRef { owner, id, .. }, _) in &erasures {
             tracing::info!(owner, record = %id, "destroyed a record");
         }
         Ok(())
@@ -129,8 +130,9 @@ impl Exchange {
         record: &RecordRef,
     ) -> Result<Option<u64>, NodeError> {
         let declared = ledger.destructions(record)?;
-        let own = declared.into_iter().find(|it| it.holder == self.member && it.node == self.node);
-        Ok(own.map(|it| it.declared_ms))
+        let own_declaration =
+            declared.into_iter().find(|it| it.holder == self.member && it.node == self.node);
+        Ok(own_declaration.map(|it| it.declared_ms))
     }
 
     /// Wipes the vault and declares erasures, for the life of the node.
@@ -175,15 +177,15 @@ impl Exchange {
                 self.follow_orders(&AgreementView::newest(&self.ledger, &self.member)?, replaced)?;
         }
         self.wipe()?;
-        // The vault copy of a running backup may still have the erased keys, so declare nothing
-        // yet.
+        // While a backup is running, its copy of the vault may still contain the erased keys, so
+        // declare nothing yet.
         if vault_copy::exists(&self.vault) {
             return Ok(());
         }
         orders.into_iter().for_each(|it| self.declare_replaced(it));
-        for (record, before) in undeclared {
+        for (record, previous_declared_ms) in undeclared {
             let declared = self.declared_ms(&ledger, &record)?;
-            if declared.is_some() && declared != before {
+            if declared.is_some() && declared != previous_declared_ms {
                 self.vault.remove_declared(&record).map_err(vault_error)?;
             } else {
                 let args = cbor::encode(&Destroyed { record, node: self.node });

@@ -27,8 +27,9 @@ const PAGE_SIZE: usize = 1000;
 pub(in crate::node) struct EventPage {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
-    /// Records to reconsider although they have no new version: records with an erasure order, and
-    /// watched operator details whose authorization was granted or changed.
+    /// Records that must be checked again although they have no new version. Either their erasure
+    /// was ordered, or they are in the [`DetailsIndex`] and their authorization was granted or
+    /// changed.
     pub affected: Vec<RecordRef>,
     /// Records whose erasure a node has declared.
     pub destroyed: Vec<RecordRef>,
@@ -49,8 +50,8 @@ impl EventPage {
     }
 }
 
-/// Reads events for all followers of one ledger. Irrelevant events that one follower has read are
-/// skipped for the others.
+/// Reads events for all tasks that follow one ledger. Once a task has found a range of events
+/// irrelevant, the other tasks skip that range.
 #[derive(Default)]
 pub(in crate::node) struct EventReader {
     /// The newest known range without a relevant event. Unless the range is empty, it ends directly
@@ -59,8 +60,8 @@ pub(in crate::node) struct EventReader {
 }
 
 impl EventReader {
-    /// Returns the next page from a position on; `None` after the last event. The view must have
-    /// all blocks from that position to its head.
+    /// Returns the page of events that starts at `from`, or `None` if there are no more events. The
+    /// view must contain all blocks from that position to its head.
     pub(in crate::node) fn read(
         &self,
         view: &LedgerView,
@@ -68,8 +69,8 @@ impl EventReader {
         details: &DetailsIndex,
     ) -> Result<Option<EventPage>, NodeError> {
         let read = |start| read_page(view, start, details);
-        // A follower that watches authorizations must not skip events. The other followers ignore
-        // authorization events, so the skipped range may contain some.
+        // Skip nothing for a task that watches authorizations. The other tasks ignore authorization
+        // events, so the irrelevant range may contain some.
         if details.is_empty() { self.read_with(from, read) } else { read(from) }
     }
 
@@ -78,22 +79,22 @@ impl EventReader {
         from: Position,
         read: impl FnOnce(Position) -> Result<Option<EventPage>, NodeError>,
     ) -> Result<Option<EventPage>, NodeError> {
-        let known = self.irrelevant.lock().clone();
-        let start = if known.contains(&from) { known.end } else { from };
-        let Some(changes) = read(start)? else {
+        let irrelevant = self.irrelevant.lock().clone();
+        let start = if irrelevant.contains(&from) { irrelevant.end } else { from };
+        let Some(page) = read(start)? else {
             let last = || Position { index: start.index - 1, ..start };
             return Ok((start > from).then(|| EventPage { last: last(), ..EventPage::default() }));
         };
-        if changes.is_empty() {
-            let end = Position { index: changes.last.index + 1, ..changes.last };
-            let mut known = self.irrelevant.lock();
-            if start > known.end {
-                *known = start..end;
-            } else if end > known.end {
-                known.end = end;
+        if page.is_empty() {
+            let end = Position { index: page.last.index + 1, ..page.last };
+            let mut irrelevant = self.irrelevant.lock();
+            if start > irrelevant.end {
+                *irrelevant = start..end;
+            } else if end > irrelevant.end {
+                irrelevant.end = end;
             }
         }
-        Ok(Some(changes))
+        Ok(Some(page))
     }
 }
 
@@ -126,31 +127,30 @@ fn read_page(
     let events = view.events(from, PAGE_SIZE).map_err(|error| internal(&error.into()))?;
     let Some(last) = events.last().map(|event| event.position) else { return Ok(None) };
     let count = events.len();
-    let mut changes =
-        EventPage { count, last, has_more: count == PAGE_SIZE, ..EventPage::default() };
+    let mut page = EventPage { count, last, has_more: count == PAGE_SIZE, ..EventPage::default() };
     for stored in events {
         let record: EventRecord =
             cbor::decode(&stored.bytes).map_err(|error| internal(&error.into()))?;
         let event = record.event;
-        changes.agreements_changed |= changes_agreements(&event);
+        page.agreements_changed |= changes_agreements(&event);
         if !details.is_empty()
             && event.contract == aeo::CONTRACT
             && let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload)
         {
-            changes.affected.extend(details.of(&authorization.member, &authorization.number));
+            page.affected.extend(details.of(&authorization.member, &authorization.number));
         }
         match erasure(&event).map_err(|error| internal(&error.into()))? {
-            Some((record, true)) => changes.affected.push(record),
-            Some((record, false)) => changes.destroyed.push(record),
+            Some((record, true)) => page.affected.push(record),
+            Some((record, false)) => page.destroyed.push(record),
             None => {}
         }
         let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
         if let Some(record_type) = record_type {
             let version = decode_version(record_type, &event.payload);
-            changes.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));
+            page.versions.push((record_type, version.map_err(|error| internal(&error.into()))?));
         }
     }
-    Ok(Some(changes))
+    Ok(Some(page))
 }
 
 #[cfg(test)]
@@ -188,7 +188,7 @@ mod tests {
     #[test]
     fn only_irrelevant_events_are_skipped() {
         let reader = EventReader::default();
-        let at = |index: u32| Position { height: 1, index };
+        let position = |index: u32| Position { height: 1, index };
         // Reads a ledger with `size` events, of which number 5 is relevant.
         let read = |from: u32, size: u32| {
             let page = |start: Position| {
@@ -196,11 +196,11 @@ mod tests {
                 Ok((!events.is_empty()).then(|| EventPage {
                     agreements_changed: events.contains(&5),
                     count: events.len(),
-                    last: at(size - 1),
+                    last: position(size - 1),
                     ..EventPage::default()
                 }))
             };
-            let changes = reader.read_with(at(from), page).unwrap()?;
+            let changes = reader.read_with(position(from), page).unwrap()?;
             Some((changes.count, changes.last.index, changes.agreements_changed))
         };
         assert_eq!(read(0, 3), Some((3, 2, false)));

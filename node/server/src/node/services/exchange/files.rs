@@ -1,5 +1,5 @@
-//! Chunked transfers: the files of records, on demand, and records that are too large for one
-//! reply.
+//! Transfers data in chunks: the files of records, which are fetched on demand, and records that
+//! are too large for one reply.
 
 use std::{
     collections::BTreeSet,
@@ -41,8 +41,8 @@ enum ChunkLookup {
 }
 
 impl Exchange {
-    /// Returns a chunk for the node `from`. Returns `None` if that node may not have the chunk or
-    /// this node does not hold it, and `Some(None)` if the file is lost.
+    /// Returns a chunk for the node `from`. Returns `None` if that node is not entitled to the
+    /// chunk or this node does not hold it, and `Some(None)` if the file is lost.
     pub(in crate::node) async fn serve_chunk(
         self: &Arc<Self>,
         from: NodeId,
@@ -68,8 +68,8 @@ impl Exchange {
     ) -> Result<Option<Option<ChunkReply>>, NodeError> {
         let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let rules = self.rules(&agreed);
-        let chosen = rules.grant_for(member, &requested.record).map_err(rules_error)?;
-        let Some(grant) = chosen.ok().filter(|_| self.within_quota(member)) else {
+        let grant_result = rules.grant_for(member, &requested.record).map_err(rules_error)?;
+        let Some(grant) = grant_result.ok().filter(|_| self.within_quota(member)) else {
             return Ok(None);
         };
         let share = grant.map(|grant| grant.share);
@@ -83,8 +83,8 @@ impl Exchange {
         };
         if let Some(ChunkReply { content, .. }) = &reply {
             let begins_record = requested.file.is_none() && requested.index == 0;
-            let release = rules.release(requested.record, (member, node), grant);
-            self.record_chunk_delivery(release, begins_record, content.len())?;
+            let delivery = rules.release(requested.record, (member, node), grant);
+            self.record_chunk_delivery(delivery, begins_record, content.len())?;
         }
         let is_lost = |it| {
             self.lost_files.lock().contains(&(requested.record, it))
@@ -93,21 +93,21 @@ impl Exchange {
         Ok((reply.is_some() || requested.file.is_some_and(is_lost)).then_some(reply))
     }
 
-    /// Charges a chunk to the receiver's quota, and records the delivery. A node that received any
-    /// chunk counts as a holder of the record, whatever else it requested.
+    /// Charges a chunk to the receiver's quota, and records the delivery. A single chunk is enough
+    /// to make the receiving node a holder of the record.
     fn record_chunk_delivery(
         &self,
-        release: DeliveryEntry,
+        delivery: DeliveryEntry,
         begins_record: bool,
         bytes: usize,
     ) -> Result<(), NodeError> {
-        let DeliveryEntry { record, member, node, .. } = &release;
-        let recorded = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
-        let is_recorded = recorded.iter().any(|it| (it.record, it.node) == (*record, *node));
+        let DeliveryEntry { record, member, node, .. } = &delivery;
+        let deliveries = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let is_recorded = deliveries.iter().any(|it| (it.record, it.node) == (*record, *node));
         self.charge(member, usize::from(begins_record || !is_recorded), bytes);
         if !is_recorded {
             let record = self.own(record);
-            self.vault.record_deliveries(&[release]).map_err(vault_error)?;
+            self.vault.record_deliveries(&[delivery]).map_err(vault_error)?;
             self.touch(vec![record]);
         }
         Ok(())
@@ -137,11 +137,11 @@ impl Exchange {
     /// chunks arrive.
     pub(super) async fn fetch_in_chunks(&self, node: NodeId, record: VersionRef) -> RecordReply {
         let request = |index| PeerRequest::Chunk(ChunkRequest { record, file: None, index });
-        let Some(all) = self.download(node, MAX_RECORD_REPLY_BYTES, request).await else {
+        let Some(encoded) = self.download(node, MAX_RECORD_REPLY_BYTES, request).await else {
             tracing::warn!(node, record = %record.id, "a large record arrived incomplete; requesting it again");
             return RecordReply::Nothing(NOT_HELD.into());
         };
-        cbor::decode(&all).unwrap_or(RecordReply::Nothing(NOT_HELD.into()))
+        cbor::decode(&encoded).unwrap_or(RecordReply::Nothing(NOT_HELD.into()))
     }
 
     /// Requests all chunks of a record or a file from one node; `None` unless all of them arrive.
@@ -151,17 +151,18 @@ impl Exchange {
         max_bytes: u64,
         request: impl Fn(u32) -> PeerRequest,
     ) -> Option<Vec<u8>> {
-        let mut all = Vec::new();
+        let mut downloaded = Vec::new();
         loop {
-            let next = request((all.len() / CHUNK_BYTES) as u32);
+            let next = request((downloaded.len() / CHUNK_BYTES) as u32);
             let ChunkReply { bytes, content } = self.request_chunk(node, next).await??;
-            let rest = bytes.checked_sub(all.len() as u64)?;
-            if bytes > max_bytes || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
+            let remaining_bytes = bytes.checked_sub(downloaded.len() as u64)?;
+            if bytes > max_bytes || content.len() as u64 != remaining_bytes.min(CHUNK_BYTES as u64)
+            {
                 return None;
             }
-            all.extend(content);
-            if all.len() as u64 == bytes {
-                return Some(all);
+            downloaded.extend(content);
+            if downloaded.len() as u64 == bytes {
+                return Some(downloaded);
             }
         }
     }
@@ -179,7 +180,8 @@ impl Exchange {
     }
 
     /// Returns a chunk of a stored record's file. If the vault lacks the chunk, fetches it from a
-    /// node of the record's owner or, for an own record, also from a holder.
+    /// node of the record's owner. If this member is the owner, also tries the nodes that hold a
+    /// copy.
     pub(in crate::node) async fn chunk(
         self: &Arc<Self>,
         record: RecordRef,
@@ -188,8 +190,8 @@ impl Exchange {
     ) -> Result<Vec<u8>, NodeError> {
         let this = self.clone();
         let owner = record.owner.clone();
-        let found = owner::blocking(move || this.own_chunk(record, file, index)).await;
-        let (wanted, lost) = match found? {
+        let lookup = owner::blocking(move || this.look_up_chunk(record, file, index)).await;
+        let (wanted, loss_error) = match lookup? {
             ChunkLookup::Content(content) => return Ok(content),
             ChunkLookup::NotFetched(wanted) => (wanted, None),
             // A lost file is fetched again from its first chunk.
@@ -205,25 +207,25 @@ impl Exchange {
         if is_own {
             requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
         }
-        let first = self.wrong_files.load(Ordering::Relaxed) % requests.len().max(1);
-        requests.rotate_left(first);
-        for (node, reclaims) in requests {
-            let request = if reclaims { PeerRequest::ReclaimChunk } else { PeerRequest::Chunk };
+        let first_index = self.wrong_files.load(Ordering::Relaxed) % requests.len().max(1);
+        requests.rotate_left(first_index);
+        for (node, is_reclaim) in requests {
+            let request = if is_reclaim { PeerRequest::ReclaimChunk } else { PeerRequest::Chunk };
             match self.request_chunk(node, request(wanted)).await {
                 Some(Some(ChunkReply { bytes, content })) => {
                     let this = self.clone();
-                    let added = owner::blocking(move || {
+                    let store_result = owner::blocking(move || {
                         this.vault
                             .add_fetched(&file, &owner, bytes, index, &content)
                             .map(|()| content)
                     });
-                    return added.await.map_err(|error| {
+                    return store_result.await.map_err(|error| {
                         self.wrong_files.fetch_add(1, Ordering::Relaxed);
                         self.refused(error)
                     });
                 }
                 Some(None) => is_lost |= !is_own,
-                None => is_lost &= !reclaims,
+                None => is_lost &= !is_reclaim,
             }
         }
         if is_lost && self.stored_bytes(&file).is_none() {
@@ -231,16 +233,18 @@ impl Exchange {
                 tracing::warn!(%file, record = %wanted.record.id, "a file of an own record is lost, or was never attached");
             }
             let message = format!("{owner} has lost the file {file}, or never attached it");
-            return Err(lost.map_or_else(|| NodeError::new(codes::FILE_LOST, message), vault_error));
+            return Err(
+                loss_error.map_or_else(|| NodeError::new(codes::FILE_LOST, message), vault_error)
+            );
         }
         let message = format!("no node of {owner} delivered the file {file}");
-        Err(lost
+        Err(loss_error
             .map_or_else(|| NodeError::new(codes::FILE_NOT_HERE, message).retryable(), vault_error))
     }
 
-    /// Whether an own record's file counts as lost if no holder has it. That requires that all
-    /// holders are known, and that the record was recorded before this node started. The files of a
-    /// newer record may still be attached.
+    /// Whether a file of this member's record can be declared lost when no holder has it. All
+    /// holders must be known. The record must also predate this node's start, because a client may
+    /// still upload the files of a newer record.
     fn may_be_lost(&self, record: &VersionRef) -> Result<bool, NodeError> {
         let version = LedgerState::newest(&self.ledger)?.version(&self.own(record))?;
         Ok(version.is_some_and(|it| {
@@ -248,14 +252,15 @@ impl Exchange {
         }) && self.recovery.borrow().as_ref().is_some_and(|it| it.awaited.is_empty()))
     }
 
-    /// Returns the member's other nodes, and the active nodes that received an own record.
+    /// Returns the member's other nodes, and the active nodes to which `record` was delivered.
     fn active_holders(&self, record: &VersionRef) -> Result<BTreeSet<NodeId>, NodeError> {
-        let releases = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
-        let nodes = releases.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
+        let deliveries = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let nodes = deliveries.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
         Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
     }
 
-    /// Returns the readable part of a record's newest or proposed version that lists a file.
+    /// Returns the readable part of the version that lists `file`. That is either the record's
+    /// newest version, or a version that awaits approval.
     pub(in crate::node) fn entry_with(
         &self,
         record: &RecordRef,
@@ -272,7 +277,8 @@ impl Exchange {
                 .filter(|it| it.state.stands() && it.entry.files.contains(&file))
                 .map(|it| it.entry);
         }
-        // The approver of an own record must see the files before the record is on the ledger.
+        // Fall back to the proposed version: its approver must see the files before the record is
+        // on the ledger.
         if entry.is_none()
             && record.owner == self.member
             && version.is_none_or(|it| it.withdrawn.is_none())
@@ -293,7 +299,7 @@ impl Exchange {
     }
 
     /// Reads a chunk from the vault, or returns the request with which to fetch it.
-    fn own_chunk(
+    fn look_up_chunk(
         &self,
         record: RecordRef,
         file: Hash,
@@ -302,12 +308,12 @@ impl Exchange {
         let entry = self.entry_with(&record, file)?;
         let RecordRef { record_type, id, .. } = record;
         let record = VersionRef { record_type, id, commitment: entry.commitment };
-        let wanted = ChunkRequest { record, file: Some(file), index };
+        let chunk_request = ChunkRequest { record, file: Some(file), index };
         match self.vault.chunk(&file, index) {
             Ok(content) => {
-                Ok(content.map_or(ChunkLookup::NotFetched(wanted), ChunkLookup::Content))
+                Ok(content.map_or(ChunkLookup::NotFetched(chunk_request), ChunkLookup::Content))
             }
-            Err(error @ VaultError::MissingFile(_)) => Ok(ChunkLookup::Lost(wanted, error)),
+            Err(error @ VaultError::MissingFile(_)) => Ok(ChunkLookup::Lost(chunk_request, error)),
             Err(error) => Err(vault_error(error)),
         }
     }
@@ -331,9 +337,9 @@ impl Exchange {
 /// does not get the file.
 fn reveals_file(share: &Share, entry: &Entry, file: &Hash) -> bool {
     let digest = Value::Text(file.to_hex());
-    let shown = |it: &Field| it.value == digest && !share.withholds(&it.pointer);
+    let reveals_digest = |it: &Field| it.value == digest && !share.withholds(&it.pointer);
     let record = Record::read(share.record_type, entry.schema, &entry.text);
-    record.is_ok_and(|record| record.fields().iter().any(shown))
+    record.is_ok_and(|record| record.fields().iter().any(reveals_digest))
 }
 
 /// Returns one chunk of the encoded reply for a record.
@@ -341,9 +347,9 @@ fn record_chunk(reply: &RecordReply, index: u32) -> Option<ChunkReply> {
     if matches!(reply, RecordReply::Nothing(_)) {
         return None;
     }
-    let all = cbor::encode(reply);
-    let content = all.chunks(CHUNK_BYTES).nth(index as usize)?;
-    Some(ChunkReply { bytes: all.len() as u64, content: content.into() })
+    let encoded = cbor::encode(reply);
+    let content = encoded.chunks(CHUNK_BYTES).nth(index as usize)?;
+    Some(ChunkReply { bytes: encoded.len() as u64, content: content.into() })
 }
 
 #[cfg(test)]

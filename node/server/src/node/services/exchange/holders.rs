@@ -1,4 +1,4 @@
-//! The nodes that received an own record, and whether they have erased it.
+//! The nodes that received one of this member's records, and whether they have erased it.
 
 use precinto_api::{Holder, NodeError, ReadBy, ReplacedErasure};
 use precinto_exchange::{DeliveryEntry, ReceivedAck, VersionRef};
@@ -13,29 +13,32 @@ use super::{AgreementView, Exchange, vault_error};
 use crate::node::services::ledger_state::LedgerState;
 
 /// Returns the time at which a node declared the erasure of a delivered copy. A declaration made
-/// before the delivery concerns an earlier copy. A delivery is dated by this node's clock, which
-/// may be ahead, so any declaration after `final_ms` counts too.
+/// before the delivery is ignored, because it concerns an earlier copy.
+///
+/// The delivery time comes from this node's clock, which may be ahead. Nothing is delivered after
+/// `final_ms`, so a declaration from then on always counts.
 fn declared_ms(
     destructions: &[Destruction],
-    release: &DeliveryEntry,
+    delivery: &DeliveryEntry,
     final_ms: u64,
 ) -> Option<u64> {
-    let is_of_release = |it: &&Destruction| {
-        (&it.holder, it.node) == (&release.member, release.node)
-            && it.declared_ms >= release.given_ms.min(final_ms)
+    let matches_delivery = |it: &&Destruction| {
+        (&it.holder, it.node) == (&delivery.member, delivery.node)
+            && it.declared_ms >= delivery.given_ms.min(final_ms)
     };
-    destructions.iter().find(is_of_release).map(|it| it.declared_ms)
+    destructions.iter().find(matches_delivery).map(|it| it.declared_ms)
 }
 
 /// Like `declared_ms`, for a record that can be delivered again.
-pub(super) fn erased_ms(destructions: &[Destruction], release: &DeliveryEntry) -> Option<u64> {
-    declared_ms(destructions, release, u64::MAX)
+pub(super) fn erased_ms(destructions: &[Destruction], delivery: &DeliveryEntry) -> Option<u64> {
+    declared_ms(destructions, delivery, u64::MAX)
 }
 
-/// The declared erasures of an own record.
+/// The declared erasures of one of this member's records.
 pub(super) struct Erasures {
     whole: Vec<Destruction>,
-    /// Ledger time of a withdrawal for `rights`, after which nothing is delivered; else `u64::MAX`.
+    /// Ledger time of a withdrawal for `rights`, after which nothing is delivered. It is `u64::MAX`
+    /// if there is no such withdrawal.
     final_ms: u64,
     /// The order to erase the replaced versions, with the declarations made for it.
     replaced: Option<(EraseReplaced, Vec<Destruction>)>,
@@ -43,11 +46,12 @@ pub(super) struct Erasures {
 
 impl Erasures {
     pub(super) fn of(ledger: &LedgerState, record: &RecordRef) -> Result<Erasures, NodeError> {
-        let with_declared = |it| ledger.replaced_destructions(&it).map(|declared| (it, declared));
-        let replaced = ledger.replaced_order(record)?.map(with_declared).transpose()?;
-        let erased =
+        let with_declarations =
+            |it| ledger.replaced_destructions(&it).map(|declarations| (it, declarations));
+        let replaced = ledger.replaced_order(record)?.map(with_declarations).transpose()?;
+        let withdrawal =
             ledger.version(record)?.filter(|it| it.withdrawn == Some(WithdrawalReason::Rights));
-        let final_ms = erased.map_or(u64::MAX, |it| it.recorded_ms);
+        let final_ms = withdrawal.map_or(u64::MAX, |it| it.recorded_ms);
         Ok(Erasures { whole: ledger.destructions(record)?, final_ms, replaced })
     }
 
@@ -55,27 +59,33 @@ impl Erasures {
     pub(super) fn fully_erased_ms(
         &self,
         ledger: &LedgerState,
-        release: &DeliveryEntry,
+        delivery: &DeliveryEntry,
     ) -> Result<Option<u64>, NodeError> {
-        let fully_erased_ms = declared_ms(&self.whole, release, self.final_ms);
+        let fully_erased_ms = declared_ms(&self.whole, delivery, self.final_ms);
         let Some((order, _)) = self.replaced.as_ref().filter(|_| fully_erased_ms.is_none()) else {
             return Ok(fully_erased_ms);
         };
-        // A node that never received the correction has nothing left.
+        // If a node never received the correction, erasing the replaced versions leaves it with no
+        // version at all.
         let Some(newest) = ledger.version(&order.record)? else { return Ok(None) };
-        let last =
-            ledger.version_with((order.record.record_type, &newest), &release.record.commitment)?;
-        let is_erased = last.is_some_and(|it| it.number < order.before.min(newest.number));
-        Ok(self.replaced(release).and_then(|it| it.destroyed_ms).filter(|_| is_erased))
+        let delivered_version = ledger
+            .version_with((order.record.record_type, &newest), &delivery.record.commitment)?;
+        let is_erased =
+            delivered_version.is_some_and(|it| it.number < order.before.min(newest.number));
+        Ok(self.replaced(delivery).and_then(|it| it.destroyed_ms).filter(|_| is_erased))
     }
 
     /// Returns the order to erase the replaced versions, with a node's declaration.
-    pub(super) fn replaced(&self, release: &DeliveryEntry) -> Option<ReplacedErasure> {
-        let (order, declared) = self.replaced.as_ref()?;
-        let own =
-            declared.iter().find(|it| (&it.holder, it.node) == (&release.member, release.node));
-        let destroyed_ms =
-            own.map(|it| it.declared_ms).or(declared_ms(&self.whole, release, self.final_ms));
+    pub(super) fn replaced(&self, delivery: &DeliveryEntry) -> Option<ReplacedErasure> {
+        let (order, declarations) = self.replaced.as_ref()?;
+        let declaration = declarations
+            .iter()
+            .find(|it| (&it.holder, it.node) == (&delivery.member, delivery.node));
+        let destroyed_ms = declaration.map(|it| it.declared_ms).or(declared_ms(
+            &self.whole,
+            delivery,
+            self.final_ms,
+        ));
         Some(ReplacedErasure { before: order.before, ordered_ms: order.ordered_ms, destroyed_ms })
     }
 }
@@ -108,13 +118,14 @@ impl Exchange {
                 given_ms: it.given_ms,
             })
         };
-        let mut releases = self.vault.holders(record_type, &id).map_err(vault_error)?;
-        // A restored vault lacks the deliveries of copies that were erased before the restore.
+        let mut deliveries = self.vault.holders(record_type, &id).map_err(vault_error)?;
+        // Reconstruct deliveries from the erasure declarations: a restored vault lacks the
+        // deliveries of copies that were erased before the restore.
         for it in erasures.whole.iter().filter(|it| it.holder != self.member) {
             if let Some(agreement) = agreed.signed_with(&it.holder, record_type)
-                && releases.iter().all(|filed| filed.node != it.node)
+                && deliveries.iter().all(|delivery| delivery.node != it.node)
             {
-                releases.push(DeliveryEntry {
+                deliveries.push(DeliveryEntry {
                     record: VersionRef { record_type, id, commitment: Hash::ZERO },
                     member: it.holder.clone(),
                     node: it.node,
@@ -124,7 +135,7 @@ impl Exchange {
                 });
             }
         }
-        releases.sort_by(|a, b| (&a.member, a.node).cmp(&(&b.member, b.node)));
-        releases.into_iter().map(holder).collect()
+        deliveries.sort_by(|a, b| (&a.member, a.node).cmp(&(&b.member, b.node)));
+        deliveries.into_iter().map(holder).collect()
     }
 }

@@ -1,8 +1,9 @@
-//! Keeps the member's [`IdKeys`] equal on all of its nodes, with a copy that outlasts the vault.
+//! Synchronizes the member's [`IdKeys`] between its nodes, and keeps a copy that survives the loss
+//! of the vault.
 //!
 //! A node without a key gets the keys from another node of its member. It creates a key only if no
-//! older node can supply one, and first waits for its own records, because the index must then
-//! recognize their references.
+//! older node can supply one. Before that, it waits until the member's records are recovered: a new
+//! key derives different ids, so only the search index can then find those records by reference.
 
 use std::{collections::BTreeMap, fs, path::PathBuf, sync::Arc, time::Duration};
 
@@ -34,18 +35,19 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const REPEAT_AFTER: Duration = Duration::from_secs(300);
 
 /// Maximum wait for a peer's reply. A client's request also waits this long for the first key.
-const WAIT: Duration = Duration::from_secs(10);
+const KEY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Longest wait for partners that may hold own records, before a node without a key creates one.
-const RECOVERED_WITHIN: Duration = Duration::from_secs(15 * 60);
+/// Maximum time that a node without a key waits for the recovery of its member's records before it
+/// creates a key.
+const MAX_RECOVERY_WAIT: Duration = Duration::from_secs(15 * 60);
 
 /// The id keys of a running node.
 pub(in crate::node) struct IdStore {
     keys: watch::Sender<IdKeys>,
-    /// The copy outside the vault. The lock is held while the keys change.
+    /// Path of the copy outside the vault. The lock is held while the keys change.
     file: Mutex<PathBuf>,
-    /// Whether the vault key encrypts the copy. A vault key in the same directory would protect
-    /// nothing.
+    /// Whether the copy is encrypted with the vault key. False if the vault key is a file in the
+    /// same directory, where encryption would protect nothing.
     is_encrypted: bool,
     secrets: Secrets,
 }
@@ -93,9 +95,9 @@ impl IdStore {
     }
 
     /// Adds keys, which are used only once they are stored. Returns whether that succeeded.
-    fn add(&self, vault: &Vault, more: &IdKeys) -> bool {
+    fn add(&self, vault: &Vault, new_keys: &IdKeys) -> bool {
         let file = self.file.lock();
-        let keys = self.known().merged(more);
+        let keys = self.known().merged(new_keys);
         if keys.is_empty() {
             return true;
         }
@@ -105,12 +107,12 @@ impl IdStore {
         }
         let copy =
             if self.is_encrypted { vault.encrypt_id_keys(&keys) } else { cbor::encode(&keys) };
-        let unfinished = file.with_added_extension("unfinished");
-        let _ = fs::remove_file(&unfinished);
-        let stored = self.secrets.encode(&Zeroizing::new(hex::encode(Zeroizing::new(copy))));
-        let written = stored.and_then(|it| keyfile::write_new(&unfinished, &it));
-        // The directory of keys may be read-only.
-        if let Err(error) = written.and_then(|()| Ok(files::publish(&unfinished, &file)?)) {
+        let temporary_path = file.with_added_extension("unfinished");
+        let _ = fs::remove_file(&temporary_path);
+        let encoded = self.secrets.encode(&Zeroizing::new(hex::encode(Zeroizing::new(copy))));
+        let written = encoded.and_then(|it| keyfile::write_new(&temporary_path, &it));
+        // Only warn about a failure, because the key directory may be read-only.
+        if let Err(error) = written.and_then(|()| Ok(files::publish(&temporary_path, &file)?)) {
             tracing::warn!(%error, "failed to write the copy of the id keys");
         }
         self.keys.send_replace(keys);
@@ -122,7 +124,7 @@ impl Exchange {
     /// Returns the member's id keys, of which there is at least one.
     pub(in crate::node) async fn id_keys(&self) -> Result<IdKeys, NodeError> {
         let mut keys = self.ids.keys.subscribe();
-        if let Ok(Ok(keys)) = timeout(WAIT, keys.wait_for(|it| !it.is_empty())).await {
+        if let Ok(Ok(keys)) = timeout(KEY_TIMEOUT, keys.wait_for(|it| !it.is_empty())).await {
             return Ok(keys.clone());
         }
         let message = "this node cannot recognize its member's references yet";
@@ -138,10 +140,11 @@ impl Exchange {
     }
 
     /// Adds the keys of another node, and returns all keys; `None` for a node of another member.
-    pub(in crate::node) fn merge_id_keys(&self, from: NodeId, more: &IdKeys) -> Option<IdKeys> {
+    pub(in crate::node) fn merge_id_keys(&self, from: NodeId, new_keys: &IdKeys) -> Option<IdKeys> {
         self.member_of(from).filter(|it| *it == self.member)?;
-        let known = self.ids.known();
-        (known.merged(more) == known || self.ids.add(&self.vault, more)).then(|| self.ids.known())
+        let known_keys = self.ids.known();
+        (known_keys.merged(new_keys) == known_keys || self.ids.add(&self.vault, new_keys))
+            .then(|| self.ids.known())
     }
 
     /// Exchanges the keys with the member's other nodes, for the life of the node.
@@ -149,7 +152,8 @@ impl Exchange {
         let start = Instant::now();
         // The keys that each node was last offered, and when.
         let mut offered: BTreeMap<NodeId, (IdKeys, Instant)> = BTreeMap::new();
-        // A node of an earlier release always refuses. A busy or lagging node does so for a moment.
+        // The time at which each node first refused the request. A node of an earlier release
+        // always refuses, but a busy or lagging node refuses only briefly.
         let mut refusing_since: BTreeMap<NodeId, Instant> = BTreeMap::new();
         loop {
             // Read this before the list of nodes: a node that has a recovery status has caught up,
@@ -158,24 +162,24 @@ impl Exchange {
                 .recovery
                 .borrow()
                 .as_ref()
-                .is_some_and(|it| it.missing == 0 || start.elapsed() > RECOVERED_WITHIN);
+                .is_some_and(|it| it.missing == 0 || start.elapsed() > MAX_RECOVERY_WAIT);
             for node in self.nodes_of(&self.member) {
-                let known = self.ids.known();
-                if offered
-                    .get(&node)
-                    .is_some_and(|(keys, at)| *keys == known && at.elapsed() < REPEAT_AFTER)
-                {
+                let known_keys = self.ids.known();
+                if offered.get(&node).is_some_and(|(keys, offered_at)| {
+                    *keys == known_keys && offered_at.elapsed() < REPEAT_AFTER
+                }) {
                     continue;
                 }
-                let is_done = match self.offer_id_keys(node, known.clone()).await {
+                let is_done = match self.offer_id_keys(node, known_keys.clone()).await {
                     Ok(has_keys) => has_keys,
                     Err(RequestError::Refused) => {
-                        refusing_since.entry(node).or_insert_with(Instant::now).elapsed() > WAIT / 2
+                        refusing_since.entry(node).or_insert_with(Instant::now).elapsed()
+                            > KEY_TIMEOUT / 2
                     }
                     Err(_) => false,
                 };
                 if is_done {
-                    offered.insert(node, (known, Instant::now()));
+                    offered.insert(node, (known_keys, Instant::now()));
                 }
                 may_create &= is_done || node > self.node;
             }
@@ -183,7 +187,7 @@ impl Exchange {
                 let this = self.clone();
                 let key = self.vault.own_id_key(self.node, wall_clock_ms());
                 if !owner::blocking(move || this.ids.add(&this.vault, &key)).await {
-                    sleep(WAIT).await;
+                    sleep(KEY_TIMEOUT).await;
                 }
             }
             sleep(POLL_INTERVAL).await;
@@ -194,12 +198,13 @@ impl Exchange {
     async fn offer_id_keys(
         self: &Arc<Self>,
         node: NodeId,
-        known: IdKeys,
+        known_keys: IdKeys,
     ) -> Result<bool, RequestError> {
         let this = self.clone();
-        let body = cbor::encode(&PeerRequest::IdKeys(known));
-        let reply = self.network.request(node, RequestLane::Request, body, WAIT).await?;
-        let all = owner::blocking(move || this.merge_id_keys(node, &cbor::decode(&reply).ok()?));
-        Ok(all.await.is_some_and(|it| !it.is_empty()))
+        let body = cbor::encode(&PeerRequest::IdKeys(known_keys));
+        let reply = self.network.request(node, RequestLane::Request, body, KEY_TIMEOUT).await?;
+        let merged_keys =
+            owner::blocking(move || this.merge_id_keys(node, &cbor::decode(&reply).ok()?));
+        Ok(merged_keys.await.is_some_and(|it| !it.is_empty()))
     }
 }

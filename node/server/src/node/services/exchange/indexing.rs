@@ -15,7 +15,7 @@ const STEP_PAUSE: Duration = Duration::from_millis(2);
 /// Pause after a failure, such as a full disk.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
-/// Returns all search terms of the fields that an entry has.
+/// Returns the search terms for all fields that are present in an entry.
 pub(in crate::node) fn terms_of(entry: &Entry) -> Terms {
     let record = Record::stored(entry.schema, &entry.text);
     let mut terms = record.map(|it| it.terms()).unwrap_or_default();
@@ -24,7 +24,7 @@ pub(in crate::node) fn terms_of(entry: &Entry) -> Terms {
 }
 
 impl Exchange {
-    /// Runs until every stored record has its terms.
+    /// Runs until every stored record is indexed under its search terms.
     pub(in crate::node) async fn complete_index(self: Arc<Self>) {
         loop {
             let vault = self.vault.clone();

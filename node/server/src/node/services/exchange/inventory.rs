@@ -1,4 +1,4 @@
-//! Comparison of the vault with the ledger: the member's own records that this node lacks.
+//! Compares the vault with the ledger, to find the member's records that this node lacks.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,8 +15,8 @@ use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::L
 /// Shortest pause between two comparisons.
 const COMPARE_EVERY: Duration = Duration::from_secs(10);
 
-/// Pause after a comparison, as a multiple of its duration. A comparison reads all own records, and
-/// this pause limits it to 1 % of a core.
+/// Pause after a comparison, as a multiple of its duration. A comparison reads all of the member's
+/// records, and this pause limits it to 1 % of a core.
 const PAUSE_FACTOR: u32 = 99;
 
 /// Time that a record may take to arrive from another node of the same member, in milliseconds.
@@ -32,7 +32,7 @@ pub struct Expected {
     pub recorded_ms: u64,
 }
 
-/// Passes every record that a member's vault must have to `visit`.
+/// Calls `visit` for every record that a member's vault must contain.
 pub fn each_expected(
     view: LedgerView,
     member: &str,
@@ -52,13 +52,13 @@ pub fn each_expected(
 }
 
 impl Exchange {
-    /// Raises the alarm `vault` whenever more own records are missing, or more data was found
-    /// damaged, than before.
+    /// Raises the alarm `vault` whenever the number of missing records or of damaged entries grows.
     pub(in crate::node) async fn watch_vault(self: Arc<Self>) {
-        let [missing, damaged] =
+        let [missing_gauge, damaged_gauge] =
             ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));
         self.caught_up().await;
-        // Records that partners are returning are no cause for an alarm.
+        // Wait for the recovery first, so that records that partners are still returning raise no
+        // alarm.
         let mut recovery = self.recovery.subscribe();
         let limit = Duration::from_millis(COPIED_WITHIN_MS);
         let _ =
@@ -71,7 +71,7 @@ impl Exchange {
             match owner::blocking(move || this.count_missing()).await {
                 Ok(now_missing) => {
                     let now_damaged = self.vault.damaged_count() as i64;
-                    if now_missing > missing.get() || now_damaged > damaged.get() {
+                    if now_missing > missing_gauge.get() || now_damaged > damaged_gauge.get() {
                         self.metrics.alarm("vault");
                         tracing::error!(
                             missing = now_missing,
@@ -81,8 +81,8 @@ impl Exchange {
                         self.own_missing.notify_one();
                         self.own_arrived.notify_one();
                     }
-                    missing.set(now_missing);
-                    damaged.set(now_damaged);
+                    missing_gauge.set(now_missing);
+                    damaged_gauge.set(now_damaged);
                 }
                 Err(error) => {
                     self.metrics.alarm("vault");
@@ -96,16 +96,18 @@ impl Exchange {
     fn count_missing(&self) -> Result<i64, NodeError> {
         let is_alone = self.nodes_of(&self.member).is_empty();
         let now_ms = wall_clock_ms();
-        let mut missing = 0;
+        let mut missing_count = 0;
         each_expected(self.ledger.view(), &self.member, |it| {
-            let is_due = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
-            if is_due && self.vault.missing_fields(&it.commitment).map_err(vault_error)?.is_none() {
+            let should_be_here = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
+            if should_be_here
+                && self.vault.missing_fields(&it.commitment).map_err(vault_error)?.is_none()
+            {
                 // The record may have been withdrawn and erased since the comparison began.
                 let newest = LedgerState::newest(&self.ledger)?.version(&it.record)?;
-                missing += i64::from(newest.is_some_and(|it| it.withdrawn.is_none()));
+                missing_count += i64::from(newest.is_some_and(|it| it.withdrawn.is_none()));
             }
             Ok(())
         })?;
-        Ok(missing)
+        Ok(missing_count)
     }
 }

@@ -5,18 +5,19 @@
 //! supplies threads, timeouts and the network. Delivery is pull-based, so a node that was offline
 //! misses nothing:
 //!
-//! 1. The [`receiver`] follows the ledger, which lists all versions and agreements. It
-//!    requests the records that it may have and lacks from a node of their owner.
-//! 2. The [`sender`] checks the agreements again, records the delivery, and replies with
-//!    the allowed fields.
+//! 1. The [`receiver`] watches the ledger, which lists all versions and agreements. If it lacks a
+//!    record that it is entitled to, it requests the record from a node of the owner.
+//! 2. The [`sender`] checks the agreements again, records the delivery, and replies with the
+//!    allowed fields.
 //! 3. The receiver checks the reply against the ledger's commitment, validates the record
 //!    ([`validation`]), stores it in its vault, and acknowledges it with the next request.
-//! 4. The arrival reaches the receiver's feed through `follower` and `records::changes`.
+//! 4. The modules `follower` and `records::changes` add the record to the receiver's feed.
 //!
 //! Files, such as images, are fetched on demand, and replicated between a member's nodes
-//! ([`copying`]). Those nodes share all records and their [`id_keys`]. The files of common
-//! [`tables`] need no agreement. Owners get [`access_reports`], can have all
-//! copies erased ([`erasure`]), and get lost records back from partners ([`recovery`]).
+//! ([`copying`]). Those nodes share all records and the keys that derive record ids ([`id_keys`]).
+//! The files of common reference tables need no agreement ([`tables`]). Owners learn how their
+//! records are read ([`access_reports`]), can have all copies erased ([`erasure`]), and get lost
+//! records back from partners ([`recovery`]).
 
 mod access;
 mod access_reports;
@@ -121,7 +122,7 @@ pub(in crate::node) struct Exchange {
     pub ledger: LedgerCell,
     /// Provides the newest state tree, which can count records without reading them.
     pub provable: Provable,
-    /// The progress of the indexes.
+    /// The loading progress of the in-memory indexes.
     pub loading: Loading,
     /// Reads the events that concern records and agreements.
     pub events: EventReader,
@@ -135,23 +136,23 @@ pub(in crate::node) struct Exchange {
     pub raft: RaftHandle,
     /// Submits this node's own calls: erasure declarations and access reports.
     pub calls: OwnCalls,
-    /// Validates received records. It has no code tables, because a record's owner used different
-    /// ones.
+    /// Validates received records. It uses no code tables, because a record's owner may have used
+    /// different ones.
     pub checker: Checker,
     /// The arrival number of the newest record received from another member.
     pub arrived: watch::Sender<u64>,
     /// Notified when records of this member have arrived from another node.
     pub own_arrived: Notify,
-    /// Notified when more own records are missing or damaged than before.
+    /// Notified when the number of this member's missing or damaged records grows.
     pub own_missing: Notify,
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
-    /// Files of own records that no other node could return.
+    /// Files of this member's records that no other node could return.
     pub lost_files: parking_lot::Mutex<BTreeSet<(VersionRef, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.
     pub replaced: replaced::ReplacedVersions,
-    /// Number of fetched chunks that could not be stored, such as those of a wrong file. It rotates
-    /// the node that is asked first.
+    /// Number of fetched chunks that could not be stored, for example because the file's digest was
+    /// wrong. Each failure changes which node is tried first.
     pub wrong_files: AtomicUsize,
     /// Start of this run, Unix time in milliseconds.
     pub started_ms: u64,
@@ -194,7 +195,7 @@ impl Exchange {
         }
     }
 
-    /// Returns the number of keys with a prefix in the newest state.
+    /// Counts the keys of the newest state that start with `prefix`.
     pub(in crate::node) fn count_keys(&self, prefix: &StateKey) -> u64 {
         self.provable.newest().map_or(0, |it| it.trie.prefix_count(prefix))
     }
@@ -216,7 +217,7 @@ impl Exchange {
     }
 
     /// Fails if there is no disk space for an owner's records and files. Other members' data is
-    /// refused earlier, so that space remains for writes by this member's users.
+    /// refused as soon as space is low, so that this member's users can still write.
     fn check_space_for(&self, owner: &MemberId) -> Result<(), NodeError> {
         if *owner == self.member { self.check_space() } else { self.check_spare_space() }
     }
@@ -240,9 +241,9 @@ impl Exchange {
         Ok(())
     }
 
-    /// Like [`Exchange::check_caught_up`], but lets the only node of a member serve that member's
-    /// records, which no other node can have erased. [`Exchange::check_owner`] then refuses
-    /// partners' copies.
+    /// Like [`Exchange::check_caught_up`], but always succeeds on a member's only node: no other
+    /// node can have erased that member's records. [`Exchange::check_owner`] then still refuses
+    /// partners' records.
     pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
         let is_alone =
             || self.member_of(self.node).is_some() && self.nodes_of(&self.member).is_empty();
@@ -251,8 +252,8 @@ impl Exchange {
 
     /// Refuses a partner's record before this node has caught up once.
     pub(in crate::node) fn check_owner(&self, owner: &str) -> Result<(), NodeError> {
-        let is_known = owner == self.member || self.has_caught_up.load(Ordering::Relaxed);
-        if is_known { Ok(()) } else { Err(not_caught_up()) }
+        let is_allowed = owner == self.member || self.has_caught_up.load(Ordering::Relaxed);
+        if is_allowed { Ok(()) } else { Err(not_caught_up()) }
     }
 
     /// Whether private records can be shown. Unlike [`Exchange::check_caught_up`], does not wait
@@ -298,14 +299,14 @@ impl Exchange {
 
     /// Returns a member's active nodes other than this one, with the connected nodes first.
     pub(in crate::node) fn nodes_of(&self, member: &MemberId) -> Vec<NodeId> {
-        let connected = |node: NodeId| {
+        let is_connected = |node: NodeId| {
             self.network.peers().iter().any(|peer| peer.node == node && peer.connected)
         };
         let registered = self.nodes.borrow();
-        let others = registered.iter().filter(|it| it.is_active() && it.id != self.node);
+        let other_nodes = registered.iter().filter(|it| it.is_active() && it.id != self.node);
         let mut nodes: Vec<NodeId> =
-            others.filter(|it| it.member == *member).map(|it| it.id).collect();
-        nodes.sort_by_key(|node| !connected(*node));
+            other_nodes.filter(|it| it.member == *member).map(|it| it.id).collect();
+        nodes.sort_by_key(|node| !is_connected(*node));
         nodes
     }
 }

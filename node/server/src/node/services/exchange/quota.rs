@@ -1,8 +1,8 @@
 //! Hourly limits on the records and bytes that each other member may fetch from this node.
 //!
-//! A partner that fetches all records every hour suggests a compromised node. The limit is far
-//! above the needs of a partner that was offline for days, and reaching it raises an alarm. One
-//! member's requests are served one at a time, so that the member cannot occupy the node.
+//! If a partner fetches all records every hour, its node may be compromised. The limit is far above
+//! the needs of a partner that was offline for days, and reaching it raises an alarm. One member's
+//! requests are served one at a time, so that the member cannot monopolize the node.
 
 use std::{
     collections::BTreeMap,
@@ -36,7 +36,7 @@ struct QuotaUsage {
     turn: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// The quota usage of all members. The registry bounds the number of entries.
+/// The quota usage of all members. There is at most one entry per registered member.
 pub(in crate::node) struct Quotas {
     quota: Quota,
     usage: Mutex<BTreeMap<MemberId, QuotaUsage>>,
@@ -49,13 +49,13 @@ impl Quotas {
 
     /// Waits until no other request of this member is being served.
     pub(super) async fn turn(&self, member: &MemberId) -> OwnedMutexGuard<()> {
-        let turn = self.with(member, |usage| usage.turn.clone());
+        let turn = self.with_usage(member, |usage| usage.turn.clone());
         turn.lock_owned().await
     }
 
     /// Whether a member is still within its quota. The last allowed reply may exceed the quota.
     pub(super) fn allows(&self, member: &MemberId, now: Instant) -> bool {
-        self.with(member, |usage| {
+        self.with_usage(member, |usage| {
             if usage.since.is_none_or(|since| now.duration_since(since) >= HOUR) {
                 usage.since = Some(now);
                 usage.records = 0;
@@ -67,11 +67,11 @@ impl Quotas {
 
     /// Adds a delivery to a member's usage. Returns whether this delivery exhausted the quota.
     pub(super) fn charge(&self, member: &MemberId, records: u64, bytes: u64) -> bool {
-        self.with(member, |usage| {
-            let before = self.is_over(usage);
+        self.with_usage(member, |usage| {
+            let was_over = self.is_over(usage);
             usage.records += records;
             usage.bytes += bytes;
-            !before && self.is_over(usage)
+            !was_over && self.is_over(usage)
         })
     }
 
@@ -79,9 +79,9 @@ impl Quotas {
         usage.records >= self.quota.records || usage.bytes >= self.quota.bytes
     }
 
-    fn with<T>(&self, member: &MemberId, act: impl FnOnce(&mut QuotaUsage) -> T) -> T {
+    fn with_usage<T>(&self, member: &MemberId, action: impl FnOnce(&mut QuotaUsage) -> T) -> T {
         let mut usage = self.usage.lock();
-        act(usage.entry(member.clone()).or_default())
+        action(usage.entry(member.clone()).or_default())
     }
 }
 

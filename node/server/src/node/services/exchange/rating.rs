@@ -1,9 +1,9 @@
 //! The single rule that decides which control results count towards a rate, in charts, training and
 //! scoring.
 //!
-//! An agreement with categories delivers only findings, whose hit rate would be 100 %. A partner's
-//! result therefore counts only under an agreement without categories, and with the fields that
-//! this agreement shares.
+//! An agreement can be limited to certain categories of irregularity. It then delivers only results
+//! with findings, whose hit rate would be 100 %. A partner's result therefore counts only under an
+//! agreement without that limit, and only with the fields that this agreement shares.
 
 use precinto_api::NodeError;
 use precinto_protocol::{
@@ -20,8 +20,9 @@ const RATED_FIELDS: [&str; 4] =
     ["/selection/reason", "/selection/model", "/lines/0/hs", "/lines/0/origin"];
 
 impl Exchange {
-    /// Returns the basis for counting the newest version of a control result, for one purpose or
-    /// for any. The result counts towards a rate unless the basis is [`Basis::findings_only`].
+    /// Returns the basis for counting the newest version of a control result. If `purpose` is
+    /// `None`, any purpose is accepted. The result counts towards a rate unless
+    /// [`Basis::findings_only`] is set.
     pub(in crate::node) fn rate_basis<'a>(
         &self,
         agreed: &'a AgreementView,
@@ -29,9 +30,9 @@ impl Exchange {
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         self.basis_by(agreed, (RecordType::ControlResult, version), |grants| {
-            let complete =
+            let complete_grants =
                 Vec::from_iter(grants.iter().copied().filter(|it| it.share.categories.is_empty()));
-            let Some(basis) = Basis::among(&complete, purpose) else {
+            let Some(basis) = Basis::among(&complete_grants, purpose) else {
                 return Basis::among(grants, purpose);
             };
             let query = Asked {
@@ -42,7 +43,8 @@ impl Exchange {
             };
             let share = basis.grant?.share;
             let mut shares = agreed.agreements.iter().flat_map(|it| &it.terms.shares);
-            let is_skewed = |all| hides_from_findings(all, &query, &complete, share);
+            let is_skewed =
+                |agreements| hides_from_findings(agreements, &query, &complete_grants, share);
             let findings_only = shares.any(|it| !it.categories.is_empty())
                 && (is_skewed(&agreed.agreements[..])
                     || is_skewed(agreed.agreements.with_photos()));
@@ -51,25 +53,25 @@ impl Exchange {
     }
 }
 
-/// Whether an agreement can hide a rated field in a partner's results with findings, while `share`
-/// reveals that field in the clean results. This would bias the rates.
+/// Whether one of the [`RATED_FIELDS`] can be hidden in results with findings, while `share`
+/// reveals it in results without findings. This would bias the rates.
 ///
 /// A result is delivered under the agreement that withholds the fewest fields. For a result with a
-/// finding, that can be an agreement limited to categories, instead of one of the `complete`
-/// agreements, which share all results.
+/// finding, that can be an agreement limited to certain categories of irregularity.
+/// `complete_grants` lists the agreements without that limit.
 fn hides_from_findings(
-    all: &[Agreement],
+    agreements: &[Agreement],
     query: &Asked<'_>,
-    complete: &[Grant<'_>],
+    complete_grants: &[Grant<'_>],
     share: &Share,
 ) -> bool {
-    let grants = covering(all, query, wall_clock_ms());
+    let grants = covering(agreements, query, wall_clock_ms());
     let is_complete =
-        |it: &&Grant<'_>| complete.iter().any(|other| other.agreement.id == it.agreement.id);
-    let fewest = grants.iter().filter(is_complete).map(|it| it.share.withheld.len()).min();
+        |it: &&Grant<'_>| complete_grants.iter().any(|other| other.agreement.id == it.agreement.id);
+    let fewest_withheld = grants.iter().filter(is_complete).map(|it| it.share.withheld.len()).min();
     grants.iter().map(|it| it.share).any(|other| {
         !other.categories.is_empty()
-            && Some(other.withheld.len()) <= fewest
+            && Some(other.withheld.len()) <= fewest_withheld
             && RATED_FIELDS.iter().any(|it| other.withholds(it) && !share.withholds(it))
     })
 }

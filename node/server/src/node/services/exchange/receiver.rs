@@ -55,7 +55,7 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const MAX_PAUSE: Duration = Duration::from_secs(15);
 
-/// Longest pause before a record that its owner did not hold is requested again.
+/// If an owner does not hold a requested record, the request is repeated after at most this pause.
 const MAX_POSTPONEMENT: Duration = Duration::from_secs(60);
 
 /// Minimum number of events in one scan for the ledger to count as busy.
@@ -68,20 +68,21 @@ const BUSY_PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which scheduled records are checked while the ledger is idle.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Delay before a second request after a scheduled change, in milliseconds. An owner whose clock is
-/// behind refuses the first request.
+/// After a scheduled change of an authorization, a record is requested a second time with this
+/// delay, in milliseconds. An owner whose clock is behind refuses the first request.
 const SECOND_REQUEST_MS: u64 = 5_000;
 
-/// The partners' records of operators' details, whose sharing can change without a new version.
+/// The partners' records that contain operator details. Their sharing can change without a new
+/// version.
 #[derive(Default)]
 struct WatchedDetails {
     details: DetailsIndex,
-    /// Records to consider again, by Unix time in milliseconds.
+    /// Records to check again, each with the time of the check as Unix time in milliseconds.
     due: BTreeSet<(u64, RecordRef)>,
 }
 
-/// Missing records by owner. After a full scan, every member with an active node other than this
-/// one is listed.
+/// Missing records by owner. After a full scan, there is an entry for every member from whose nodes
+/// this node can fetch.
 type MissingRecords = BTreeMap<MemberId, Vec<VersionRef>>;
 
 /// The result of a scan of the ledger.
@@ -111,16 +112,17 @@ impl OwnerQueue {
         self.added.notify_one();
     }
 
-    /// Queues the postponed records again, less often while the owner still lacks them.
+    /// Periodically queues the postponed records again. The pause doubles while the owner still
+    /// lacks them.
     async fn resume(self: Arc<Self>) {
         let mut pause = TICK;
         loop {
             sleep(pause).await;
-            let has_any = self.records.lock().resume();
-            if has_any {
+            let has_postponed = self.records.lock().resume();
+            if has_postponed {
                 self.added.notify_one();
             }
-            pause = if has_any { MAX_POSTPONEMENT.min(pause * 2) } else { TICK };
+            pause = if has_postponed { MAX_POSTPONEMENT.min(pause * 2) } else { TICK };
         }
     }
 
@@ -143,7 +145,7 @@ pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
     let mut heights = exchange.heights.clone();
     let mut queues: BTreeMap<MemberId, Arc<OwnerQueue>> = BTreeMap::new();
     let mut next = Position { height: *heights.borrow() + 1, index: 0 };
-    let mut round = interval(FULL_SCAN_INTERVAL);
+    let mut full_scan_timer = interval(FULL_SCAN_INTERVAL);
     let mut watched = WatchedDetails::default();
     loop {
         let is_full_scan = tokio::select! {
@@ -151,7 +153,7 @@ pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
                 Ok(()) => false,
                 Err(_) => return,
             },
-            _ = round.tick() => true,
+            _ = full_scan_timer.tick() => true,
             () = sleep(TICK), if !watched.due.is_empty() => false,
             () = any_needs_refill(&queues) => false,
         };
@@ -167,7 +169,7 @@ pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
         })
         .await;
         if is_full_scan {
-            round.reset_after(FULL_SCAN_INTERVAL.max(start.elapsed() * PAUSE_FACTOR));
+            full_scan_timer.reset_after(FULL_SCAN_INTERVAL.max(start.elapsed() * PAUSE_FACTOR));
         }
         match scanned {
             Ok(scanned) => {
@@ -175,8 +177,8 @@ pub(in crate::node) async fn fetch_missing(exchange: Arc<Exchange>) {
                 for (owner, missing) in scanned.missing {
                     let queue = queues.entry(owner).or_insert_with_key(|owner| {
                         let queue = Arc::new(OwnerQueue::default());
-                        let serving = exchange.clone().fetch(owner.clone(), queue.clone());
-                        owner::spawn_task("records of others", serving);
+                        let fetch_task = exchange.clone().fetch(owner.clone(), queue.clone());
+                        owner::spawn_task("records of others", fetch_task);
                         owner::spawn_task("postponed records", queue.clone().resume());
                         queue
                     });
@@ -199,24 +201,24 @@ async fn any_needs_refill(queues: &BTreeMap<MemberId, Arc<OwnerQueue>>) {
     }
 }
 
-/// Passes an owner's newest versions to `visit` in the order of a [`FetchQueue`], from the record
-/// `first` on and until `visit` returns false.
+/// Calls `visit` with the newest version of each of an owner's records, in [`FetchQueue`] order.
+/// Starts at `first`, and stops when `visit` returns false.
 fn each_from(
     ledger: &LedgerState,
     owner: &MemberId,
     first: &VersionRef,
     mut visit: impl FnMut(RecordType, Version<Facts>) -> Result<bool, NodeError>,
 ) -> Result<(), NodeError> {
-    let before = u128::from_be_bytes(first.id.0).checked_sub(1);
+    let previous_id = u128::from_be_bytes(first.id.0).checked_sub(1);
     let mut after =
-        before.map(|it| RecordKey { owner: owner.clone(), id: RecordId(it.to_be_bytes()) });
-    let mut continues = true;
+        previous_id.map(|it| RecordKey { owner: owner.clone(), id: RecordId(it.to_be_bytes()) });
+    let mut should_continue = true;
     for record_type in NOTARIZED.into_iter().filter(|it| *it >= first.record_type) {
         ledger.each_after(record_type, Some(owner), after.take().as_ref(), |version| {
-            continues = visit(record_type, version)?;
-            Ok(continues)
+            should_continue = visit(record_type, version)?;
+            Ok(should_continue)
         })?;
-        if !continues {
+        if !should_continue {
             break;
         }
     }
@@ -239,18 +241,18 @@ impl Exchange {
         let view = ledger.view();
         let head = view.head().map_err(|it| internal(&it.into()))?;
         let height = head.map_or(0, |head| head.block.height);
-        // Installing a snapshot leaves a gap in the events. The snapshot's own block has a summary
-        // but no events, so check the summary of the previous block.
+        // Scan everything if an installed snapshot has left a gap in the events. The snapshot's own
+        // block has a summary but no events, so check the summary of the previous block.
         is_full_scan |= next.height <= height
             && view
                 .summary(next.height.saturating_sub(1))
                 .map_err(|it| internal(&it.into()))?
                 .is_none();
-        let mut events = 0;
+        let mut event_count = 0;
         while !is_full_scan && let Some(page) = self.events.read(view, next, &watched.details)? {
             next = Position { height: page.last.height, index: page.last.index + 1 };
             is_full_scan |= page.agreements_changed;
-            events += page.count;
+            event_count += page.count;
             changed.extend(page.versions);
             watched.due.extend(page.affected.into_iter().map(|record| (0, record)));
             if !page.has_more {
@@ -260,12 +262,12 @@ impl Exchange {
         while watched.due.first().is_some_and(|(due_ms, _)| *due_ms <= wall_clock_ms())
             && let Some((_, record)) = watched.due.pop_first()
         {
-            // An erasure order may name a type whose contract the network does not have.
+            // Skip a type whose contract is not installed: an erasure order can refer to any type.
             if ledger.records_prefix(record.record_type)?.is_some() {
                 changed.extend(ledger.version(&record)?.map(|it| (record.record_type, it)));
             }
         }
-        let is_busy = events >= BUSY_THRESHOLD;
+        let is_busy = event_count >= BUSY_THRESHOLD;
         if !is_full_scan && changed.is_empty() && refills.is_empty() {
             return Ok(ScanResult { missing: MissingRecords::new(), height, next, is_busy });
         }
@@ -299,7 +301,9 @@ impl Exchange {
                     Ok(missing.get(owner).is_some_and(|it| it.len() <= MAX_QUEUED))
                 })?;
             }
-            changed.into_iter().try_for_each(|(of, it)| consider(of, it, &mut missing))?;
+            changed.into_iter().try_for_each(|(record_type, version)| {
+                consider(record_type, version, &mut missing)
+            })?;
         }
         if let Err(error) = self.erase(&agreed.ledger, &to_erase) {
             // A later scan retries the erasure. Fetching must not wait for it.
@@ -309,8 +313,9 @@ impl Exchange {
         Ok(ScanResult { is_busy: is_busy && missing.is_empty(), missing, height, next })
     }
 
-    /// Decides about a partner's record of an operator's details, and schedules the next decision.
-    fn details_due(
+    /// Decides whether to fetch or erase a partner's record of operator details, and schedules the
+    /// next check.
+    fn action_for_details(
         &self,
         agreed: &AgreementView,
         version: &Version<Facts>,
@@ -321,15 +326,15 @@ impl Exchange {
             let times = [time_ms, time_ms.saturating_add(SECOND_REQUEST_MS)];
             watched.due.extend(times.map(|it| (it, record.clone())));
         }
-        let soon = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
+        let next_check = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
         // Read the vault only if a complete copy is forbidden. Otherwise, any partial copy is
         // allowed too.
         if agreed.forbids_copy(&self.member, version, &[])? {
             for commitment in self.versions(&record)? {
                 let withheld = self.vault.withheld(&commitment).map_err(vault_error)?;
                 if agreed.forbids_copy(&self.member, version, &withheld)? {
-                    // Another agreement may share a part of the record.
-                    watched.due.insert(soon);
+                    // Check again soon, because another agreement may share a part of the record.
+                    watched.due.insert(next_check);
                     return Ok(RequiredAction::Destroy);
                 }
             }
@@ -346,29 +351,31 @@ impl Exchange {
         (missing, to_erase): (&mut MissingRecords, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
         self.review_loss(record_type, version);
-        // Without a second node of this member, there is no node to fetch an own record from.
+        // This member's records can only be fetched from another of its nodes. Without one, a first
+        // version needs no action.
         let is_own = version.member == self.member;
         if is_own && version.number == 1 && !missing.contains_key(&self.member) {
             return Ok(());
         }
-        let due = if record_type == RecordType::Aeo && !is_own {
-            self.details_due(agreed, version, watched)?
+        let action = if record_type == RecordType::Aeo && !is_own {
+            self.action_for_details(agreed, version, watched)?
         } else {
             self.rules(agreed).due(record_type, version).map_err(rules_error)?
         };
         let record = || RecordKey::of(version).with(record_type);
-        if due != RequiredAction::Destroy {
+        if action != RequiredAction::Destroy {
             match self.erase_replaced(agreed, (record_type, version)) {
-                Ok(is_over) => to_erase.extend(is_over.then(record)),
+                Ok(all_expired) => to_erase.extend(all_expired.then(record)),
                 // A later scan retries the erasure. Other records must not wait for it.
                 Err(error) => {
                     tracing::error!(%error, record = %version.id, "failed to erase replaced versions");
                 }
             }
         }
-        match due {
+        match action {
             RequiredAction::Nothing => {}
-            // A copy that arrives before the last erasure is declared would be erased too.
+            // Postpone the fetch until the last erasure is declared. A copy that arrived earlier
+            // would be erased too.
             RequiredAction::Fetch(_)
                 if self.vault.is_undeclared(&record()).map_err(vault_error)? =>
             {
@@ -419,7 +426,7 @@ impl Exchange {
                 queue.added.notified().await;
                 continue;
             }
-            let Some(answered) = self.request_from(&owner, request).await else {
+            let Some(round_result) = self.request_from(&owner, request).await else {
                 sleep(pause).await;
                 pause = MAX_PAUSE.min(pause * 2);
                 continue;
@@ -428,7 +435,7 @@ impl Exchange {
             let owner = owner.clone();
             let queue = queue.clone();
             let outcome =
-                owner::blocking(move || this.store_replies(&owner, &queue, answered)).await;
+                owner::blocking(move || this.store_replies(&owner, &queue, round_result)).await;
             pending_acks = pending_acks
                 .and(outcome.as_ref().ok().and_then(|outcome| outcome.pending_acks.clone()));
             match outcome {
@@ -452,11 +459,11 @@ impl Exchange {
         pending_acks: &mut Option<Vec<DeliveryAck>>,
     ) -> Result<FetchRequest, NodeError> {
         let receipts = match pending_acks {
-            Some(all) => all.clone(),
+            Some(cached_acks) => cached_acks.clone(),
             None => {
-                let found = self.vault.receipts(owner, MAX_REQUESTED).map_err(vault_error)?;
-                *pending_acks = (found.len() < MAX_REQUESTED).then(|| found.clone());
-                found
+                let stored_acks = self.vault.receipts(owner, MAX_REQUESTED).map_err(vault_error)?;
+                *pending_acks = (stored_acks.len() < MAX_REQUESTED).then(|| stored_acks.clone());
+                stored_acks
             }
         };
         Ok(queue.records.lock().next_request(receipts))
@@ -495,16 +502,16 @@ impl Exchange {
         &self,
         owner: &MemberId,
         queue: &OwnerQueue,
-        answered: RoundResult,
+        round_result: RoundResult,
     ) -> Result<ReceiveOutcome, NodeError> {
         let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let rules = self.rules(&agreed);
         let [lost, not_held] = [LOST, NOT_HELD].map(|reason| {
-            let replies = answered.request.records.iter().zip(&answered.replies);
+            let replies = round_result.request.records.iter().zip(&round_result.replies);
             replies.filter(|(_, it)| it.is(reason)).map(|(it, _)| *it).collect::<Vec<_>>()
         });
         self.mark_lost(owner, &lost)?;
-        let outcome = rules.receive(owner, answered, |wanted, version, verified| {
+        let outcome = rules.receive(owner, round_result, |wanted, version, verified| {
             validation::open(&self.checker, (wanted, version), verified, rules.now_ms)
         });
         let outcome = outcome.map_err(rules_error)?;

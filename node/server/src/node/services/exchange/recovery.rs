@@ -1,12 +1,13 @@
-//! The owner's side of a recovery: fetches own records that the vault lacks, and learns which
-//! partners hold copies.
+//! The owner's side of a recovery: fetches the member's records that the vault lacks, and learns
+//! which partners hold copies.
 //!
-//! A node cannot detect that its vault was restored, so it passes over all own records after every
-//! start. The *sources* of a record are the member's other nodes, and the nodes of every member
-//! that ever signed an agreement for its type. Each source is asked for the missing versions. Once
-//! per start, it is also asked about the records for which no delivery to it is recorded. A record
-//! is lost when every source has replied without it. While a source does not reply, the record
-//! counts as missing.
+//! A node cannot detect that its vault was restored, so it checks all of its member's records after
+//! every start. One such check is a *pass*. The *sources* of a record are the member's other nodes
+//! (*siblings*), and the nodes of every member that ever signed an agreement for the record's type.
+//!
+//! Each source is queried for the missing versions. Once per start, it is also *surveyed*: it
+//! reports whether it holds records whose delivery this node has not recorded. A record is lost
+//! when every source has replied that it has no copy. Until then, the record counts as missing.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -38,14 +39,16 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
 const MAX_PAUSE: Duration = Duration::from_secs(600);
 
-/// Pause after a complete pass: a partner may get a lost record back from its own backup.
+/// Pause after a complete pass. Passes are repeated because a partner may get a lost record back
+/// from its own backup.
 const REPEAT_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Maximum time for which a pass yields to indexes that are loading. Requests wait for those
-/// indexes, and an intact vault needs no recovery.
+/// Maximum time that a pass waits while indexes are loading. The indexes have priority, because
+/// requests wait for them and an intact vault needs no recovery.
 const MAX_YIELD: Duration = Duration::from_secs(180);
 
-/// Maximum number of earlier versions to recover per record. Filing compares the same number.
+/// Maximum number of earlier versions to recover per record. The same limit applies when a newly
+/// filed document is compared with earlier versions.
 const MAX_EARLIER: u32 = 1000;
 
 /// A node that may hold copies.
@@ -55,14 +58,14 @@ struct Source {
     node: NodeId,
 }
 
-/// One version of an own record.
+/// One version of a record that this member owns.
 struct OwnVersion {
     version: Version<Facts>,
     /// Whether the vault should have the version's document, but does not.
     is_absent: bool,
 }
 
-/// An own record in a pass.
+/// The state of one of this member's records during a pass.
 struct OwnRecord {
     record_type: RecordType,
     /// The versions with different documents, the newest first.
@@ -75,8 +78,8 @@ struct OwnRecord {
 }
 
 impl OwnRecord {
-    fn wanted(&self, version: usize) -> VersionRef {
-        let Version { id, commitment, .. } = self.versions[version].version;
+    fn wanted(&self, index: usize) -> VersionRef {
+        let Version { id, commitment, .. } = self.versions[index].version;
         VersionRef { record_type: self.record_type, id, commitment }
     }
 
@@ -86,7 +89,8 @@ impl OwnRecord {
     }
 }
 
-/// Consecutive own records of one type, and their sources with the member's own nodes first.
+/// Consecutive records of one type, and their sources. The member's own nodes are the first
+/// sources.
 struct Page {
     records: Vec<OwnRecord>,
     sources: Vec<Source>,
@@ -104,18 +108,19 @@ struct Query {
 impl Page {
     fn queries(&self, node: NodeId, is_sibling: bool, is_surveyed: bool) -> Vec<Query> {
         let mut queries = Vec::new();
-        for (index, own) in self.records.iter().enumerate() {
-            let is_unknown = !is_sibling && !is_surveyed && !own.known_holders.contains(&node);
-            let is_left_to_exchange = own.is_missing() && (is_sibling || own.is_at_sibling);
-            // Query the oldest version first, so that the recorded delivery ends up naming the
-            // newest copy.
-            for (version, OwnVersion { is_absent, .. }) in own.versions.iter().enumerate().rev() {
+        for (index, record) in self.records.iter().enumerate() {
+            let is_unknown = !is_sibling && !is_surveyed && !record.known_holders.contains(&node);
+            let is_left_to_exchange = record.is_missing() && (is_sibling || record.is_at_sibling);
+            // Query the oldest version first, so that the delivery that is recorded last refers to
+            // the newest copy.
+            for (version, OwnVersion { is_absent, .. }) in record.versions.iter().enumerate().rev()
+            {
                 if *is_absent || is_unknown {
                     let with_content = *is_absent && !(version == 0 && is_left_to_exchange);
                     queries.push(Query {
                         record_index: index,
                         version_index: version,
-                        reclaim: Reclaim { record: own.wanted(version), with_content },
+                        reclaim: Reclaim { record: record.wanted(version), with_content },
                     });
                 }
             }
@@ -129,7 +134,7 @@ impl Exchange {
     /// the vault.
     pub(in crate::node) async fn recover(self: Arc<Self>) {
         self.caught_up().await;
-        // The sources that have yet to report their copies; before the first pass, all of them.
+        // The sources that have not reported their copies yet. `None` means all sources.
         let mut unsurveyed = None::<Vec<NodeId>>;
         let mut pause = FIRST_PAUSE;
         loop {
@@ -145,9 +150,9 @@ impl Exchange {
                 }
                 Err(error) => tracing::error!(%error, "failed to recover own records"),
             }
-            let rest = if is_complete { REPEAT_AFTER } else { pause.max(start.elapsed()) };
+            let delay = if is_complete { REPEAT_AFTER } else { pause.max(start.elapsed()) };
             pause = if is_complete { FIRST_PAUSE } else { MAX_PAUSE.min(pause * 2) };
-            let end = Instant::now() + rest;
+            let end = Instant::now() + delay;
             let nodes = self.nodes.borrow().clone();
             while timeout(FIRST_PAUSE, self.own_missing.notified()).await.is_err()
                 && Instant::now() < end
@@ -165,8 +170,8 @@ impl Exchange {
         self.network.peers().iter().filter(|it| it.connected).map(|it| it.node).collect()
     }
 
-    /// Passes over all own records. A record filed at another node since this node's start does not
-    /// count as missing.
+    /// Checks all of the member's records once. A record does not count as missing if it was filed
+    /// at another node after this node started.
     async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
         let mut status = Recovery::default();
         let mut yield_until = Instant::now() + MAX_YIELD;
@@ -193,15 +198,15 @@ impl Exchange {
                         status.awaited.extend((!has_replied).then_some(source.node));
                     }
                 }
-                let is_final =
+                let all_replied =
                     page.sources.iter().all(|source| !status.awaited.contains(&source.node));
                 let mut lost = Vec::new();
-                for own in page.records.iter().filter(|it| it.is_missing()) {
-                    let wanted = own.wanted(0);
-                    if own.is_at_sibling {
+                for record in page.records.iter().filter(|it| it.is_missing()) {
+                    let wanted = record.wanted(0);
+                    if record.is_at_sibling {
                         status.missing +=
-                            u64::from(own.versions[0].version.recorded_ms < self.started_ms);
-                    } else if is_final {
+                            u64::from(record.versions[0].version.recorded_ms < self.started_ms);
+                    } else if all_replied {
                         lost.push(wanted);
                     } else {
                         status.missing +=
@@ -219,17 +224,17 @@ impl Exchange {
     fn page(&self, record_type: RecordType, after: Option<&RecordKey>) -> Result<Page, NodeError> {
         let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let mut records = Vec::new();
-        let mut size = 0;
+        let mut version_count = 0;
         agreed.ledger.each_after(record_type, Some(&self.member), after, |newest| {
-            let own = self.examine(&agreed, record_type, newest)?;
-            size += own.versions.len();
-            records.push(own);
-            Ok(size < MAX_REQUESTED)
+            let record = self.examine(&agreed, record_type, newest)?;
+            version_count += record.versions.len();
+            records.push(record);
+            Ok(version_count < MAX_REQUESTED)
         })?;
         let nodes = self.nodes.borrow().clone();
-        let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
+        let other_nodes = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
         let mut sources: Vec<Source> =
-            others.map(|node| Source { member: node.member.clone(), node: node.id }).collect();
+            other_nodes.map(|node| Source { member: node.member.clone(), node: node.id }).collect();
         sources.retain(|source| {
             source.member == self.member
                 || agreed.signed_with(&source.member, record_type).is_some()
@@ -246,12 +251,13 @@ impl Exchange {
     ) -> Result<OwnRecord, NodeError> {
         let ledger = &agreed.ledger;
         let record = RecordKey::of(&newest).with(record_type);
-        let mut releases = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
-        releases.retain(|it| it.record.commitment == newest.commitment && it.answer.is_some());
+        let mut deliveries = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
+        deliveries.retain(|it| it.record.commitment == newest.commitment && it.answer.is_some());
         if record_type == RecordType::Aeo {
-            // An operator's details are delivered again when a consent returns.
-            let declared = ledger.destructions(&record)?;
-            releases.retain(|it| erased_ms(&declared, it).is_none());
+            // Ignore deliveries whose copy was erased: an operator's details are delivered again if
+            // the operator consents again.
+            let declarations = ledger.destructions(&record)?;
+            deliveries.retain(|it| erased_ms(&declarations, it).is_none());
         }
         let earlier = newest.number.saturating_sub(MAX_EARLIER).max(1)..newest.number;
         let mut versions = vec![OwnVersion { version: newest.clone(), is_absent: false }];
@@ -262,14 +268,14 @@ impl Exchange {
                     .map(|(version, _)| OwnVersion { version, is_absent: false }),
             );
         }
-        versions.dedup_by_key(|own| own.version.commitment);
+        versions.dedup_by_key(|own_version| own_version.version.commitment);
         for OwnVersion { version, is_absent } in &mut versions {
             let subject = Subject { record_type, version, newest: &newest };
             *is_absent =
                 self.vault.missing_fields(&version.commitment).map_err(vault_error)?.is_none()
                     && agreed.copy_terms(&self.member, subject, None)?.state.is_readable();
         }
-        let known_holders = releases.iter().map(|it| it.node).collect();
+        let known_holders = deliveries.iter().map(|it| it.node).collect();
         Ok(OwnRecord { record_type, versions, known_holders, is_at_sibling: false })
     }
 
@@ -316,19 +322,19 @@ impl Exchange {
     ) -> Result<Page, NodeError> {
         let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let mut entries = Vec::new();
-        let mut releases = Vec::new();
+        let mut deliveries = Vec::new();
         let mut touched = Vec::new();
         for (query, reply) in replies {
             let Reclaim { record, with_content } = query.reclaim;
             if reply == ReclaimReply::Absent {
                 continue;
             }
-            let own = &mut page.records[query.record_index];
-            let OwnVersion { version, is_absent } = &mut own.versions[query.version_index];
+            let own_record = &mut page.records[query.record_index];
+            let OwnVersion { version, is_absent } = &mut own_record.versions[query.version_index];
             if *member == self.member {
-                own.is_at_sibling |= query.version_index == 0;
-            } else if !own.known_holders.contains(node) {
-                releases.extend(self.found_copy(
+                own_record.is_at_sibling |= query.version_index == 0;
+            } else if !own_record.known_holders.contains(node) {
+                deliveries.extend(self.delivery_for_copy(
                     &agreed,
                     (member, *node),
                     (record, version),
@@ -348,13 +354,13 @@ impl Exchange {
                 entries.extend(entry);
             }
         }
-        if !releases.is_empty() {
-            self.vault.record_deliveries(&releases).map_err(vault_error)?;
+        if !deliveries.is_empty() {
+            self.vault.record_deliveries(&deliveries).map_err(vault_error)?;
         }
         if !entries.is_empty() {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
-            // An erasure that was ordered in the meantime found nothing to erase, so repeat it.
+            // An erasure may have run before these versions were stored, so apply it again.
             let agreed = AgreementView::newest(&self.ledger, &self.member)?;
             for record in &touched {
                 let Some(newest) = agreed.version(record)? else { continue };
@@ -373,23 +379,27 @@ impl Exchange {
 
     /// Returns the delivery to record for a partner's copy; `None` if it would replace the delivery
     /// of a newer version.
-    fn found_copy(
+    fn delivery_for_copy(
         &self,
         agreed: &AgreementView,
         (member, node): (&MemberId, NodeId),
         (record, version): (VersionRef, &Version<Facts>),
         requested_ms: u64,
     ) -> Result<Option<DeliveryEntry>, NodeError> {
-        let own = self.own(&record);
+        let record_ref = self.own(&record);
         let record_type = record.record_type;
-        let filed = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
-        let declared = agreed.ledger.destructions(&own)?;
-        let filed =
-            filed.into_iter().find(|it| it.node == node && erased_ms(&declared, it).is_none());
+        let existing = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
+        let declarations = agreed.ledger.destructions(&record_ref)?;
+        let existing = existing
+            .into_iter()
+            .find(|it| it.node == node && erased_ms(&declarations, it).is_none());
         let answer = Some(ReceivedAck { fault: None, received_ms: requested_ms });
-        let is_newest = agreed.version(&own)?.is_some_and(|it| it.commitment == record.commitment);
-        Ok(match filed {
-            Some(filed) if filed.record == record => Some(DeliveryEntry { answer, ..filed }),
+        let is_newest =
+            agreed.version(&record_ref)?.is_some_and(|it| it.commitment == record.commitment);
+        Ok(match existing {
+            Some(existing) if existing.record == record => {
+                Some(DeliveryEntry { answer, ..existing })
+            }
             Some(_) if !is_newest => None,
             _ => {
                 let grant = agreed.ledger.grant(
@@ -442,15 +452,16 @@ impl Exchange {
     /// Removes the lost mark from a record that was filed again or withdrawn.
     pub(super) fn review_loss(&self, record_type: RecordType, newest: &Version<Facts>) {
         let record = RecordKey::of(newest).with(record_type);
-        let ended = self
+        let result = self
             .vault
             .unmark_lost(&record, |it| *it != newest.commitment || newest.withdrawn.is_some());
-        if let Err(error) = ended {
+        if let Err(error) = result {
             tracing::error!(%error, record = %record.id, "failed to remove the mark of a lost record");
         }
     }
 
-    /// Whether the unfinished recovery may still return an own version that the vault lacks.
+    /// Whether the recovery is unfinished and may still restore this version, which the vault
+    /// lacks.
     pub(in crate::node) fn may_return(
         &self,
         record_type: RecordType,

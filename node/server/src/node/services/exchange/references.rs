@@ -13,18 +13,19 @@ use precinto_storage::LedgerView;
 use super::{Exchange, usable_entry, vault_error};
 use crate::node::services::ledger_state::LedgerState;
 
-/// The record that a reference names.
+/// The record that a reference identifies.
 pub(in crate::node) struct ReferenceMatch {
     /// The existing record, or the one that filing the reference would create.
     pub record: RecordRef,
     /// The record's newest version.
     pub version: Option<Version<Facts>>,
-    /// A second record with the reference, if neither is withdrawn.
+    /// A second record with the same reference. Set only if neither record is withdrawn.
     pub duplicate: Option<RecordId>,
 }
 
 impl Exchange {
-    /// Finds the own record with a reference. `keys` come from [`Exchange::id_keys`].
+    /// Looks up one of this member's records by its reference. `keys` come from
+    /// [`Exchange::id_keys`].
     pub(in crate::node) fn locate(
         &self,
         (ledger, keys): (&LedgerState, &IdKeys),
@@ -34,21 +35,21 @@ impl Exchange {
         let mut ids = keys.ids(record_type, reference);
         let mut id = ids[0];
         let scope = (&self.member, record_type);
-        let mut found = versions(ledger, scope, &ids)?;
-        if found.iter().all(|it| it.withdrawn.is_some()) {
+        let mut matches = versions(ledger, scope, &ids)?;
+        if matches.iter().all(|it| it.withdrawn.is_some()) {
             // The key from which a record's id was derived may be lost, so search the index too.
-            let stored = indexed(&self.vault, scope, reference)?;
-            for other in &stored {
+            let indexed_ids = indexed(&self.vault, scope, reference)?;
+            for other in &indexed_ids {
                 if self.vault.proposal(record_type, other).map_err(vault_error)?.is_some() {
                     id = *other;
                 }
             }
-            ids = stored.into_iter().filter(|it| !ids.contains(it)).collect();
-            found.extend(versions(ledger, scope, &ids)?);
+            ids = indexed_ids.into_iter().filter(|it| !ids.contains(it)).collect();
+            matches.extend(versions(ledger, scope, &ids)?);
         }
-        found.sort_by_key(|it| it.withdrawn.is_some());
-        let duplicate = found.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
-        let version = found.into_iter().next();
+        matches.sort_by_key(|it| it.withdrawn.is_some());
+        let duplicate = matches.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
+        let version = matches.into_iter().next();
         let id = version.as_ref().map_or(id, |it| it.id);
         Ok(ReferenceMatch {
             record: RecordRef { owner: self.member.clone(), record_type, id },
@@ -72,8 +73,8 @@ impl<'a> Duplicates<'a> {
         Ok(Duplicates { ledger: LedgerState::of(view)?, vault, keys })
     }
 
-    /// Describes another record that has the same reference as an own record. Ignores a record that
-    /// was withdrawn without an erasure.
+    /// If another record has the same reference as `entry`, returns a message that says so. Ignores
+    /// a record that was withdrawn without an erasure.
     pub fn of(&self, record_type: RecordType, entry: &Entry) -> Result<Option<String>, NodeError> {
         let Some(reference) = reference_of(entry) else { return Ok(None) };
         let scope = (&entry.member, record_type);
@@ -100,7 +101,7 @@ fn versions(
     records.filter_map(|it| ledger.version(&it).transpose()).collect()
 }
 
-/// Returns the ids of the stored documents with a reference.
+/// Searches the index for documents whose reference is `reference`, and returns their ids.
 fn indexed(
     vault: &Vault,
     (owner, record_type): (&MemberId, RecordType),
@@ -121,9 +122,10 @@ fn indexed(
     };
     let mut ids = Vec::new();
     loop {
-        let found = vault.find(&search).map_err(vault_error)?;
-        for commitment in &found.commitments {
-            // A document is also indexed under its number, which is not its reference.
+        let matches = vault.find(&search).map_err(vault_error)?;
+        for commitment in &matches.commitments {
+            // Compare the reference itself, because the index also matches a document's `number`
+            // field.
             let is_new = |it: &Entry| {
                 it.member == *owner
                     && !ids.contains(&it.id)
@@ -132,7 +134,7 @@ fn indexed(
             let entry = usable_entry(vault.get(commitment))?.filter(is_new);
             ids.extend(entry.map(|it| it.id));
         }
-        search.after = found.next;
+        search.after = matches.next;
         if search.after.is_none() {
             ids.sort_unstable();
             return Ok(ids);

@@ -1,5 +1,5 @@
-//! Applies removals from `main` to additional channels. An additional channel has its own members,
-//! but shares no records with a member that `main` has removed.
+//! Makes a member's removal from `main` take effect in additional channels. Such a channel has its
+//! own member list, but shares no records with a member that `main` has removed.
 
 use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::Registry;
@@ -17,8 +17,8 @@ impl MainChannel {
     /// Whether a member is known to still belong to the network. Returns false while this node is
     /// cut off from `main`.
     pub(super) fn confirms_member(&self, member: &str) -> bool {
-        let former = Registry::new(&StatePort(self.ledger.view())).former_members();
+        let former_members = Registry::new(&StatePort(self.ledger.view())).former_members();
         self.link.cut_off().is_none()
-            && former.is_ok_and(|all| all.iter().all(|it| it.member.id != member))
+            && former_members.is_ok_and(|members| members.iter().all(|it| it.member.id != member))
     }
 }

@@ -1,10 +1,10 @@
 //! Erases the replaced versions of a record, at its owner's order or at the end of their retention
 //! period.
 //!
-//! The owner's nodes, and the nodes of every member that ever had an agreement for the record's
-//! type, declare that they have carried out an order, whether or not they held such a version. A
-//! node therefore stores nothing about an order: after a restart or a restore, its first pass over
-//! the ledger erases and declares what is left.
+//! A node declares that it has carried out an erasure order even if it held no replaced version.
+//! This applies to the owner's nodes, and to the nodes of every member that ever had an agreement
+//! for the record's type. A node therefore stores nothing about an order: after a restart or a
+//! restore, its first scan of the ledger finishes the outstanding erasures and declarations.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -31,7 +31,7 @@ pub(in crate::node) const IN_FLIGHT_MS: u64 = 6 * 60 * 1000;
 /// A stored correction that may not be on the ledger yet.
 struct Correction {
     commitment: Hash,
-    /// Number of the version that it replaces.
+    /// The version number that the correction replaces.
     follows: u32,
     drafted_ms: u64,
 }
@@ -39,19 +39,20 @@ struct Correction {
 /// The in-memory state for the erasure of replaced versions.
 #[derive(Default)]
 pub(in crate::node) struct ReplacedVersions {
-    /// The corrections of the last [`IN_FLIGHT_MS`], the oldest first. An erasure spares them.
+    /// The corrections drafted within the last [`IN_FLIGHT_MS`] milliseconds, oldest first. They
+    /// are protected from erasure.
     corrections: Mutex<VecDeque<Correction>>,
-    /// Records whose order this node has carried out, but not yet declared.
+    /// Records whose erasure order this node has carried out, but not yet declared.
     undeclared: Mutex<BTreeSet<RecordRef>>,
 }
 
 impl ReplacedVersions {
     /// Protects a correction from erasure. Call this before the vault stores its document.
     pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
-        let mut all = self.corrections.lock();
+        let mut corrections = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
-        while all.pop_front_if(|it| it.drafted_ms + IN_FLIGHT_MS < drafted_ms).is_some() {}
-        all.push_back(Correction { commitment, follows, drafted_ms });
+        while corrections.pop_front_if(|it| it.drafted_ms + IN_FLIGHT_MS < drafted_ms).is_some() {}
+        corrections.push_back(Correction { commitment, follows, drafted_ms });
     }
 
     /// Returns up to `limit` records whose declaration is outstanding.
@@ -79,23 +80,24 @@ impl Exchange {
         if order.is_none() && !may_expire {
             return Ok(false);
         }
-        let held = self.versions(&record)?;
-        let mut due = Vec::new();
-        for commitment in held.iter().filter(|it| **it != newest.commitment) {
-            let is_due = match agreed.ledger.version_with((record_type, newest), commitment)? {
+        let stored_versions = self.versions(&record)?;
+        let mut to_erase = Vec::new();
+        for commitment in stored_versions.iter().filter(|it| **it != newest.commitment) {
+            let must_erase = match agreed.ledger.version_with((record_type, newest), commitment)? {
                 Some(version) => {
                     let subject = Subject { record_type, version: &version, newest };
                     !agreed.copy_terms(&self.member, subject, None)?.state.is_readable()
                 }
                 None => is_own && self.is_left_over(&record, commitment)?,
             };
-            due.extend(is_due.then_some(*commitment));
+            to_erase.extend(must_erase.then_some(*commitment));
         }
-        if order.is_none() && !held.is_empty() && due.len() == held.len() {
+        if order.is_none() && !stored_versions.is_empty() && to_erase.len() == stored_versions.len()
+        {
             return Ok(true);
         }
-        if !due.is_empty() {
-            self.vault.destroy_all(&due).map_err(vault_error)?;
+        if !to_erase.is_empty() {
+            self.vault.destroy_all(&to_erase).map_err(vault_error)?;
             tracing::info!(owner = record.owner, record = %record.id, "erased replaced versions of a record");
         }
         if let Some(order) = order
@@ -107,21 +109,20 @@ impl Exchange {
         Ok(false)
     }
 
-    /// Erases the drafts of an own record that can never become a version. Returns whether there
-    /// were any.
+    /// Erases a record's drafts that can never become a version. Returns whether there were any.
     pub(in crate::node) fn erase_left_over(&self, record: &RecordRef) -> Result<bool, NodeError> {
-        let mut due = Vec::new();
+        let mut to_erase = Vec::new();
         for commitment in self.versions(record)? {
-            due.extend(self.is_left_over(record, &commitment)?.then_some(commitment));
+            to_erase.extend(self.is_left_over(record, &commitment)?.then_some(commitment));
         }
-        Ok(self.vault.destroy_all(&due).map_err(vault_error)? > 0)
+        Ok(self.vault.destroy_all(&to_erase).map_err(vault_error)? > 0)
     }
 
-    /// Whether an own document can never become a version, such as the second copy of a filing that
-    /// was sent twice.
+    /// Whether a document of this member can never become a version. An example is the second copy
+    /// of a document that was submitted twice.
     fn is_left_over(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
-        let follows = self
+        let replaced_number = self
             .replaced
             .corrections
             .lock()
@@ -135,17 +136,17 @@ impl Exchange {
         let ledger = LedgerState::newest(&self.ledger)?;
         let Some(newest) = ledger.version(record)? else { return Ok(false) };
         Ok(proposal.is_none_or(|it| it.record.commitment != *commitment)
-            && follows.is_none_or(|it| it < newest.number)
+            && replaced_number.is_none_or(|it| it < newest.number)
             && ledger.version_with((record.record_type, &newest), commitment)?.is_none())
     }
 
     fn has_declared(&self, ledger: &LedgerState, order: &EraseReplaced) -> Result<bool, NodeError> {
-        let declared = ledger.replaced_destructions(order)?;
-        Ok(declared.iter().any(|it| it.holder == self.member && it.node == self.node))
+        let declarations = ledger.replaced_destructions(order)?;
+        Ok(declarations.iter().any(|it| it.holder == self.member && it.node == self.node))
     }
 
-    /// Carries out the erasure orders that one ledger state has for `records`. Returns the orders
-    /// whose declaration is outstanding.
+    /// Carries out the erasure orders for `records`. Returns the orders that this node has not
+    /// declared yet.
     pub(super) fn follow_orders(
         &self,
         agreed: &AgreementView,

@@ -14,8 +14,8 @@ use super::{AgreementView, Exchange, agreement_view::rules_error, vault_error};
 use crate::node::owner;
 
 impl Exchange {
-    /// Replies to a node's queries about its member's records; `None` if there is no reliable
-    /// reply.
+    /// Replies to the queries of the node `from` about its member's records. Returns `None` if this
+    /// node cannot reply reliably, for example because it is not up to date.
     pub(in crate::node) async fn return_copies(
         self: &Arc<Self>,
         from: NodeId,
@@ -27,8 +27,8 @@ impl Exchange {
         self.for_owner(from, reply).await
     }
 
-    /// Returns a chunk of a file that the node's member delivered, or `Some(None)` if this node has
-    /// no such file.
+    /// Returns a chunk of a file to the member that delivered the file. Returns `Some(None)` if
+    /// this node has no such file.
     pub(in crate::node) async fn return_chunk(
         self: &Arc<Self>,
         from: NodeId,
@@ -36,33 +36,35 @@ impl Exchange {
     ) -> Option<Option<ChunkReply>> {
         let file = file?;
         let reply = move |this: &Exchange, agreed: &AgreementView, owner: &MemberId| {
-            let mut is_listed = false;
-            // This node may have the file with an earlier version.
+            let mut belongs_to_record = false;
+            // Check every stored version, because the file may belong to an earlier one.
             let VersionRef { record_type, id, .. } = record;
             for commitment in this.versions(&RecordRef { owner: owner.clone(), record_type, id })? {
                 let copy = this
                     .rules(agreed)
                     .copy_of(owner, &VersionRef { commitment, ..record })
                     .map_err(rules_error)?;
-                is_listed |=
+                belongs_to_record |=
                     copy.is_some_and(|(it, may_return)| may_return && it.files.contains(&file));
             }
-            let is_theirs = is_listed
+            let came_from_owner = belongs_to_record
                 && (*owner == this.member
                     || this.vault.came_from(&file, owner).map_err(vault_error)?);
-            let Some(bytes) = this.stored_bytes(&file).filter(|_| is_theirs) else {
+            let Some(bytes) = this.stored_bytes(&file).filter(|_| came_from_owner) else {
                 return Ok(None);
             };
             match this.vault.chunk(&file, index) {
                 Err(VaultError::MissingFile(_)) => Ok(None),
-                read => Ok(read.map_err(vault_error)?.map(|content| ChunkReply { bytes, content })),
+                result => {
+                    Ok(result.map_err(vault_error)?.map(|content| ChunkReply { bytes, content }))
+                }
             }
         };
         self.for_owner(from, reply).await
     }
 
-    /// Runs `reply` for the member of an active node, in that member's turn and on a current
-    /// ledger.
+    /// Runs `reply` for the member of the active node `from`. First waits for that member's earlier
+    /// requests, and confirms that the ledger is up to date.
     async fn for_owner<T: Send + 'static>(
         self: &Arc<Self>,
         from: NodeId,
@@ -74,7 +76,7 @@ impl Exchange {
         if !self.is_up_to_date().await {
             return None;
         }
-        // The node may have been retired while it waited.
+        // Look up the member again: the peer may have been retired during the wait.
         let this = self.clone();
         let member = self.member_of(from)?;
         let work =

@@ -35,18 +35,18 @@ impl Exchange {
             return None;
         }
         let mut heights = self.heights.clone();
-        let executed =
+        let caught_up =
             timeout(CATCH_UP_TIMEOUT, heights.wait_for(|height| *height >= request.height));
-        if !matches!(executed.await, Ok(Ok(_))) {
+        if !matches!(caught_up.await, Ok(Ok(_))) {
             return None;
         }
         let _guard = self.quotas.turn(&member).await;
-        // Check this after waiting for the turn, because the wait may outlast the confirmation that
-        // the agreements are current.
+        // Check this only after the member's earlier requests have finished, because a confirmation
+        // could become stale during that wait.
         if !self.is_up_to_date().await {
             return None;
         }
-        // The node may have been retired while it waited.
+        // Look up the member again: the peer may have been retired during the wait.
         let member = self.member_of(from)?;
         let this = self.clone();
         let reply = owner::blocking(move || this.build_reply((&member, from), request)).await;
@@ -55,14 +55,14 @@ impl Exchange {
 
     /// Whether this node's view of the agreements is recent enough to act on.
     pub(super) async fn is_up_to_date(&self) -> bool {
-        let mut confirmed = self.confirmed.lock().await;
-        let requested = now().steady;
-        if confirmed.is_recent(requested) {
+        let mut last_confirmation = self.confirmed.lock().await;
+        let requested_at = now().steady;
+        if last_confirmation.is_recent(requested_at) {
             return true;
         }
         let up_to_date = self.leader_confirms().await;
         if up_to_date {
-            *confirmed = LastConfirmation::at(requested);
+            *last_confirmation = LastConfirmation::at(requested_at);
         }
         up_to_date
     }
@@ -74,11 +74,12 @@ impl Exchange {
     ) -> Result<Vec<RecordReply>, NodeError> {
         let agreed = AgreementView::newest(&self.ledger, &self.member)?;
         let within_quota = self.within_quota(member);
-        let named = request.records.iter().chain(request.receipts.iter().map(|it| &it.record));
-        let named = named.map(|it| self.own(it)).collect();
+        let affected_records =
+            request.records.iter().chain(request.receipts.iter().map(|it| &it.record));
+        let affected_records = affected_records.map(|it| self.own(it)).collect();
         let requested = request.records.clone();
         let delivery = self.rules(&agreed).deliver((member, node), request, within_quota);
-        self.touch(named);
+        self.touch(affected_records);
         let Delivery { mut replies, records, bytes, unreadable } = delivery.map_err(rules_error)?;
         for (record, reply) in requested.iter().zip(&mut replies) {
             if reply.is(NOT_HELD) && self.vault.is_lost(&self.own(record), &record.commitment) {

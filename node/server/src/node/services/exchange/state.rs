@@ -30,15 +30,15 @@ impl<'a> From<(RecordType, &'a Version<Facts>)> for Subject<'a> {
 /// The state of a copy, with its terms.
 pub(in crate::node) struct CopyTerms<'a> {
     pub state: CopyState,
-    /// The agreements in force that cover the version; none for an own record.
+    /// The agreements in force that cover the version. Empty if the holder owns the record.
     pub grants: Vec<Grant<'a>>,
     /// End of the retention period, Unix time in milliseconds.
     pub ends_ms: Option<u64>,
 }
 
 impl AgreementView {
-    /// Returns the state of a member's `copy` of a version; without a copy, the state that a new
-    /// one would have.
+    /// Returns the state and the terms of the copy that `holder` has of a version. If `copy` is
+    /// `None`, returns those that a new copy would have.
     pub(in crate::node) fn copy_terms(
         &self,
         holder: &str,
@@ -65,8 +65,8 @@ impl AgreementView {
                 None if facts.is_covered => false,
                 None => self.forbids_copy(holder, version, &[])?,
             };
-        let agreed_ms = ledger.retention_end(&self.agreements, holder, record_type, version)?;
-        let ends_ms = agreed_ms.into_iter().chain(copy.and_then(|it| it.keep_until_ms)).min();
+        let agreed_end_ms = ledger.retention_end(&self.agreements, holder, record_type, version)?;
+        let ends_ms = agreed_end_ms.into_iter().chain(copy.and_then(|it| it.keep_until_ms)).min();
         facts.is_expired = ends_ms.is_some_and(|it| it <= wall_clock_ms());
         Ok(CopyTerms { state: facts.state(), grants, ends_ms })
     }
@@ -99,11 +99,13 @@ impl AgreementView {
         let Some(ordered_ms) = self.ledger.copies_ordered_ms(holder, owner, None)? else {
             return Ok(false);
         };
-        let is_later = |it: &Agreement| {
-            let [one, other] = [holder, owner].map(|member| it.party(member)?.signed_ms);
+        let is_signed_after_order = |it: &Agreement| {
+            let [holder_ms, owner_ms] = [holder, owner].map(|member| it.party(member)?.signed_ms);
             it.terms.shares.iter().any(|it| it.record_type == record_type)
-                && one.zip(other).is_some_and(|(one, other)| one.max(other) > ordered_ms)
+                && holder_ms
+                    .zip(owner_ms)
+                    .is_some_and(|(holder_ms, owner_ms)| holder_ms.max(owner_ms) > ordered_ms)
         };
-        Ok(!self.agreements.iter().any(is_later))
+        Ok(!self.agreements.iter().any(is_signed_after_order))
     }
 }

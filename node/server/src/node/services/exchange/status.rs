@@ -19,7 +19,7 @@ use crate::node::{
     },
 };
 
-/// Interval at which the counters and the metrics follow the ledger between requests.
+/// Interval at which the counters and the metrics are updated in the background.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Pause after a failed update, so that a damaged vault does not flood the log.
@@ -39,24 +39,24 @@ impl Status {
     /// Starts counting in the background.
     pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Status> {
         let status = Arc::new(Status { counters: Live::new(exchange.clone()), exchange });
-        owner::spawn_task("outstanding", status.clone().follow());
+        owner::spawn_task("outstanding", status.clone().update_metrics());
         status
     }
 
-    async fn follow(self: Arc<Self>) {
+    async fn update_metrics(self: Arc<Self>) {
         self.exchange.caught_up().await;
-        let mut known: BTreeSet<MemberId> = BTreeSet::new();
+        let mut known_partners: BTreeSet<MemberId> = BTreeSet::new();
         loop {
             match self.read().await {
                 Ok(ExchangeStatus { mut partners, .. }) => {
-                    // A removed member's gauges drop to zero; otherwise their alerts would never
+                    // Set a removed member's gauges to zero. Otherwise their alerts would never
                     // end.
-                    for member in &known {
+                    for member in &known_partners {
                         if !partners.iter().any(|it| it.member == *member) {
                             partners.push(Partner { member: member.clone(), ..Partner::default() });
                         }
                     }
-                    known.extend(partners.iter().map(|it| it.member.clone()));
+                    known_partners.extend(partners.iter().map(|it| it.member.clone()));
                     self.exchange.metrics.outstanding(&partners);
                 }
                 Err(error) => {
@@ -77,7 +77,7 @@ impl Status {
         })??;
         let exchange = self.exchange.clone();
         Ok(ExchangeStatus {
-            lost_files: owner::blocking(move || exchange.with_lost_files()).await?,
+            lost_files: owner::blocking(move || exchange.records_with_lost_files()).await?,
             ..status
         })
     }
@@ -108,25 +108,28 @@ impl Status {
 }
 
 impl Exchange {
-    /// Returns the current own records that lack a lost file, if there are any.
-    fn with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
+    /// Returns this member's records whose current version refers to a lost file, or `None` if
+    /// there are none.
+    fn records_with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
-        let all = self.lost_files.lock().clone();
-        let mut found = BTreeSet::new();
-        for (record, _) in all.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none()) {
+        let lost_files = self.lost_files.lock().clone();
+        let mut affected = BTreeSet::new();
+        for (record, _) in
+            lost_files.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none())
+        {
             let newest = ledger.version(&self.own(&record))?;
             if newest.is_some_and(|it| it.commitment == record.commitment && it.withdrawn.is_none())
             {
-                found.insert(record);
+                affected.insert(record);
             }
         }
-        let listed = found.iter().take(MAX_LISTED);
+        let listed = affected.iter().take(MAX_LISTED);
         let records = listed
             .map(|it| LostRecord { record_type: it.record_type.name(), id: it.id.to_string() })
             .collect();
-        Ok((!found.is_empty()).then(|| LostRecords {
+        Ok((!affected.is_empty()).then(|| LostRecords {
             member: self.member.clone(),
-            count: found.len() as u64,
+            count: affected.len() as u64,
             records,
         }))
     }
@@ -155,15 +158,16 @@ impl Exchange {
     /// Adds to `partner` the number of access reports that its nodes have not delivered, and the
     /// time up to which all of them have reported.
     fn count_reports(&self, ledger: &LedgerState, partner: &mut Partner) -> Result<(), NodeError> {
-        let mut told_ms = Vec::new();
+        let mut reported_ms = Vec::new();
         for node in self.nodes_of(&partner.member) {
-            let notarized = ledger.report_count((&partner.member, node))?.unwrap_or(0);
+            let notarized_count = ledger.report_count((&partner.member, node))?.unwrap_or(0);
             let progress =
                 self.vault.report_progress(node).map_err(vault_error)?.unwrap_or_default();
-            partner.untold += progress.unreported + notarized.saturating_sub(progress.requested);
-            told_ms.push(progress.reported_ms);
+            partner.untold +=
+                progress.unreported + notarized_count.saturating_sub(progress.requested);
+            reported_ms.push(progress.reported_ms);
         }
-        partner.told_ms = told_ms.into_iter().min().filter(|it| *it > 0);
+        partner.told_ms = reported_ms.into_iter().min().filter(|it| *it > 0);
         Ok(())
     }
 }

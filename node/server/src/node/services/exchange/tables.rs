@@ -24,30 +24,32 @@ use crate::node::{messages::PeerRequest, owner, services::ledger_state::LedgerSt
 /// Size of the largest file that is fetched: the limit of `precinto table publish`.
 const MAX_TABLE_BYTES: u64 = 256 << 20;
 
-/// Interval at which the ledger is checked for publications, and the first pause before a missing
-/// file is requested again.
+/// Interval at which the ledger is checked for published tables. It is also the first pause before
+/// a missing file is requested again.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Longest pause between two searches for missing files.
 const MAX_PAUSE: Duration = Duration::from_secs(60);
 
 impl Exchange {
-    /// Fetches the missing files of common and own tables, for the life of the node.
+    /// Fetches the missing files of common tables and of this member's tables, for the life of the
+    /// node.
     pub(super) async fn follow_tables(self: Arc<Self>) {
-        let mut known = None;
+        let mut known_tables = None;
         let mut pause = POLL_INTERVAL;
-        let mut last = Instant::now();
+        let mut last_fetch = Instant::now();
         loop {
             let this = self.clone();
             let list = move || this.followed_tables(&LedgerState::newest(&this.ledger)?);
             let tables = owner::blocking(list).await.ok();
-            if tables != known || last.elapsed() >= pause {
-                pause = if tables == known { MAX_PAUSE.min(pause * 2) } else { POLL_INTERVAL };
+            if tables != known_tables || last_fetch.elapsed() >= pause {
+                pause =
+                    if tables == known_tables { MAX_PAUSE.min(pause * 2) } else { POLL_INTERVAL };
                 if let Err(error) = self.fetch_tables(None).await {
                     tracing::warn!(%error, "failed to fetch the files of reference tables");
                 }
-                known = tables;
-                last = Instant::now();
+                known_tables = tables;
+                last_fetch = Instant::now();
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -57,8 +59,8 @@ impl Exchange {
         Ok([ledger.tables(COMMON)?, ledger.tables(&self.member)?].concat())
     }
 
-    /// Returns the versions of common and own tables that are not withdrawn and whose file
-    /// `is_wanted` accepts, each with its publisher.
+    /// Returns the versions of common tables and of this member's tables, each with its publisher.
+    /// Skips withdrawn versions, and those whose digest `is_wanted` rejects.
     fn publications(
         &self,
         is_wanted: impl Fn(&Hash) -> bool,
@@ -71,7 +73,10 @@ impl Exchange {
                 true
             })?;
         }
-        versions.into_iter().map(|it| ledger.publisher(&it).map(|by| (it, by))).collect()
+        versions
+            .into_iter()
+            .map(|it| ledger.publisher(&it).map(|publisher| (it, publisher)))
+            .collect()
     }
 
     /// Returns the size of a file, if the vault has all of it.
@@ -79,8 +84,8 @@ impl Exchange {
         self.vault.file(file).ok().flatten().filter(|it| it.complete).map(|it| it.bytes)
     }
 
-    /// Requests the missing files of common and own tables, or `only` one of them. A file that no
-    /// node delivers stays missing.
+    /// Requests the missing files of common tables and of this member's tables. If `only` is set,
+    /// requests just that file. A file that no node delivers stays missing.
     pub(in crate::node) async fn fetch_tables(
         self: &Arc<Self>,
         only: Option<Hash>,
@@ -96,8 +101,9 @@ impl Exchange {
             let common = version.owner == COMMON;
             let mut nodes = self.nodes_of(&publisher);
             if common {
-                let all = self.nodes.borrow().clone();
-                let others = all.iter().filter(|it| it.member != publisher && it.id != self.node);
+                let all_nodes = self.nodes.borrow().clone();
+                let others =
+                    all_nodes.iter().filter(|it| it.member != publisher && it.id != self.node);
                 nodes.extend(others.filter(|it| it.is_active()).map(|it| it.id));
             }
             for node in nodes {
@@ -117,8 +123,8 @@ impl Exchange {
         Ok(())
     }
 
-    /// Stores a received file. Returns false, and stores nothing, if the content has another
-    /// digest.
+    /// Stores a received file. Returns false, and stores nothing, if the content does not match the
+    /// digest `file`.
     fn store_table(&self, file: &Hash, common: bool, content: &[u8]) -> Result<bool, NodeError> {
         if sha256(&[content]) != *file {
             return Ok(false);
@@ -132,8 +138,8 @@ impl Exchange {
         Ok(true)
     }
 
-    /// Returns a chunk of a table's file for another node; `None` if the file is missing, or that
-    /// node may not have it.
+    /// Returns a chunk of a table's file for another node. Returns `None` if the file is missing,
+    /// or if that node is not entitled to it.
     pub(in crate::node) async fn serve_table(
         self: &Arc<Self>,
         from: NodeId,
@@ -145,7 +151,7 @@ impl Exchange {
         if !self.is_up_to_date().await {
             return None;
         }
-        // The node may have been retired while it waited.
+        // Check the peer again: it may have been retired during the wait.
         self.member_of(from)?;
         let this = self.clone();
         owner::blocking(move || {
@@ -162,7 +168,8 @@ impl Exchange {
         let mut published = self.publications(|it| it == file)?;
         published.retain(|(it, _)| (it.owner == COMMON) == common);
         if !common {
-            // The file of a record is copied, and erased, with that record.
+            // Do not serve a file that belongs to a record: it is copied and erased together with
+            // that record.
             return Ok(!published.is_empty() && self.vault.referring(file).next().is_none());
         }
         let is_received = self.vault.is_common(file).map_err(vault_error)?;
@@ -170,8 +177,8 @@ impl Exchange {
             && !self.is_private(file, true)?)
     }
 
-    /// Returns a partner's record of a table, through which the member may read the table's file
-    /// now.
+    /// Returns a partner's reference-table record that currently entitles this member to read
+    /// `file`.
     pub(in crate::node) fn sharing_record(&self, file: &Hash) -> Option<RecordRef> {
         let record_type = RecordType::ReferenceTable;
         let entries = self.vault.referring(file).filter_map(|it| self.vault.get(&it.ok()?).ok()?);
@@ -184,41 +191,43 @@ impl Exchange {
     /// Whether a file is here only as part of a partner's record, so that the agreements apply to
     /// it.
     pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
-        let is_description = |it: Result<Hash, VaultError>| {
+        let is_table_record = |it: Result<Hash, VaultError>| {
             it.and_then(|it| self.vault.get(&it))
                 .is_ok_and(|it| it.is_some_and(|it| it.kind == RecordType::ReferenceTable.name()))
         };
-        Ok(self.vault.referring(file).any(is_description)
+        Ok(self.vault.referring(file).any(is_table_record)
             && self.is_private(file, true)?
             && !self.publications(|it| it == file)?.iter().any(|(it, _)| it.owner == self.member))
     }
 
-    /// Whether a file must not be served as a table, because it belongs to a record of another
-    /// type. A partner's table must not be served as a `common` table either, unless this member
-    /// has the same table, or the file was published before the partner's record was filed.
+    /// Whether a file must not be served as a table. That is the case if it belongs to a record
+    /// that is not a reference table.
+    ///
+    /// If `common` is set, the file of a partner's table is private too, with two exceptions: this
+    /// member has the same table, or the file was published before the partner's record was filed.
     pub(in crate::node) fn is_private(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {
         if self.vault.is_common(file).map_err(vault_error)? {
             return Ok(false);
         }
         let record_type = RecordType::ReferenceTable;
-        let mut descriptions = Vec::new();
+        let mut table_records = Vec::new();
         for commitment in self.vault.referring(file) {
             match self.vault.get(&commitment.map_err(vault_error)?) {
                 Ok(None) => {}
                 Ok(Some(it)) if it.kind == record_type.name() => {
-                    descriptions.push(RecordRef { owner: it.member, record_type, id: it.id });
+                    table_records.push(RecordRef { owner: it.member, record_type, id: it.id });
                 }
                 Ok(Some(_)) | Err(VaultError::Damaged(_)) => return Ok(true),
                 Err(error) => return Err(vault_error(error)),
             }
         }
-        if !common || descriptions.iter().any(|it| it.owner == self.member) {
+        if !common || table_records.iter().any(|it| it.owner == self.member) {
             return Ok(false);
         }
         let published = self.publications(|it| it == file)?;
         let first_ms = published.iter().map(|(it, _)| it.published_ms).min().unwrap_or(u64::MAX);
         let ledger = LedgerState::newest(&self.ledger)?;
-        for record in descriptions {
+        for record in table_records {
             if ledger
                 .version_by_number(&record, 1)?
                 .is_some_and(|(it, _)| it.recorded_ms < first_ms)

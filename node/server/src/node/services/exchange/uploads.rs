@@ -1,5 +1,5 @@
-//! Uploads that no record, proposed record or published table refers to. No withdrawal can erase
-//! them, so they expire.
+//! Unfiled uploads: files that no record, proposed record or published table refers to. No
+//! withdrawal can erase them, so they expire.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,20 +10,20 @@ use tokio::time::sleep;
 use super::{Exchange, vault_error};
 use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::LedgerState};
 
-/// Time for which an upload waits for its record.
+/// Retention period of an unfiled upload, in milliseconds.
 const RETAINED_MS: u64 = 7 * DAY_MS;
 
 /// Interval at which expired uploads are erased.
-const SWEEP_MS: u64 = 60 * 60 * 1000;
+const SWEEP_INTERVAL_MS: u64 = 60 * 60 * 1000;
 
-/// Interval at which the clock and the recovery are checked.
+/// Interval at which the node checks whether expired uploads should be erased now.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Maximum number of uploads that a sweep holds in memory.
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
 impl Exchange {
-    /// Returns up to `limit` unfiled uploads after a digest.
+    /// Returns up to `limit` unfiled uploads in digest order, starting after the digest `after`.
     pub(in crate::node) fn uploads(
         &self,
         after: Option<Hash>,
@@ -72,17 +72,17 @@ impl Exchange {
 
     /// Erases expired uploads, for the life of the node.
     pub(in crate::node) async fn expire_uploads(self: Arc<Self>) {
-        let mut swept_ms = 0;
+        let mut last_sweep_ms = 0;
         loop {
             sleep(POLL_INTERVAL).await;
-            // The file may belong to a record that is still being recovered, or to a table that
-            // this node's ledger does not have yet.
-            let has_all = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
-            if has_all
-                && wall_clock_ms().abs_diff(swept_ms) > SWEEP_MS
+            // Erase nothing until the recovery is complete and the ledger is up to date. Before
+            // that, an upload may belong to a record or a table that this node does not know yet.
+            let is_recovered = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
+            if is_recovered
+                && wall_clock_ms().abs_diff(last_sweep_ms) > SWEEP_INTERVAL_MS
                 && self.leader_confirms().await
             {
-                swept_ms = wall_clock_ms();
+                last_sweep_ms = wall_clock_ms();
                 let this = self.clone();
                 if let Err(error) = owner::blocking(move || this.sweep()).await {
                     tracing::error!(%error, "failed to erase expired uploads");
@@ -94,14 +94,14 @@ impl Exchange {
     fn sweep(&self) -> Result<(), NodeError> {
         let mut after = None;
         loop {
-            let page = self.uploads(after, PAGE)?;
+            let page = self.uploads(after, PAGE_SIZE)?;
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.sha256);
             for upload in page.iter().filter(|it| it.expires_ms <= wall_clock_ms()) {
                 match self.remove_upload(&upload.sha256) {
-                    // The file was filed meanwhile.
+                    // A record or a table has started to refer to the upload in the meantime.
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
-                    removed => removed?,
+                    result => result?,
                 }
             }
         }

@@ -19,13 +19,13 @@ use crate::node::{
     services::{cursor::RecordKey, ledger_state::LedgerState},
 };
 
-/// Number of commitments of one source that are looked up together (1 MiB).
+/// Number of commitments that are looked up in the vault in one batch. They take 1 MiB.
 const COUNT_BATCH: usize = 32_768;
 
 /// The basis on which a record may be used. The default is ownership.
 #[derive(Clone, Copy, Default)]
 pub(in crate::node) struct Basis<'a> {
-    /// The agreement in force; `None` for an own record.
+    /// The agreement in force; `None` if this member owns the record.
     pub(super) grant: Option<Grant<'a>>,
     /// The end of the retention period under all agreements.
     pub(super) ends_ms: Option<u64>,
@@ -50,17 +50,17 @@ impl<'a> Basis<'a> {
         }
     }
 
-    /// Selects the agreement that withholds the fewest fields. For a purpose, prefers an agreement
-    /// that also shares clean results.
+    /// Selects the agreement that withholds the fewest fields. If `purpose` is set, considers only
+    /// agreements with that purpose, and prefers one that also shares results without findings.
     pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
-        let serves = |it: &&Grant<'a>| {
+        let has_purpose = |it: &&Grant<'a>| {
             purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
         };
-        let bases = grants.iter().filter(serves).map(|grant| Basis::under(*grant));
+        let bases = grants.iter().filter(has_purpose).map(|grant| Basis::under(*grant));
         bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
     }
 
-    /// Returns the id of the agreement; `None` for an own record.
+    /// Returns the id of the agreement; `None` if this member owns the record.
     pub(in crate::node) fn agreement(self) -> Option<String> {
         self.grant.map(|grant| grant.agreement.id.clone())
     }
@@ -78,34 +78,35 @@ impl<'a> Basis<'a> {
 
     /// Returns the end of the agreement's retention period for a version.
     pub(in crate::node) fn keep_until_ms(self, version: &Version<Facts>) -> Option<u64> {
-        let own_ms = self.grant?.agreement.terms.kept_ms().map(|it| version.recorded_ms + it);
-        own_ms.into_iter().chain(self.ends_ms).min()
+        let agreement_end_ms =
+            self.grant?.agreement.terms.kept_ms().map(|it| version.recorded_ms + it);
+        agreement_end_ms.into_iter().chain(self.ends_ms).min()
     }
 
-    /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking`
-    /// already.
+    /// Returns a copy's document without the withheld fields. `already_absent` lists the fields
+    /// that need not be removed.
     pub(in crate::node) fn visible<'d>(
         self,
         document: &'d Value,
-        lacking: &[String],
+        already_absent: &[String],
     ) -> Cow<'d, Value> {
         let mut document = Cow::Borrowed(document);
-        for pattern in self.withheld().iter().filter(|it| !lacking.contains(it)) {
+        for pattern in self.withheld().iter().filter(|it| !already_absent.contains(it)) {
             remove(document.to_mut(), &pattern.split('/').skip(1).collect::<Vec<_>>());
         }
         document
     }
 
-    /// Removes the withheld fields from a copy that came under a wider agreement, with their files
-    /// and search terms.
+    /// Removes the withheld fields from a copy, together with their files and search terms. A copy
+    /// can contain such fields if it was delivered under a wider agreement.
     pub(in crate::node) fn restrict(self, entry: &mut Entry) -> Result<(), NodeError> {
-        let more = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
-        let more: Vec<String> = more.cloned().collect();
-        if !more.is_empty() {
+        let newly_withheld = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
+        let newly_withheld: Vec<String> = newly_withheld.cloned().collect();
+        if !newly_withheld.is_empty() {
             let document = serde_json::from_str(&entry.text);
             let document: Value = document.map_err(|error| internal(&error.into()))?;
             entry.text = self.visible(&document, &entry.withheld).to_string();
-            entry.withheld.extend(more);
+            entry.withheld.extend(newly_withheld);
             let record = Record::stored(entry.schema, &entry.text);
             (entry.files, entry.time_ms) =
                 record.map(|it| (it.files(), it.time_ms())).unwrap_or_default();
@@ -125,8 +126,9 @@ fn remove(value: &mut Value, path: &[&str]) {
             fields.iter_mut().filter(|(key, _)| matches(key)).for_each(|(_, it)| remove(it, rest));
         }
         Value::Array(entries) => {
-            let named = entries.iter_mut().enumerate().filter(|(at, _)| matches(&at.to_string()));
-            named.for_each(|(_, it)| remove(it, rest));
+            let matching =
+                entries.iter_mut().enumerate().filter(|(index, _)| matches(&index.to_string()));
+            matching.for_each(|(_, it)| remove(it, rest));
         }
         _ => {}
     }
@@ -134,9 +136,9 @@ fn remove(value: &mut Value, path: &[&str]) {
 
 /// Applies the rules of [`Exchange::readable`] to the result of a read from the vault.
 pub(in crate::node) fn usable_entry(
-    read: Result<Option<Entry>, VaultError>,
+    result: Result<Option<Entry>, VaultError>,
 ) -> Result<Option<Entry>, NodeError> {
-    match read {
+    match result {
         Err(error @ VaultError::Damaged(_)) => {
             tracing::error!(%error, "failed to read a record; treating it as missing");
             Ok(None)
@@ -170,8 +172,8 @@ impl Presence {
 }
 
 impl Exchange {
-    /// Returns the basis for using a record's newest version now, for one purpose or for any;
-    /// `None` if there is none.
+    /// Returns the basis for using a record's newest version now, or `None` if it may not be used.
+    /// If `purpose` is `None`, any purpose is accepted.
     pub(in crate::node) fn basis<'a>(
         &self,
         agreed: &'a AgreementView,
@@ -189,11 +191,11 @@ impl Exchange {
         (record_type, version): (RecordType, &Version<Facts>),
         choose: impl FnOnce(&[Grant<'a>]) -> Option<Basis<'a>>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        let held = agreed.copy_terms(&self.member, (record_type, version).into(), None)?;
-        Ok(match held.state.is_usable() {
+        let terms = agreed.copy_terms(&self.member, (record_type, version).into(), None)?;
+        Ok(match terms.state.is_usable() {
             false => None,
             true if version.member == self.member => Some(Basis::default()),
-            true => choose(&held.grants).map(|it| Basis { ends_ms: held.ends_ms, ..it }),
+            true => choose(&terms.grants).map(|it| Basis { ends_ms: terms.ends_ms, ..it }),
         })
     }
 
@@ -204,8 +206,8 @@ impl Exchange {
         usable_entry(self.vault.get(commitment))
     }
 
-    /// Returns the readable copy of a version, unless the copy belongs to another member: any
-    /// member can notarize the commitment of another member's record.
+    /// Returns the readable copy of a version, provided that both have the same owner. The check is
+    /// needed because any member can notarize the commitment of another member's record.
     pub(in crate::node) fn copy_of(
         &self,
         version: &Version<Facts>,
@@ -213,15 +215,16 @@ impl Exchange {
         Ok(self.readable(&version.commitment)?.filter(|it| it.member == version.member))
     }
 
-    /// Counts the records of one owner of which the vault has a version.
+    /// Counts the records of `owner` that have at least one version in the vault.
     pub(in crate::node) fn count_copies(&self, owner: &str) -> Result<u64, NodeError> {
         let ledger = LedgerState::newest(&self.ledger)?;
         let mut presence = Presence::default();
         for record_type in NOTARIZED {
             ledger.each(record_type, owner, |version| {
                 if version.number > 1 {
-                    let held = self.versions(&RecordKey::of(&version).with(record_type))?;
-                    presence.held += u64::from(!held.is_empty());
+                    let stored_versions =
+                        self.versions(&RecordKey::of(&version).with(record_type))?;
+                    presence.held += u64::from(!stored_versions.is_empty());
                     return Ok(());
                 }
                 presence.add(version.commitment, &self.vault)

@@ -1,5 +1,4 @@
-//! Validates a delivered record that matches its commitment, and builds its vault entry with the
-//! search terms.
+//! Validates a delivered record after its commitment has been verified, and builds its vault entry.
 
 use precinto_exchange::{Entry, Opening, VerifiedContent, VersionRef};
 use precinto_protocol::{identity::MemberId, records::Version};
@@ -16,14 +15,14 @@ const INVALID_RECORD: &str = "invalid-record";
 /// `UNKNOWN_SCHEMA` or `INVALID_RECORD`.
 pub(super) fn open(
     checker: &Checker,
-    (wanted, version): (&VersionRef, &Version<Facts>),
+    (version_ref, version): (&VersionRef, &Version<Facts>),
     verified: VerifiedContent,
     now_ms: u64,
 ) -> Result<Entry, &'static str> {
     let (record, opening, text) = match verified {
         VerifiedContent::Whole { text, secret } => {
             let schema = Schema::with_hash(version.schema).ok_or(UNKNOWN_SCHEMA)?;
-            if schema.record_type != wanted.record_type {
+            if schema.record_type != version_ref.record_type {
                 return Err(INVALID_RECORD);
             }
             let record = checker.check_notarized(schema, text.as_bytes(), now_ms);
@@ -35,13 +34,13 @@ pub(super) fn open(
             (record, Opening::Part(part), text)
         }
     };
-    Ok(entry(&version.member, wanted, &record, opening, text))
+    Ok(entry(&version.member, version_ref, &record, opening, text))
 }
 
 /// Builds the vault entry of a record, with its search terms.
 pub(in crate::node) fn entry(
     owner: &MemberId,
-    wanted: &VersionRef,
+    version_ref: &VersionRef,
     record: &Record,
     opening: Opening,
     text: String,
@@ -49,10 +48,10 @@ pub(in crate::node) fn entry(
     let mut terms = record.terms();
     terms.member(owner);
     Entry {
-        commitment: wanted.commitment,
-        kind: wanted.record_type.name().into(),
+        commitment: version_ref.commitment,
+        kind: version_ref.record_type.name().into(),
         member: owner.clone(),
-        id: wanted.id,
+        id: version_ref.id,
         opening,
         schema: record.schema().hash(),
         text,
@@ -81,10 +80,10 @@ mod tests {
 
     const RECORDS: u64 = 2000;
 
-    /// Returns the disk budget for `documents` bytes: 20 % more, plus 350 bytes per record, mostly
-    /// for search terms.
-    const fn disk_budget(documents: u64) -> u64 {
-        documents + documents / 5 + RECORDS * 350
+    /// Returns the disk space that the vault may use: `document_bytes` plus 20 %, plus 350 bytes
+    /// per record, mostly for search terms.
+    const fn disk_budget(document_bytes: u64) -> u64 {
+        document_bytes + document_bytes / 5 + RECORDS * 350
     }
 
     #[test]
@@ -106,12 +105,12 @@ mod tests {
             let record = checker.check(schema, text.as_bytes(), u64::from(until.0) * DAY_MS);
             let commitment = sha256(&[text.as_bytes()]);
             let id = RecordId(*commitment.as_bytes().last_chunk().unwrap());
-            let wanted = VersionRef { record_type, id, commitment };
+            let version_ref = VersionRef { record_type, id, commitment };
             let secret = Opening::Secret(*sha256(&[commitment.as_bytes()]).as_bytes());
-            entry(&MemberId::from("uy-dna"), &wanted, &record.unwrap(), secret, text)
+            entry(&MemberId::from("uy-dna"), &version_ref, &record.unwrap(), secret, text)
         };
         let entries: Vec<Entry> = sample.unwrap().control_results().map(entry).collect();
-        let documents = entries.iter().map(|it| it.text.len() as u64).sum();
+        let document_bytes = entries.iter().map(|it| it.text.len() as u64).sum();
 
         let directory = tempfile::tempdir().unwrap();
         Vault::open(directory.path(), &[7; 32]).unwrap().put(&entries).unwrap();
@@ -119,10 +118,10 @@ mod tests {
         drop(Vault::open(directory.path(), &[7; 32]).unwrap());
         let files = fs::read_dir(directory.path()).unwrap().map(Result::unwrap);
         let tables = files.filter(|it| it.path().extension().is_some_and(|it| it == "sst"));
-        let taken: u64 = tables.map(|it| it.metadata().unwrap().len()).sum();
+        let disk_bytes: u64 = tables.map(|it| it.metadata().unwrap().len()).sum();
         assert!(
-            (documents / 2..disk_budget(documents)).contains(&taken),
-            "{taken} for {documents}"
+            (document_bytes / 2..disk_budget(document_bytes)).contains(&disk_bytes),
+            "{disk_bytes} for {document_bytes}"
         );
     }
 }

@@ -52,16 +52,17 @@ impl LedgerState {
         order: &EraseReplaced,
     ) -> Result<Vec<Destruction>, NodeError> {
         let prefix = self.erasure_key(REPLACED_DESTROYED, &order.record)?;
-        let all: Vec<ReplacedDestroyed> = prefix.map_or(Ok(Vec::new()), |it| self.all(&it))?;
-        Ok(all
+        let declarations: Vec<ReplacedDestroyed> =
+            prefix.map_or(Ok(Vec::new()), |it| self.all(&it))?;
+        Ok(declarations
             .into_iter()
             .filter(|it| it.before >= order.before)
             .map(|it| it.declaration)
             .collect())
     }
 
-    /// Returns the time of a member's last order to erase its copies of one record, or of all
-    /// records of an owner.
+    /// Returns the time at which `holder` last ordered the erasure of its copies of `record`. If
+    /// `record` is `None`, looks up the order that covers all records of `owner`.
     pub(in crate::node) fn copies_ordered_ms(
         &self,
         holder: &str,
@@ -70,19 +71,20 @@ impl LedgerState {
     ) -> Result<Option<u64>, NodeError> {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(None) };
         if self.has_copy_orders.get().is_none() {
-            let first = read(self.state.scan(&key(contract, &[COPIES]), None, 1))?;
-            self.has_copy_orders.get_or_init(|| !first.is_empty());
+            let first_order = read(self.state.scan(&key(contract, &[COPIES]), None, 1))?;
+            self.has_copy_orders.get_or_init(|| !first_order.is_empty());
         }
         if self.has_copy_orders.get() == Some(&false) {
             return Ok(None);
         }
-        let last = EraseCopies::component(record);
-        let key = key(contract, &[COPIES, holder.as_bytes(), owner.as_bytes(), &last]);
+        let last_component = EraseCopies::component(record);
+        let key = key(contract, &[COPIES, holder.as_bytes(), owner.as_bytes(), &last_component]);
         Ok(self.value::<EraseCopies>(&key)?.map(|it| it.ordered_ms))
     }
 
-    /// Returns the version that first filed the document of `version`. A withdrawal, or a partner's
-    /// endorsement of annotations, repeats the commitment of the previous version.
+    /// Returns the version with which the document of `version` was first filed. That can be an
+    /// earlier one, because a withdrawal or a partner's endorsement creates a new version with the
+    /// same commitment.
     pub(in crate::node) fn filing_of(
         &self,
         record_type: RecordType,
@@ -91,10 +93,10 @@ impl LedgerState {
         let record = RecordKey::of(version).with(record_type);
         let mut first = version.clone();
         while first.number > 1
-            && let Some((before, _)) = self.version_by_number(&record, first.number - 1)?
-            && before.commitment == version.commitment
+            && let Some((previous, _)) = self.version_by_number(&record, first.number - 1)?
+            && previous.commitment == version.commitment
         {
-            first = before;
+            first = previous;
         }
         Ok(first)
     }

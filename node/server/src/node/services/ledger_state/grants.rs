@@ -1,9 +1,9 @@
 //! Decides which agreements cover a record now, and applies the consent rule. The owner's node and
 //! the partner's node both use this code.
 //!
-//! An agreement that names the purpose `mutual-recognition` covers only the details of holders who
-//! consent, unless the two members have an arrangement that needs no consent. Details without an
-//! authorization have no consent.
+//! An agreement with the purpose `mutual-recognition` covers an operator's details only if the
+//! operator consents. No consent is needed if an arrangement between the two members waives it. If
+//! the details have no authorization, the operator counts as not consenting.
 
 use precinto_api::NodeError;
 use precinto_execution::StateView;
@@ -32,8 +32,8 @@ struct CurrentAuthorization {
 }
 
 impl LedgerState {
-    /// Returns the agreement under which another member receives a version of a record now, or the
-    /// obstacle.
+    /// Returns the agreement under which `receiver` may receive a version now, or the [`Obstacle`]
+    /// that prevents the delivery.
     pub(in crate::node) fn grant<'a>(
         &self,
         agreements: &'a [Agreement],
@@ -83,9 +83,9 @@ impl LedgerState {
         self.decide(agreements, receiver, record_type, &self.filing_of(record_type, version)?, rule)
     }
 
-    /// Returns the time since which an operator's details have lacked the consent needed to share
-    /// them with `receiver`. A suspended or ended agreement counts too, because the receiver still
-    /// has its copies.
+    /// If sharing an operator's details with `receiver` needs a consent that is missing, returns
+    /// since when it has been missing. Suspended and ended agreements are considered too, because
+    /// the receiver still has its copies.
     pub(in crate::node) fn lacks_consent_since(
         &self,
         agreements: &[Agreement],
@@ -96,26 +96,28 @@ impl LedgerState {
         if !matches!(version.facts, Facts::Details(_)) || version.member == receiver {
             return Ok(None);
         }
-        let bound_ms = |it: &Agreement| {
+        let both_signed_ms = |it: &Agreement| {
             let [one, other] = pair.map(|member| it.party(member)?.signed_ms);
             Some(one?.max(other?))
         };
-        let bound = agreements.iter().filter(|it| is_for_recognition(it)).filter_map(bound_ms);
-        let Some(bound_ms) = bound.min() else { return Ok(None) };
+        let signing_times =
+            agreements.iter().filter(|it| is_for_recognition(it)).filter_map(both_signed_ms);
+        let Some(both_signed_ms) = signing_times.min() else { return Ok(None) };
         let now_ms = wall_clock_ms();
-        let Some(needed_ms) = needs_consent_since(self.arrangements()?, pair, now_ms) else {
+        let Some(needed_since_ms) = needs_consent_since(self.arrangements()?, pair, now_ms) else {
             return Ok(None);
         };
-        let needed_ms = needed_ms.max(bound_ms);
+        let needed_since_ms = needed_since_ms.max(both_signed_ms);
         Ok(match self.current(version)?.authorization {
             Some(it) if it.terms.consent => None,
-            Some(it) => Some(needed_ms.max(it.terms_ms.min(now_ms))),
-            None => Some(needed_ms),
+            Some(it) => Some(needed_since_ms.max(it.terms_ms.min(now_ms))),
+            None => Some(needed_since_ms),
         })
     }
 
-    /// Returns the next time at which the grants of an operator's details change without a ledger
-    /// event, because an amendment or a departure from an arrangement takes effect.
+    /// Returns the next time at which the sharing of an operator's details can change without a
+    /// ledger event. That happens when an amendment, or a departure from an arrangement, takes
+    /// effect.
     pub(in crate::node) fn next_change_ms(
         &self,
         version: &Version<Facts>,
@@ -152,27 +154,28 @@ impl LedgerState {
             facts.aeo_types = &terms.types;
             facts.aeo_roles = &terms.roles;
         }
-        let asked = Asked { owner: &version.member, receiver, record_type, facts: Some(facts) };
-        Ok(rule(&asked))
+        let query = Asked { owner: &version.member, receiver, record_type, facts: Some(facts) };
+        Ok(rule(&query))
     }
 
     fn current(&self, version: &Version<Facts>) -> Result<CurrentAuthorization, NodeError> {
         let Facts::Details(details) = &version.facts else {
             return Ok(CurrentAuthorization::default());
         };
-        let Some(last) = self.authorization(&version.member, &details.number)? else {
+        let Some(latest) = self.authorization(&version.member, &details.number)? else {
             return Ok(CurrentAuthorization::default());
         };
-        // An immediate amendment is dated by the leader's clock, which may be ahead of this node's.
-        // It is never dated before the first day of the first period.
-        let now_ms = wall_clock_ms().max(last.recorded_ms);
-        if last.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
-            return Ok(CurrentAuthorization { authorization: Some(last), next_ms: None });
+        // Use a time no earlier than the last recorded change: an immediate amendment is dated by
+        // the leader's clock, which may be ahead of this node's. An amendment never takes effect
+        // before the authorization's first day of validity.
+        let now_ms = wall_clock_ms().max(latest.recorded_ms);
+        if latest.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
+            return Ok(CurrentAuthorization { authorization: Some(latest), next_ms: None });
         }
-        let member = last.member.as_bytes();
-        let number = last.number.as_bytes();
+        let member = latest.member.as_bytes();
+        let number = latest.number.as_bytes();
         let contract = self.contract(aeo::CONTRACT)?;
-        let log = key(contract, &[aeo::HISTORY, last.operator.as_bytes(), member, number]);
+        let log = key(contract, &[aeo::HISTORY, latest.operator.as_bytes(), member, number]);
         let mut history = Vec::new();
         while let Some(bytes) = read(self.state.record_log_entry(&log, history.len() as u64))? {
             let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
@@ -189,17 +192,17 @@ impl LedgerState {
     }
 
     fn arrangements(&self) -> Result<&[Mra], NodeError> {
-        if let Some(known) = self.arrangements.get() {
-            return Ok(known);
+        if let Some(cached) = self.arrangements.get() {
+            return Ok(cached);
         }
         let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(&[]) };
-        let all = self.all(&key(contract, &[aeo::MRA]))?;
-        Ok(self.arrangements.get_or_init(|| all))
+        let arrangements = self.all(&key(contract, &[aeo::MRA]))?;
+        Ok(self.arrangements.get_or_init(|| arrangements))
     }
 }
 
-/// Whether an agreement shares operators' details for mutual recognition, whatever other purposes
-/// it names.
+/// Whether an agreement shares operators' details for mutual recognition. It may have other
+/// purposes too.
 pub(in crate::node) fn is_for_recognition(Agreement { terms, .. }: &Agreement) -> bool {
     terms.purposes.contains(&Purpose::Recognition)
         && terms.shares.iter().any(|it| it.record_type == RecordType::Aeo)
@@ -210,9 +213,9 @@ pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agr
     terms.shares.iter().any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
 }
 
-/// Returns the time since which sharing between two members has needed consent. Returns `None`
-/// while an arrangement in force between them waives consent, unless another one that has not ended
-/// requires it.
+/// Returns the time since which sharing between two members has needed consent, or `None` if
+/// consent is waived. An arrangement in force between them can waive consent. The waiver has no
+/// effect while another of their arrangements requires consent and has not ended.
 fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -> Option<u64> {
     pair.sort_unstable();
     let mut required_ms = None::<u64>;
@@ -269,7 +272,9 @@ mod tests {
                 .collect(),
             departures: Vec::new(),
         };
-        let since = |all: &[Mra], day| needs_consent_since(all, ["uy", "br"], Date(day).start_ms());
+        let since = |arrangements: &[Mra], day| {
+            needs_consent_since(arrangements, ["uy", "br"], Date(day).start_ms())
+        };
         let both = [arrangement(false, &["br", "uy"]), arrangement(true, &["br", "uy"])];
         assert_eq!(since(&[], 15), Some(0));
         assert_eq!(since(&[arrangement(false, &["uy"])], 15), Some(0), "not accepted");

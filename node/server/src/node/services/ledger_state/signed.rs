@@ -2,12 +2,11 @@
 //!
 //! An agreement lists the fields that it withholds, so a field added by a later schema would be
 //! shared although nobody decided to share it. The photos of a control result therefore count as
-//! withheld unless the agreement has [`Share::WITH_PHOTOS`]. A result whose schema has no photos is
-//! still delivered whole.
+//! withheld unless the agreement has [`Share::WITH_PHOTOS`]. This does not affect results whose
+//! schema has no photos.
 //!
 //! In general, a record is delivered under the one agreement that withholds the fewest fields.
-//! Whether photos are delivered must not depend on that count, so they are added if any agreement
-//! that covers the result shares them.
+//! Photos are an exception: they are delivered if any agreement that covers the result shares them.
 
 use std::{ops::Deref, sync::OnceLock};
 
@@ -17,8 +16,8 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType, Schema};
 
-/// The agreements that a member has signed. The type dereferences to the agreements as they apply
-/// to records that cannot have photos.
+/// The agreements that a member has signed. `Deref` gives the agreements for records that cannot
+/// have photos. For any other record, use [`SignedAgreements::of`].
 #[derive(Default)]
 pub(in crate::node) struct SignedAgreements {
     all: Vec<Agreement>,
@@ -39,16 +38,18 @@ pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
     !grant.share.withholds(Share::PHOTOS)
 }
 
-fn of_results(agreement: &mut Agreement) -> Option<&mut Share> {
+fn control_result_share(agreement: &mut Agreement) -> Option<&mut Share> {
     agreement.terms.shares.iter_mut().find(|it| it.record_type == RecordType::ControlResult)
 }
 
 impl SignedAgreements {
-    pub(super) fn new(mut all: Vec<Agreement>) -> SignedAgreements {
-        let shares_photos = all.iter_mut().map(|it| of_results(it).is_some_and(Share::take_photos));
+    pub(super) fn new(mut agreements: Vec<Agreement>) -> SignedAgreements {
+        let shares_photos = agreements
+            .iter_mut()
+            .map(|it| control_result_share(it).is_some_and(Share::take_photos));
         SignedAgreements {
             shares_photos: shares_photos.collect(),
-            all,
+            all: agreements,
             ..SignedAgreements::default()
         }
     }
@@ -58,29 +59,31 @@ impl SignedAgreements {
         if can_have_photos(version) { self.for_photos() } else { &self.all }
     }
 
-    /// Returns the agreements with photos removed from their withheld fields. They apply to a
-    /// result if any covering agreement shares its photos.
+    /// Returns a copy of the agreements in which none withholds photos. Use it for a result if any
+    /// agreement that covers the result shares photos.
     pub(in crate::node) fn with_photos(&self) -> &[Agreement] {
         self.with_photos.get_or_init(|| {
-            let mut all = self.all.clone();
-            for share in all.iter_mut().filter_map(of_results) {
+            let mut agreements = self.all.clone();
+            for share in agreements.iter_mut().filter_map(control_result_share) {
                 share.withheld.retain(|it| it != Share::PHOTOS);
             }
-            all
+            agreements
         })
     }
 
     /// Returns the agreements as they apply to a control result that can have photos.
     fn for_photos(&self) -> &[Agreement] {
         self.for_photos.get_or_init(|| {
-            let mut all = self.all.clone();
-            let others = all.iter_mut().zip(&self.shares_photos).filter(|(_, shares)| !**shares);
-            for share in others.filter_map(|(agreement, _)| of_results(agreement)) {
+            let mut agreements = self.all.clone();
+            let without_photos =
+                agreements.iter_mut().zip(&self.shares_photos).filter(|(_, shares)| !**shares);
+            for share in without_photos.filter_map(|(agreement, _)| control_result_share(agreement))
+            {
                 if !share.withholds(Share::PHOTOS) {
                     share.withheld.push(Share::PHOTOS.into());
                 }
             }
-            all
+            agreements
         })
     }
 }

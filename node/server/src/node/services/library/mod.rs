@@ -1,4 +1,5 @@
-//! The X-ray library: the catalogue of the usable scans, which is a projection, and previews.
+//! The X-ray library: an in-memory catalogue of the scans that the member may use, and their
+//! previews.
 
 mod previews;
 mod tables;
@@ -139,7 +140,8 @@ impl LibraryPort for Library {
             let exchange = self.exchange.clone();
             owner::blocking(move || {
                 let report = scans.catalogue.report(&tables, &exchange.member, few);
-                // An incomplete catalogue would make shared scans look unshared.
+                // Count unshared images only if the catalogue is complete. Otherwise shared scans
+                // would look unshared.
                 let unshared =
                     if is_current { unshared(&exchange, &scans.catalogue)? } else { Vec::new() };
                 Ok(LibraryReport { indexing: !is_current, unshared, ..report })

@@ -30,10 +30,10 @@ const MAX_THUMBNAILS: usize = 2_000;
 const MAX_CACHED_BYTES: usize = 32 * 1024 * 1024;
 
 /// The size that the explorer's gallery requests.
-const GALLERY: PreviewSize = PreviewSize { width: 320, deep: false };
+const GALLERY_SIZE: PreviewSize = PreviewSize { width: 320, deep: false };
 
-/// Number of the newest scans whose thumbnails are rendered in advance: two pages of the gallery.
-const PREPARED: usize = 100;
+/// Thumbnails are rendered in advance for this many of the newest scans: two pages of the gallery.
+const PRERENDERED_SCANS: usize = 100;
 
 /// Interval at which the node looks for thumbnails to render in advance.
 const PREPARE_EVERY: Duration = Duration::from_secs(5);
@@ -41,7 +41,7 @@ const PREPARE_EVERY: Duration = Duration::from_secs(5);
 type Key = (RecordRef, Hash, PreviewSize);
 
 /// A cache of small previews, the most recently rendered first. They are never written to disk. An
-/// empty preview marks a file that must not be rendered in advance again.
+/// empty preview marks a failed background render, so that the background task does not retry it.
 #[derive(Default)]
 pub(super) struct Thumbnails(Mutex<VecDeque<(Key, Vec<u8>)>>);
 
@@ -69,7 +69,8 @@ impl Thumbnails {
 }
 
 impl Library {
-    /// Returns a preview. The cache has only files of scans that the member may use now.
+    /// Returns a preview, from the cache if possible. Only previews of scans that the member may
+    /// currently use are cached.
     pub(super) async fn cached_preview(
         &self,
         record: RecordRef,
@@ -119,27 +120,33 @@ impl Library {
         let (scans, _) = self.scans.latest().await?;
         let exchange = self.exchange.clone();
         let missing = owner::blocking(move || {
-            let keys = scans.catalogue.scans().take(PREPARED).filter_map(|(scan, outline)| {
-                let file =
-                    outline.cover.as_ref().filter(|it| it.has_preview())?.sha256.parse().ok()?;
-                Some((
-                    RecordRef {
-                        owner: scan.member.clone(),
-                        record_type: ReferenceData,
-                        id: scan.id,
-                    },
-                    file,
-                    GALLERY,
-                ))
-            });
-            let is_here = |file: &Hash| {
+            let keys =
+                scans.catalogue.scans().take(PRERENDERED_SCANS).filter_map(|(scan, outline)| {
+                    let file = outline
+                        .cover
+                        .as_ref()
+                        .filter(|it| it.has_preview())?
+                        .sha256
+                        .parse()
+                        .ok()?;
+                    Some((
+                        RecordRef {
+                            owner: scan.member.clone(),
+                            record_type: ReferenceData,
+                            id: scan.id,
+                        },
+                        file,
+                        GALLERY_SIZE,
+                    ))
+                });
+            let is_stored = |file: &Hash| {
                 exchange.vault.file(file).is_ok_and(|it| it.is_some_and(|it| it.complete))
             };
-            Vec::from_iter(keys.filter(|it| scans.thumbnails.get(it).is_none() && is_here(&it.1)))
+            Vec::from_iter(keys.filter(|it| scans.thumbnails.get(it).is_none() && is_stored(&it.1)))
         });
         for key in missing.await {
             // Ignore a failure here. A reader who requests the preview gets the error.
-            let png = self.render(&key.0, key.1, GALLERY).await.unwrap_or_default();
+            let png = self.render(&key.0, key.1, GALLERY_SIZE).await.unwrap_or_default();
             self.cache(key, png).await?;
         }
         Ok(())
@@ -151,7 +158,7 @@ impl Library {
         file: Hash,
         size: PreviewSize,
     ) -> Result<Vec<u8>, NodeError> {
-        let chunks = self.fetch(record, file).await?;
+        let chunk_count = self.fetch(record, file).await?;
         let Ok(Ok(_permit)) = timeout(RENDER_WAIT, self.renders.clone().acquire_owned()).await
         else {
             return Err(
@@ -159,7 +166,7 @@ impl Library {
             );
         };
         let mut content = Vec::new();
-        for index in 0..chunks {
+        for index in 0..chunk_count {
             content.extend(self.exchange.chunk(record.clone(), file, index).await?);
         }
         crate::decoding::render(content, size, self.bit_depth(record, file).await?).await
@@ -193,10 +200,10 @@ impl Library {
         if state.bytes > MAX_FILE_BYTES {
             return Err(NodeError::new(codes::NO_PREVIEW, PreviewError::TooLarge.to_string()));
         }
-        let chunks = state.bytes.div_ceil(CHUNK_BYTES as u64) as u32;
-        for index in state.chunks..chunks {
+        let chunk_count = state.bytes.div_ceil(CHUNK_BYTES as u64) as u32;
+        for index in state.chunks..chunk_count {
             self.exchange.chunk(record.clone(), file, index).await?;
         }
-        Ok(chunks)
+        Ok(chunk_count)
     }
 }

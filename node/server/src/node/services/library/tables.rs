@@ -1,5 +1,5 @@
-//! Fetches partners' label tables as soon as an agreement shares them, because their descriptions
-//! decide which labels are pooled.
+//! Fetches partners' label tables as soon as an agreement shares them. The descriptions in these
+//! tables determine which labels of different members count as the same label.
 
 use std::sync::Arc;
 
@@ -19,12 +19,12 @@ use crate::node::{
 pub(super) async fn follow(exchange: Arc<Exchange>) {
     loop {
         sleep(UPDATE_INTERVAL).await;
-        let wanted = owner::blocking({
+        let missing = owner::blocking({
             let exchange = exchange.clone();
-            move || wanted(&exchange)
+            move || missing_files(&exchange)
         });
         let mut has_failed = false;
-        for (record, file) in wanted.await.unwrap_or_default() {
+        for (record, file) in missing.await.unwrap_or_default() {
             if let Err(error) = fetch(&exchange, record, file).await {
                 tracing::debug!(%error, %file, "failed to fetch a partner's table of labels");
                 has_failed = true;
@@ -38,7 +38,7 @@ pub(super) async fn follow(exchange: Arc<Exchange>) {
 
 /// Returns the missing files that the member may read, each with the partner's record that shares
 /// it.
-fn wanted(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
+fn missing_files(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
     let versions = taxonomies(&LedgerState::newest(&exchange.ledger)?, &exchange.member)?;
     let is_missing = |file: &Hash| {
         let state = exchange.vault.file(file).ok().flatten();

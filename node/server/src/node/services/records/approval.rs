@@ -52,10 +52,11 @@ impl Inner {
         let step = if self.approval.contains(&record_type) {
             let _guard = self.proposal_lock.lock();
             self.check_undecided(&ledger, record_type, &id)?;
-            let replacing = Some(officer).filter(|_| follows.is_some());
-            // Erasing the whole record makes every other proposal unnecessary.
-            if Some(reason) != rights || replacing.is_some() {
-                self.check_replaceable(&ledger, record_type, &id, replacing)?;
+            let replacing_officer = Some(officer).filter(|_| follows.is_some());
+            // A withdrawal for `Rights` without `follows` replaces any other proposal, because it
+            // erases the whole record.
+            if Some(reason) != rights || replacing_officer.is_some() {
+                self.check_replaceable(&ledger, record_type, &id, replacing_officer)?;
             }
             let withdrawn = VersionRef { record_type, id, commitment: current.commitment };
             let proposal = proposal(withdrawn, Some(reason), officer, follows);
@@ -68,8 +69,9 @@ impl Inner {
         Ok(Draft { id, version: current.number + 1, step })
     }
 
-    /// Builds the call of a withdrawal. If the contract's module cannot check `follows`, only this
-    /// node's check applies: a member must be able to erase a record without a contract upgrade.
+    /// Builds the contract call for a withdrawal. `follows` is the version that the client expects
+    /// to be the newest. If the installed contract is too old to check it, the call omits it: a
+    /// member must be able to erase a record without a contract upgrade.
     fn withdrawal_call(
         &self,
         record_type: RecordType,
@@ -98,11 +100,14 @@ impl Inner {
         current: Option<&Version<Facts>>,
     ) -> Result<(), NodeError> {
         let Some((follows, current)) = proposal.follows.zip(current) else { return Ok(()) };
-        let own = self.own(proposal.record.record_type, current.id);
-        let base =
-            self.ledger()?.version_by_number(&own, follows)?.map(|(version, _)| version.commitment);
-        // The contract recognizes a repeated approval by the proposal's own commitment.
-        if [base, Some(proposal.record.commitment)].contains(&Some(current.commitment)) {
+        let record_ref = self.own(proposal.record.record_type, current.id);
+        let base_commitment = self
+            .ledger()?
+            .version_by_number(&record_ref, follows)?
+            .map(|(version, _)| version.commitment);
+        // Also accept the proposal's own commitment. The approval is then a repetition, which the
+        // contract recognizes.
+        if [base_commitment, Some(proposal.record.commitment)].contains(&Some(current.commitment)) {
             return Ok(());
         }
         let hint = "Decline the proposal. Its author can repeat the change on the newest version.";
@@ -110,20 +115,20 @@ impl Inner {
             .map_err(|error| NodeError { hint: Some(hint.into()), ..error })
     }
 
-    /// Refuses to change an approved proposal whose transaction may still be pending, because its
-    /// document would be lost.
+    /// Fails if the record has an approved proposal whose transaction may still be pending.
+    /// Changing that proposal would lose its document.
     pub(super) fn check_undecided(
         &self,
         ledger: &LedgerState,
         record_type: RecordType,
         id: &RecordId,
     ) -> Result<(), NodeError> {
-        let waiting = self.proposal(record_type, id)?;
+        let stored_proposal = self.proposal(record_type, id)?;
         let is_in_flight = |it: &Proposal| {
             it.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + IN_FLIGHT_MS)
         };
-        let Some(waiting) = waiting.filter(is_in_flight) else { return Ok(()) };
-        if self.is_done(ledger, &waiting)? {
+        let Some(stored_proposal) = stored_proposal.filter(is_in_flight) else { return Ok(()) };
+        if self.is_done(ledger, &stored_proposal)? {
             return Ok(());
         }
         let message = "the proposal is already approved, and its transaction may be pending";
@@ -139,21 +144,22 @@ impl Inner {
         id: &RecordId,
         officer: Option<OnBehalf>,
     ) -> Result<(), NodeError> {
-        let erases = |it: &Proposal| {
+        let is_erasure = |it: &Proposal| {
             it.erases_before.is_some() || it.withdrawal == Some(WithdrawalReason::Rights)
         };
-        let stays = |it: &Proposal| {
-            erases(it) || officer.is_some_and(|own| it.by.pseudonym != own.pseudonym)
+        let is_protected = |it: &Proposal| {
+            is_erasure(it) || officer.is_some_and(|caller| it.by.pseudonym != caller.pseudonym)
         };
-        match self.proposal(record_type, id)?.filter(stays) {
+        match self.proposal(record_type, id)?.filter(is_protected) {
             Some(it) if !self.is_done(ledger, &it)? => {
-                let what = if erases(&it) { "an erasure" } else { "another person's change" };
+                let description =
+                    if is_erasure(&it) { "an erasure" } else { "another person's change" };
                 let hint = "Ask a supervisor to approve or decline that change, then save again.";
                 Err(NodeError {
                     hint: Some(hint.into()),
                     ..NodeError::new(
                         "pending-exists",
-                        format!("{what} of record {id} awaits approval"),
+                        format!("{description} of record {id} awaits approval"),
                     )
                 })
             }
@@ -164,11 +170,11 @@ impl Inner {
     /// Stores proposals, and erases the documents of the proposals that they replace. The caller
     /// holds [`Inner::proposal_lock`].
     pub(super) fn propose(&self, proposals: &[Proposal]) -> Result<(), NodeError> {
-        let mut dropped = Vec::new();
+        let mut replaced_drafts = Vec::new();
         for Proposal { record, .. } in proposals {
             // Keep an approved document: it is notarized, or its transaction may be pending.
             let is_draft = |it: &Proposal| it.files() && it.approved_ms.is_none();
-            dropped.extend(
+            replaced_drafts.extend(
                 self.proposal(record.record_type, &record.id)?
                     .filter(is_draft)
                     .map(|it| it.record.commitment),
@@ -177,7 +183,7 @@ impl Inner {
         let vault = &self.exchange.vault;
         vault
             .propose(proposals)
-            .and_then(|()| vault.destroy_all(&dropped).map(drop))
+            .and_then(|()| vault.destroy_all(&replaced_drafts).map(drop))
             .map_err(|error| internal(&error.into()))
     }
 
@@ -187,8 +193,8 @@ impl Inner {
         record_type: RecordType,
         id: &RecordId,
     ) -> Result<Option<Proposal>, NodeError> {
-        let waiting = self.exchange.vault.proposal(record_type, id);
-        waiting.map_err(|error| internal(&error.into()))
+        let stored_proposal = self.exchange.vault.proposal(record_type, id);
+        stored_proposal.map_err(|error| internal(&error.into()))
     }
 
     /// Returns a page of pending proposals. Removes those that are done or have lost their
@@ -208,17 +214,17 @@ impl Inner {
         let mut pending = Vec::new();
         for proposal in proposals {
             let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
-            let own = self.own(record_type, record.id);
+            let record_ref = self.own(record_type, record.id);
             let last = erases_before
-                .map(|it| ledger.version_by_number(&own, it - 1))
+                .map(|it| ledger.version_by_number(&record_ref, it - 1))
                 .transpose()?
                 .flatten();
-            let shown = last.map_or(record.commitment, |it| it.0.commitment);
-            let document = self.exchange.readable(&shown)?.map(|entry| entry.text);
-            let lost = proposal.files() && document.is_none();
-            if lost || self.is_done(&ledger, &proposal)? {
-                let forgotten = vault.forget_proposal(record_type, &record.id);
-                forgotten.map_err(|error| internal(&error.into()))?;
+            let shown_commitment = last.map_or(record.commitment, |it| it.0.commitment);
+            let document = self.exchange.readable(&shown_commitment)?.map(|entry| entry.text);
+            let is_lost = proposal.files() && document.is_none();
+            if is_lost || self.is_done(&ledger, &proposal)? {
+                let result = vault.forget_proposal(record_type, &record.id);
+                result.map_err(|error| internal(&error.into()))?;
                 continue;
             }
             let proposed = ProposalRef { id: record.id, commitment: record.commitment };
@@ -226,7 +232,7 @@ impl Inner {
                 proposed,
                 withdrawal,
                 erases_replaced: erases_before.is_some(),
-                newest: ledger.version(&own)?.map(|it| it.number),
+                newest: ledger.version(&record_ref)?.map(|it| it.number),
                 by,
                 proposed_ms,
                 document,
@@ -272,12 +278,12 @@ impl Inner {
             return Err(NodeError::new("same-person", message).into());
         }
         let approved_by = Some(approver.pseudonym);
-        let own = self.own(record_type, record.id);
-        let current = self.ledger()?.record(&own)?.map(|(version, _)| version);
+        let record_ref = self.own(record_type, record.id);
+        let current = self.ledger()?.record(&record_ref)?.map(|(version, _)| version);
         let number = current.as_ref().map(|current| current.number);
         self.check_unchanged(&proposal, current.as_ref())?;
         let call = if let Some(before) = proposal.erases_before {
-            erasing::order(own, before, approved_by)
+            erasing::order(record_ref, before, approved_by)
         } else if let Some(reason) = withdrawal {
             let withdrawal = Withdraw { id: record.id, reason, approved_by };
             self.withdrawal_call(record_type, withdrawal, proposal.follows.and(number))?
@@ -308,18 +314,19 @@ impl Inner {
         let id = self.proposed(record_type, proposed)?.record.id;
         self.check_undecided(&self.ledger()?, record_type, &id)?;
         self.destroy_drafts(&self.own(record_type, id))?;
-        let forgotten = self.exchange.vault.forget_proposal(record_type, &id);
-        forgotten.map_err(|error| internal(&error.into()))
+        let result = self.exchange.vault.forget_proposal(record_type, &id);
+        result.map_err(|error| internal(&error.into()))
     }
 
-    /// Returns the proposal with this id and commitment, or fails if it was replaced or decided.
+    /// Returns the proposal with this id and commitment. Fails if it was replaced, or already
+    /// approved or declined.
     fn proposed(
         &self,
         record_type: RecordType,
         &ProposalRef { id, commitment }: &ProposalRef,
     ) -> Result<Proposal, NodeError> {
-        let waiting = self.proposal(record_type, &id)?;
-        waiting.filter(|it| it.record.commitment == commitment).ok_or_else(|| {
+        let stored_proposal = self.proposal(record_type, &id)?;
+        stored_proposal.filter(|it| it.record.commitment == commitment).ok_or_else(|| {
             let message = format!(
                 "no such proposal is pending for record {id}: it was replaced or already decided"
             );

@@ -29,9 +29,10 @@ pub(super) struct Changes(Mutex<Journal<RecordRef>>);
 /// The visible state of a record's newest version.
 struct VisibleState {
     access: Access,
-    /// A fingerprint that changes whenever the feed item changes, for any purpose.
+    /// A fingerprint that changes whenever the record's feed item changes, whichever purpose the
+    /// reader specifies.
     content: Fingerprint,
-    /// The next end of a retention period that applies.
+    /// The next time at which one of the record's retention periods ends.
     ends_ms: Option<u64>,
 }
 
@@ -60,18 +61,23 @@ impl Exchange {
         newest @ (record_type, version): (RecordType, &Version<Facts>),
     ) -> Result<Option<VisibleState>, NodeError> {
         let Some(access) = self.read_newest(agreed, newest, None)? else { return Ok(None) };
-        let held = agreed.copy_terms(&self.member, newest.into(), Some(&access.entry))?;
-        let agreements = Vec::from_iter(held.grants.iter().map(|it| &it.agreement.id));
-        let mut ends = Vec::from_iter(held.ends_ms);
-        for kept_ms in held.grants.iter().filter_map(|it| it.agreement.terms.kept_ms()) {
+        let terms = agreed.copy_terms(&self.member, newest.into(), Some(&access.entry))?;
+        let agreements = Vec::from_iter(terms.grants.iter().map(|it| &it.agreement.id));
+        let mut end_times = Vec::from_iter(terms.ends_ms);
+        for retention_ms in terms.grants.iter().filter_map(|it| it.agreement.terms.kept_ms()) {
             let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
-            ends.extend([filed_ms + kept_ms, version.recorded_ms + kept_ms]);
+            end_times.extend([filed_ms + retention_ms, version.recorded_ms + retention_ms]);
         }
-        let fields = digest(version, &access).0;
-        let content =
-            fingerprint(&(version.number, fields, access.state, &access.sharing, agreements));
+        let fields_digest = digest(version, &access).0;
+        let content = fingerprint(&(
+            version.number,
+            fields_digest,
+            access.state,
+            &access.sharing,
+            agreements,
+        ));
         let now_ms = wall_clock_ms();
-        let ends_ms = ends.into_iter().filter(|it| *it > now_ms).min();
+        let ends_ms = end_times.into_iter().filter(|it| *it > now_ms).min();
         Ok(Some(VisibleState { access, content, ends_ms }))
     }
 }
@@ -88,14 +94,14 @@ impl Tracker for Changes {
         (record_type, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
-        for (at, version) in versions.iter().enumerate() {
+        for (index, version) in versions.iter().enumerate() {
             let visible = exchange.visible(agreed, (record_type, version))?;
             let recheck = match &visible {
                 Some(visible) => visible.ends_ms.map(Recheck::At),
                 None => (version.member == exchange.member && version.withdrawn.is_none())
                     .then_some(Recheck::OnDelivery),
             };
-            schedule.extend(recheck.map(|it| (at, it)));
+            schedule.extend(recheck.map(|it| (index, it)));
             let record = RecordKey::of(version).with(record_type);
             self.0.lock().set(record, visible.map(|it| it.content));
         }
@@ -135,8 +141,8 @@ impl Inner {
         for record in records {
             let Some(recorded) = agreed.ledger.record(&record)? else { continue };
             let visible = exchange.visible(&agreed, (record.record_type, &recorded.0))?;
-            // The tracker may not have seen the state that the consumer gets here. Journal it, so
-            // that a return to the earlier state counts as a change.
+            // Write this state to the journal, because the tracker may not have seen it. If the
+            // record later reverts to its earlier state, that then counts as a change.
             changes.0.lock().set(record.clone(), visible.as_ref().map(|it| it.content));
             let shown = match visible {
                 Some(it) => {
@@ -163,8 +169,9 @@ impl Inner {
         purpose: Option<Purpose>,
     ) -> Result<ShownRecord, NodeError> {
         let newest = (record_type, &recorded.0.clone());
-        let used = purpose.map(|_| self.exchange.read_newest(agreed, newest, purpose));
-        let usable = used.transpose()?.flatten();
+        let access_for_purpose =
+            purpose.map(|_| self.exchange.read_newest(agreed, newest, purpose));
+        let usable = access_for_purpose.transpose()?.flatten();
         let usable =
             usable.map(|it| (digest(newest.1, &it), it.sharing.and_then(|it| it.keep_until_ms)));
         let digest = digest(newest.1, &access);

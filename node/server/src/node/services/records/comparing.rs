@@ -1,5 +1,5 @@
-//! Compares a submitted document with the versions of its record, for checks, previews and filing
-//! alike.
+//! Compares a submitted document with the versions of its record. Checks, previews and filing all
+//! use this comparison.
 
 use precinto_api::{
     CheckResult, Comparison, FilingError, NodeError, RecordVerdict, Submission, codes,
@@ -15,11 +15,11 @@ use crate::node::{
     services::{exchange::ReferenceMatch, ledger_state::LedgerState},
 };
 
-/// Maximum number of earlier versions with which a document is compared. A longer history needs
-/// `follows`.
+/// Maximum number of earlier versions with which a document is compared. To correct a record with
+/// more versions, the client must set `follows`.
 const MAX_COMPARED: u32 = 1000;
 
-/// Time for which a node awaits a version that another node of its member has filed.
+/// Time that a version may take to arrive from another node of the same member, in milliseconds.
 const ARRIVES_WITHIN_MS: u64 = 5 * 60 * 1000;
 
 /// Maximum number of differences that a comparison lists.
@@ -41,24 +41,27 @@ impl Inner {
     ) -> Result<Vec<CheckResult>, NodeError> {
         let ledger = self.ledger()?;
         let schema = (record_type, self.schema(record_type)?);
-        let check = |(it, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
-            let record = record?;
-            let (own, current) = self.locate((&ledger, keys), &record)?;
-            let comparison = self.compare(&ledger, &own, current.as_ref(), it)?;
-            Ok(Comparison { warnings: record.warnings(), ..comparison })
-        };
+        let check =
+            |(submission, record): (&Submission, Result<Record, FilingError>)| -> CheckResult {
+                let record = record?;
+                let (record_ref, current) = self.locate((&ledger, keys), &record)?;
+                let comparison =
+                    self.compare(&ledger, &record_ref, current.as_ref(), submission)?;
+                Ok(Comparison { warnings: record.warnings(), ..comparison })
+            };
         Ok(documents.iter().zip(self.validate(schema, documents)).map(check).collect())
     }
 
-    /// Returns the record that has a document's reference, with its newest version if it exists.
+    /// Looks up the record that a document's reference identifies. Also returns its newest version,
+    /// if the record exists.
     pub(super) fn locate(
         &self,
-        known: (&LedgerState, &IdKeys),
+        ledger_and_keys: (&LedgerState, &IdKeys),
         record: &Record,
     ) -> Result<(RecordRef, Option<Version<Facts>>), NodeError> {
         let reference =
             record.reference().expect("schemas of notarized records demand a reference");
-        match self.exchange.locate(known, record.schema().record_type, reference)? {
+        match self.exchange.locate(ledger_and_keys, record.schema().record_type, reference)? {
             ReferenceMatch { record, version, duplicate: None } => Ok((record, version)),
             ReferenceMatch { record, duplicate: Some(other), .. } => {
                 let message =
@@ -69,7 +72,7 @@ impl Inner {
     }
 
     /// Compares a document with a record whose newest version is `current`. Fails with `not-newest`
-    /// if the document would change the record and follows another version.
+    /// if the document would change the record, but its `follows` field is set to another version.
     pub(super) fn compare(
         &self,
         ledger: &LedgerState,
@@ -80,16 +83,17 @@ impl Inner {
         let Some(current) = current else {
             return check_follows(submitted.follows, 0).map(|()| Comparison::default());
         };
-        let plain = |verdict| Comparison { verdict, newest: current.number, ..Default::default() };
+        let with_verdict =
+            |verdict| Comparison { verdict, newest: current.number, ..Default::default() };
         if current.withdrawn.is_some() {
-            return Ok(plain(RecordVerdict::Withdrawn));
+            return Ok(with_verdict(RecordVerdict::Withdrawn));
         }
         let changes = self.stored(&current.commitment)?.map(|it| submitted.changes_from(&it));
         if changes.as_ref().is_some_and(Vec::is_empty) {
-            return Ok(plain(RecordVerdict::Unchanged));
+            return Ok(with_verdict(RecordVerdict::Unchanged));
         }
-        // The vault lacks the newest version, so the document might be a repetition of it. Make the
-        // client retry, unless `follows` explicitly names an existing version.
+        // If the vault lacks the newest version, the document might be identical to it. Make the
+        // client retry, unless `follows` is set to an existing version.
         if changes.is_none()
             && submitted.follows.is_none_or(|it| it > current.number)
             && self.may_arrive(record.record_type, current)
@@ -103,8 +107,8 @@ impl Inner {
         }
         check_follows(submitted.follows, current.number)?;
         let mut changes = changes.unwrap_or_default();
-        // An import file states only the name, so the other fields do not show whether the file is
-        // outdated.
+        // If only the legal name changed, search the history for that name alone. An import file
+        // contains only the name, so the other fields do not show whether the file is outdated.
         let name = match (record.record_type, &changes[..]) {
             (RecordType::Aeo, [only]) if only.pointer == LEGAL_NAME => only.after.as_ref(),
             _ => None,
@@ -117,11 +121,16 @@ impl Inner {
         let count = changes.len();
         changes.retain(is_small);
         changes.truncate(MAX_CHANGES);
-        Ok(Comparison { repeats, more_changes: count - changes.len(), changes, ..plain(verdict) })
+        Ok(Comparison {
+            repeats,
+            more_changes: count - changes.len(),
+            changes,
+            ..with_verdict(verdict)
+        })
     }
 
-    /// Whether an own version that the vault lacks may still arrive, from a recovery or from the
-    /// node that has just filed it.
+    /// Whether a version that is missing from the vault may still arrive, either through a recovery
+    /// or from the member's node that has just filed it.
     fn may_arrive(&self, record_type: RecordType, version: &Version<Facts>) -> bool {
         let since_ms =
             self.exchange.started_ms.max(wall_clock_ms().saturating_sub(ARRIVES_WITHIN_MS));
@@ -176,7 +185,7 @@ pub(super) fn check_follows(follows: Option<u32>, newest: u32) -> Result<(), Nod
     Err(NodeError::new("not-newest", message))
 }
 
-/// Returns the refusal of a document with the verdict `earlier`.
+/// Returns the error for a document whose verdict is [`RecordVerdict::Earlier`].
 pub(super) fn earlier_version(Comparison { newest, repeats, .. }: &Comparison) -> NodeError {
     let message = match repeats {
         Some(number) => {

@@ -1,5 +1,5 @@
-//! Erasure orders that leave the record on the ledger: for its replaced versions, and for this
-//! member's copies.
+//! Orders that erase data without withdrawing the record. They erase either the record's replaced
+//! versions, or this member's copies of a partner's record.
 
 use precinto_api::{NodeError, OfficerCall, codes};
 use precinto_exchange::{Proposal, VersionRef};
@@ -29,7 +29,8 @@ pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]
 }
 
 impl Inner {
-    /// Drafts the erasure of an own record's replaced versions, or proposes it to a second person.
+    /// Drafts the order to erase a record's replaced versions, or stores it as a proposal if the
+    /// record type needs approval.
     pub(super) fn erase_replaced(
         &self,
         officer: OnBehalf,
@@ -61,15 +62,15 @@ impl Inner {
         } else if self.approval.contains(&record_type) {
             let _guard = self.proposal_lock.lock();
             self.check_undecided(ledger, record_type, &id)?;
-            // Derive a separate identifier for this proposal. The plain commitment already
-            // identified the earlier proposal to file the document.
+            // Derive a separate identifier for this proposal. The document's commitment was already
+            // the identifier of the proposal with which the document was filed.
             let commitment = tagged("precinto/erase-replaced", &[newest.commitment.as_bytes()]);
             if self.proposal(record_type, &id)?.is_none_or(|it| it.record.commitment != commitment)
             {
                 self.check_replaceable(ledger, record_type, &id, Some(officer))?;
-                let erased =
+                let base_proposal =
                     proposal(VersionRef { record_type, id, commitment }, None, officer, None);
-                self.propose(&[Proposal { erases_before: Some(before), ..erased }])?;
+                self.propose(&[Proposal { erases_before: Some(before), ..base_proposal }])?;
             }
             Step::Approval(commitment)
         } else {
@@ -103,7 +104,8 @@ impl Inner {
         Ok(OfficerCall { contract, method, args: cbor::encode(order) })
     }
 
-    /// Whether an agreement that both members have signed can still come into force between them.
+    /// Whether an agreement between this member and `owner` is in force, or can still come into
+    /// force.
     fn may_deliver(&self, agreed: &AgreementView, agreement: &Agreement, owner: &str) -> bool {
         let state = |it: &Agreement| it.is_in_force(&self.exchange.member, owner, wall_clock_ms());
         let has_begun =

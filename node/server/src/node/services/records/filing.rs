@@ -48,7 +48,7 @@ pub(super) fn check_new(
     fitting.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
 }
 
-/// Refuses the valid documents of one request that have the same reference and differ.
+/// Marks documents of one request as invalid if they have the same reference but different content.
 fn refuse_conflicts(
     record_type: RecordType,
     documents: &[Submission],
@@ -59,19 +59,21 @@ fn refuse_conflicts(
         checked.iter().map(|it| it.as_ref().ok()?.reference()).collect();
     references.iter().flatten().for_each(|it| *counts.entry(it).or_default() += 1);
     let repeated =
-        (0..documents.len()).filter(|at| references[*at].is_some_and(|it| counts[it] > 1));
-    for (at, other) in rivals(record_type, repeated.map(|at| (at, documents[at].document.as_str())))
+        (0..documents.len()).filter(|index| references[*index].is_some_and(|it| counts[it] > 1));
+    for (index, other) in
+        rivals(record_type, repeated.map(|index| (index, documents[index].document.as_str())))
     {
         let hint = format!(
             "has the same reference as the different document {} of this request; keep only one",
             other + 1
         );
         let problem = Problem { pointer: String::new(), code: Fault::Contradiction, hint };
-        checked[at] = Err(FilingError::Invalid(vec![problem]));
+        checked[index] = Err(FilingError::Invalid(vec![problem]));
     }
 }
 
-/// Refuses a name with a tab or a line break, which other texts of a record may have.
+/// Refuses a name that contains a tab or a line break. Other text fields of a record may contain
+/// them.
 fn check_names(document: &str) -> Result<(), FilingError> {
     let record: Value = serde_json::from_str(document).unwrap_or_default();
     let mut names = record["names"]
@@ -79,8 +81,8 @@ fn check_names(document: &str) -> Result<(), FilingError> {
         .into_iter()
         .flatten()
         .map(|it| it["name"].as_str().unwrap_or_default());
-    let Some(at) = names.position(|it| it.contains(char::is_control)) else { return Ok(()) };
-    let pointer = format!("/names/{at}/name");
+    let Some(index) = names.position(|it| it.contains(char::is_control)) else { return Ok(()) };
+    let pointer = format!("/names/{index}/name");
     let hint = "contains a tab or a line break: write the name on one line".into();
     Err(FilingError::Invalid(vec![Problem { pointer, code: Fault::Invisible, hint }]))
 }
@@ -88,7 +90,7 @@ fn check_names(document: &str) -> Result<(), FilingError> {
 /// A prepared change of a record.
 pub(super) struct Draft {
     pub(super) id: RecordId,
-    /// Number of the version that the change creates, or that already contains the change.
+    /// The version that the change creates, or that already contains the change.
     pub(super) version: u32,
     pub(super) step: Step,
 }
@@ -123,8 +125,8 @@ struct PendingWrites {
 }
 
 impl Inner {
-    /// Validates documents, and drafts and stores the valid ones, except those that repeat a
-    /// `pending` change.
+    /// Validates documents, stores the valid ones, and returns a draft for each. A document is not
+    /// stored again if its entry in `pending` shows that the same change is already submitted.
     pub(super) fn draft(
         &self,
         (options, keys): (FilingOptions, &IdKeys),
@@ -155,8 +157,8 @@ impl Inner {
         let drafts =
             checked.into_iter().zip(documents).zip(pending).map(|((record, document), pending)| {
                 let record = record?;
-                if let Some(filed) = pending {
-                    return Ok(Draft::repeating(filed));
+                if let Some(accepted) = pending {
+                    return Ok(Draft::repeating(accepted));
                 }
                 let draft =
                     self.draft_one((&record, document), options, (&ledger, keys), &mut writes);
@@ -177,11 +179,11 @@ impl Inner {
     ) -> Vec<Result<Record, FilingError>> {
         let checker = self.checker();
         let now_ms = wall_clock_ms();
-        let check = |it: &Submission| {
-            let record =
-                check_new(&checker, schema, &it.document, now_ms).map_err(FilingError::Invalid)?;
+        let check = |submission: &Submission| {
+            let record = check_new(&checker, schema, &submission.document, now_ms)
+                .map_err(FilingError::Invalid)?;
             if schema.0 == RecordType::Aeo {
-                check_names(&it.document)?;
+                check_names(&submission.document)?;
             }
             self.check_prompt(&record)?;
             self.check_control_result(&record)?;
@@ -192,15 +194,15 @@ impl Inner {
         checked
     }
 
-    /// Refuses a control result whose `prompted_by` names no partner's result, because no partner
-    /// would ever receive that feedback.
+    /// Refuses a control result unless its `prompted_by`, if present, refers to a partner's result.
+    /// Otherwise no partner would ever receive the feedback.
     fn check_prompt(&self, record: &Record) -> Result<(), FilingError> {
         let Some((owner, id)) = prompted_by(record.value()) else { return Ok(()) };
-        let prompting = RecordRef { owner, record_type: RecordType::ControlResult, id };
-        let hint = if prompting.owner == self.node.member() {
+        let prompting_result = RecordRef { owner, record_type: RecordType::ControlResult, id };
+        let hint = if prompting_result.owner == self.node.member() {
             "must name a partner's result, not an own one".to_owned()
-        } else if self.ledger()?.version(&prompting)?.is_none() {
-            format!("the ledger has no control result {id} of {}", prompting.owner)
+        } else if self.ledger()?.version(&prompting_result)?.is_none() {
+            format!("the ledger has no control result {id} of {}", prompting_result.owner)
         } else {
             return Ok(());
         };
@@ -216,15 +218,19 @@ impl Inner {
     pub(super) fn check_operator(&self, record: &Record) -> Result<(), FilingError> {
         let is_aeo = record.schema().record_type == RecordType::Aeo;
         let Some(number) = record.reference().filter(|_| is_aeo) else { return Ok(()) };
-        let granted = self.ledger().and_then(|it| it.authorization(&self.node.member(), number));
-        let Some(granted) = granted.map_err(FilingError::Refused)? else { return Ok(()) };
+        let authorization =
+            self.ledger().and_then(|it| it.authorization(&self.node.member(), number));
+        let Some(authorization) = authorization.map_err(FilingError::Refused)? else {
+            return Ok(());
+        };
         let mut identifiers = record.operator_identifiers().into_iter();
         if identifiers
-            .any(|(scheme, it)| lookup_tag(&self.lookup_key, scheme, &it) == granted.operator)
+            .any(|(scheme, it)| lookup_tag(&self.lookup_key, scheme, &it) == authorization.operator)
         {
             return Ok(());
         }
-        let published = granted.terms.identifier.map(|it| format!(" ({} {})", it.scheme, it.value));
+        let published =
+            authorization.terms.identifier.map(|it| format!(" ({} {})", it.scheme, it.value));
         let hint = format!(
             "must include the identifier to which authorization {number} was granted{}: check the number and the identifiers",
             published.unwrap_or_default()
@@ -241,10 +247,10 @@ impl Inner {
         writes: &mut PendingWrites,
     ) -> Result<Draft, NodeError> {
         let record_type = record.schema().record_type;
-        let (own, current) = self.locate((ledger, keys), record)?;
-        let id = own.id;
+        let (record_ref, current) = self.locate((ledger, keys), record)?;
+        let id = record_ref.id;
         current.as_ref().map_or(Ok(()), check_not_withdrawn)?;
-        let comparison = self.compare(ledger, &own, current.as_ref(), submitted)?;
+        let comparison = self.compare(ledger, &record_ref, current.as_ref(), submitted)?;
         let newest = comparison.newest;
         let version = comparison.newest + 1;
         match comparison.verdict {
@@ -263,23 +269,23 @@ impl Inner {
                 let message = "another document of this request already changes the record";
                 return Err(NodeError::new("not-newest", message));
             }
-            if let Some(waiting) = self.pending_commitment(&own, newest, submitted)? {
-                return Ok(Draft { id, version, step: Step::Approval(waiting) });
+            if let Some(commitment) = self.pending_commitment(&record_ref, newest, submitted)? {
+                return Ok(Draft { id, version, step: Step::Approval(commitment) });
             }
             self.check_undecided(ledger, record_type, &id)?;
             self.check_replaceable(ledger, record_type, &id, submitted.follows.map(|_| officer))?;
         }
         let entry = self.entry_of(record, id, &submitted.document)?;
-        let filed = VersionRef { record_type, id, commitment: entry.commitment };
+        let version_ref = VersionRef { record_type, id, commitment: entry.commitment };
         if current.is_some() {
-            self.exchange.replaced.spare(filed.commitment, newest);
+            self.exchange.replaced.spare(version_ref.commitment, newest);
         }
         writes.entries.push(entry);
         let step = if needs_approval {
-            writes.proposals.push(proposal(filed, None, officer, Some(newest)));
-            Step::Approval(filed.commitment)
+            writes.proposals.push(proposal(version_ref, None, officer, Some(newest)));
+            Step::Approval(version_ref.commitment)
         } else {
-            Step::Call(self.call(record, &filed, current.map(|it| it.number), None))
+            Step::Call(self.call(record, &version_ref, current.map(|it| it.number), None))
         };
         Ok(Draft { id, version, step })
     }
@@ -300,17 +306,18 @@ impl Inner {
         OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
     }
 
-    /// Returns the commitment under which this document already awaits approval as the successor of
-    /// `newest`.
+    /// If the same document already awaits approval as the successor of version `newest`, returns
+    /// that proposal's commitment.
     fn pending_commitment(
         &self,
-        own: &RecordRef,
+        record_ref: &RecordRef,
         newest: u32,
         submitted: &Submission,
     ) -> Result<Option<Hash>, NodeError> {
         let is_current = |it: &Proposal| it.files() && it.follows.is_none_or(|it| it == newest);
-        let waiting = self.proposal(own.record_type, &own.id)?.filter(is_current);
-        let Some(Proposal { record, .. }) = waiting else { return Ok(None) };
+        let stored_proposal =
+            self.proposal(record_ref.record_type, &record_ref.id)?.filter(is_current);
+        let Some(Proposal { record, .. }) = stored_proposal else { return Ok(None) };
         let stored = self.stored(&record.commitment)?;
         Ok(stored.filter(|it| submitted.changes_from(it).is_empty()).map(|_| record.commitment))
     }
@@ -321,9 +328,9 @@ impl Inner {
         let secret = Secret::new(keyfile::random());
         let fields = commitment::Record::read(kind, schema.hash(), document);
         let commitment = fields.map_err(|error| internal(&error.into()))?.commit(&secret);
-        let kept = VersionRef { record_type: kind, id, commitment };
+        let version_ref = VersionRef { record_type: kind, id, commitment };
         let opening = Opening::Secret(*secret.as_bytes());
-        Ok(exchange::entry(&self.node.member(), &kept, record, opening, document.into()))
+        Ok(exchange::entry(&self.node.member(), &version_ref, record, opening, document.into()))
     }
 
     fn tags(&self, record: &Record) -> Vec<Hash> {
@@ -346,8 +353,8 @@ impl Inner {
         let RecordRef { owner, record_type, id } = record;
         let ledger = self.ledger()?;
         let vault = &self.exchange.vault;
-        let here = vault.versions(record_type.name(), owner, id);
-        let mut drafts = here.map_err(|error| internal(&error.into()))?;
+        let stored_versions = vault.versions(record_type.name(), owner, id);
+        let mut drafts = stored_versions.map_err(|error| internal(&error.into()))?;
         let newest = ledger.version(record)?.map_or(0, |newest| newest.number);
         for number in 1..=newest {
             let notarized =

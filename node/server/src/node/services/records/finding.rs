@@ -1,4 +1,4 @@
-//! Finding records: by the vault's index, or as the changes since a point in time.
+//! Searches records in the vault's index, and lists the records that changed since a point in time.
 
 use std::{panic::resume_unwind, thread};
 
@@ -29,11 +29,12 @@ const MAX_VAULT_PAGES: usize = 10;
 /// Maximum number of records or arrivals that one page of changes examines: about a second of work.
 const MAX_EXAMINED: usize = 5_000;
 
-/// Minimum number of records for which two threads read a page. Starting a thread takes as long as
-/// reading a few records.
+/// A page with at least this many records is read by two threads. Starting a thread takes as long
+/// as reading a few records.
 const MIN_PARALLEL: usize = 64;
 
-/// Time for which a search expects the document of a shared correction to arrive, in milliseconds.
+/// A search assumes that a shared correction is still on its way for this many milliseconds after
+/// it was recorded.
 const ARRIVES_WITHIN_MS: u64 = 30_000;
 
 /// A page that is being filled.
@@ -54,7 +55,7 @@ impl Inner {
     pub(super) fn find(
         &self,
         record_type: RecordType,
-        question: RecordSearch,
+        query: RecordSearch,
     ) -> Result<RecordPage, NodeError> {
         let RecordSearch {
             terms,
@@ -66,13 +67,14 @@ impl Inner {
             changed_since,
             oldest_first,
             withdrawn,
-        } = question;
+        } = query;
         if terms.index_format() > self.exchange.vault.indexed_format().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
                 so a search by operator, code, route or text would be incomplete";
             return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
         }
-        // Read the arrival number first, so that everything this listing misses comes after it.
+        // Read the arrival number first, so that every record that this listing misses has that
+        // number or a higher one.
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
         let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
@@ -116,7 +118,7 @@ impl Inner {
             None => agreed.copy_terms(&self.exchange.member, subject, None)?.state,
         };
         let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
-        let is_part =
+        let is_partial =
             |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
         let is_unshared = entry.is_none()
             && version.number == newest.number
@@ -129,7 +131,7 @@ impl Inner {
             earlier,
             withheld: entry.as_ref().map(|it| it.withheld.clone()).unwrap_or_default(),
             sharing: sharing.flatten(),
-            partial: entry.as_ref().is_some_and(is_part),
+            partial: entry.as_ref().is_some_and(is_partial),
             lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
             document: entry.map(|entry| entry.text),
             version,
@@ -190,14 +192,14 @@ impl Page<'_> {
         Ok(search.after.map(format_cursor))
     }
 
-    /// Reads the matching entries at some index positions, each with its record's newest version. A
-    /// replaced document is included only in a search by reference that also lists withdrawn
-    /// records.
+    /// Reads the entries at `positions` that match the search, each with its record's newest
+    /// version. A replaced document is included only if the search is by reference and also lists
+    /// withdrawn records.
     fn newest_at(
         &self,
         positions: &[IndexPosition],
     ) -> Result<Vec<(RecordedVersion, Entry)>, NodeError> {
-        let mut found = Vec::with_capacity(positions.len());
+        let mut matches = Vec::with_capacity(positions.len());
         for entry in self.inner.exchange.vault.entries_at(positions) {
             let entry = usable_entry(entry.map(Some))?;
             let Some(entry) = entry.filter(|it| self.is_match(it)) else { continue };
@@ -207,15 +209,15 @@ impl Page<'_> {
             if let Some(recorded) =
                 newest.filter(|it| may_be_replaced || it.0.commitment == entry.commitment)
             {
-                found.push((recorded, entry));
+                matches.push((recorded, entry));
             }
         }
-        Ok(found)
+        Ok(matches)
     }
 
-    /// Adds a partner's record whose correction this node lacks, without a document. A search for
-    /// the reference of the last `copy` must still find the record, so that the reader learns that
-    /// the copy is outdated.
+    /// Adds a partner's record without a document, when this node holds an earlier `copy` but not
+    /// its correction. A search for the copy's reference must still find the record, so that the
+    /// reader learns that the copy is outdated.
     fn add_corrected(&mut self, recorded: RecordedVersion, copy: &Entry) -> Result<(), NodeError> {
         let exchange = &self.inner.exchange;
         let newest = (self.record_type, &recorded.0.clone());
@@ -224,20 +226,22 @@ impl Page<'_> {
         if is_arriving || exchange.copy_of(newest.1)?.is_some() {
             return Ok(());
         }
-        let kept = self.inner.record_view(&self.agreed, newest, recorded, None)?;
-        // An agreement may have withheld the reference since the copy arrived.
-        if kept
+        let view = self.inner.record_view(&self.agreed, newest, recorded, None)?;
+        // List the record only if its reference is still readable: an agreement may now withhold
+        // it.
+        if view
             .earlier
             .as_ref()
             .is_some_and(|it| it.commitment == copy.commitment && it.reference.is_some())
         {
-            self.records.push(kept);
+            self.records.push(view);
         }
         Ok(())
     }
 
-    /// Fills the page with changes: first the versions that the ledger recorded after `since`, then
-    /// older versions that arrived after it. In the second phase, the cursor is an arrival number.
+    /// Fills the page with changes, in two phases. First come the versions that the ledger recorded
+    /// after `since`. Then come older versions whose documents reached this node after `since`. In
+    /// the second phase, the cursor is an arrival number.
     fn changes(
         &mut self,
         since: ChangedSince,
@@ -278,21 +282,22 @@ impl Page<'_> {
     fn arrived(&mut self, since: ChangedSince, from: u64) -> Result<Option<String>, NodeError> {
         let arrivals =
             self.inner.exchange.vault.arrivals(from, MAX_EXAMINED).map_err(vault_error)?;
-        for (at, arrival) in arrivals.into_iter().enumerate() {
+        for (index, arrival) in arrivals.into_iter().enumerate() {
             let record_type = self.record_type;
-            let wanted = arrival.record;
+            let arrived_version = arrival.record;
             let is_new = since.arrival.is_some() || arrival.arrived_ms >= since.time_ms;
-            if is_new && wanted.record_type == record_type {
-                let record = RecordRef { owner: arrival.owner, record_type, id: wanted.id };
+            if is_new && arrived_version.record_type == record_type {
+                let record =
+                    RecordRef { owner: arrival.owner, record_type, id: arrived_version.id };
                 let newest = self.agreed.ledger.version(&record)?;
                 let is_old = |it: &Version<Facts>| it.recorded_ms < since.time_ms;
                 if let Some(version) =
-                    newest.filter(|it| it.commitment == wanted.commitment && is_old(it))
+                    newest.filter(|it| it.commitment == arrived_version.commitment && is_old(it))
                 {
                     self.add_changed(&version)?;
                 }
             }
-            if self.remaining() == 0 || at + 1 == MAX_EXAMINED {
+            if self.remaining() == 0 || index + 1 == MAX_EXAMINED {
                 return Ok(Some((arrival.number + 1).to_string()));
             }
         }
@@ -348,8 +353,8 @@ impl Page<'_> {
             let mut owners = self.search.terms.iter().filter_map(|it| it.strip_prefix("member:"));
             return Ok(owners.all(|owner| owner == version.member));
         }
-        let held = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
-        for commitment in held.map_err(vault_error)? {
+        let commitments = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
+        for commitment in commitments.map_err(vault_error)? {
             if self.matching(version, exchange.readable(&commitment)?, None)?.is_some() {
                 return Ok(true);
             }
@@ -375,7 +380,8 @@ impl Page<'_> {
         Ok(access.filter(|it| self.is_match(&it.entry)))
     }
 
-    /// Adds a record as far as it is shared for the purpose.
+    /// Adds a record with the fields that are shared for the search's purpose. Counts the record as
+    /// excluded if it matches only without that purpose.
     fn add(&mut self, recorded: RecordedVersion, entry: Option<Entry>) -> Result<(), NodeError> {
         let has_document = entry.is_some();
         let copy = self.purpose.and_then(|_| entry.clone());

@@ -15,13 +15,13 @@ use super::{
 };
 use crate::node::services::exchange::{AgreementView, Subject, vault_error};
 
-/// Time after which a page ends.
+/// Maximum time spent on filling one page.
 const PAGE_TIME: Duration = Duration::from_secs(1);
 
 /// Maximum number of documents in one page.
 const MAX_FOUND: usize = 100;
 
-/// Size of the documents after which a page ends, in bytes.
+/// A page ends once its documents exceed this many bytes.
 const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
 
 fn places(query: &Mention, entry: &Entry) -> Vec<String> {
@@ -31,17 +31,18 @@ fn places(query: &Mention, entry: &Entry) -> Vec<String> {
 impl Inner {
     /// Returns one page of matching documents, starting at the commitment `from`.
     pub(super) fn mentions(&self, query: &Mention, from: &Hash) -> Result<Mentions, NodeError> {
-        // Read the vault first, so that the ledger view has every partner's version in the vault.
+        // Read the vault first, so that the ledger view includes every partner's version that the
+        // vault holds.
         let commitments = self.exchange.vault.commitments_from(from);
         let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
         let mut page = Mentions::default();
         let mut bytes = 0;
-        let began = Instant::now();
+        let started = Instant::now();
         for (examined, commitment) in commitments.enumerate() {
             let commitment = commitment.map_err(vault_error)?;
             if page.found.len() == MAX_FOUND
                 || bytes > MAX_PAGE_BYTES
-                || (examined > 0 && began.elapsed() > PAGE_TIME)
+                || (examined > 0 && started.elapsed() > PAGE_TIME)
             {
                 page.next = Some(commitment);
                 break;
@@ -92,8 +93,9 @@ impl Inner {
             }
             _ => Vec::new(),
         };
-        let sharing = notarized.iter().flat_map(|it| &it.2).flat_map(|it| &it.agreements);
-        let covering = sharing.flat_map(|id| agreed.agreements.iter().find(|it| it.id == *id));
+        let agreement_ids = notarized.iter().flat_map(|it| &it.2).flat_map(|it| &it.agreements);
+        let covering =
+            agreement_ids.flat_map(|id| agreed.agreements.iter().find(|it| it.id == *id));
         let onward = covering.map(|it| it.terms.onward).collect();
         Ok(Some(MentioningDocument {
             record,
@@ -106,8 +108,8 @@ impl Inner {
         }))
     }
 
-    /// Returns the holders that may have received any of the fields `places` of an own document,
-    /// each with whether that is certain.
+    /// Returns the holders that may have received any of the fields that `places` points to. Each
+    /// holder is paired with `true` if it certainly received one.
     fn recipients(
         &self,
         agreed: &AgreementView,
@@ -115,21 +117,21 @@ impl Inner {
         (filing, newest): (&Version<Facts>, &Version<Facts>),
         places: &[String],
     ) -> Result<Vec<(Holder, bool)>, NodeError> {
-        let last_with =
+        let version_with =
             |commitment| agreed.ledger.version_with((record.record_type, newest), commitment);
-        let version = last_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
+        let version = version_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
         let next =
             (version < newest.number).then(|| agreed.ledger.version_by_number(record, version + 1));
         let replaced_ms = next.transpose()?.flatten().map_or(u64::MAX, |it| it.0.recorded_ms);
         let fields =
             Fields { record, version, current_ms: filing.recorded_ms..replaced_ms, places };
-        let releases =
+        let deliveries =
             self.exchange.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
         let mut recipients = Vec::new();
         for holder in self.exchange.holders(record.record_type, record.id)? {
-            let release = releases.iter().find(|it| it.node == holder.node);
+            let delivery = deliveries.iter().find(|it| it.node == holder.node);
             let delivered =
-                release.map(|it| last_with(&it.record.commitment)).transpose()?.flatten();
+                delivery.map(|it| version_with(&it.record.commitment)).transpose()?.flatten();
             match fields.received(
                 agreed.agreements.of(filing),
                 &holder,

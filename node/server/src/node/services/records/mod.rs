@@ -79,7 +79,7 @@ use crate::{
 };
 
 /// Number of approved proposals that are submitted concurrently. Each is signed separately, because
-/// each may have a different author.
+/// their authors may differ.
 const CONCURRENT_APPROVALS: usize = 16;
 
 /// A record's newest version, the requested version, and the readable part of the requested one.
@@ -113,8 +113,8 @@ struct Inner {
 }
 
 impl RecordService {
-    /// Creates the record service of `node`, on the vault of `exchange`. `received` reports the
-    /// arrival number of the newest received record until the node stops.
+    /// Creates the record service of `node`, using the vault of `exchange`. `received` reports the
+    /// arrival number of the newest received record, and closes when the node stops.
     pub(in crate::node) fn open(
         config: &NodeConfig,
         node: Arc<dyn NodePort>,
@@ -242,8 +242,8 @@ impl RecordsPort for RecordService {
         Box::pin(self.blocking(move |inner| inner.decline(record_type, &proposed)))
     }
 
-    fn find(&self, record_type: RecordType, question: RecordSearch) -> PortFuture<'_, RecordPage> {
-        Box::pin(self.read(move |inner| inner.find(record_type, question)))
+    fn find(&self, record_type: RecordType, query: RecordSearch) -> PortFuture<'_, RecordPage> {
+        Box::pin(self.read(move |inner| inner.find(record_type, query)))
     }
 
     fn disclose(
@@ -287,8 +287,8 @@ impl RecordsPort for RecordService {
         Box::pin(self.read(move |inner| inner.show_for(&record, purpose)))
     }
 
-    fn changes(&self, question: ChangesQuery) -> PortFuture<'_, RecordChanges> {
-        Box::pin(self.changed(question))
+    fn changes(&self, query: ChangesQuery) -> PortFuture<'_, RecordChanges> {
+        Box::pin(self.changed(query))
     }
 
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions> {
@@ -318,7 +318,8 @@ impl RecordsPort for RecordService {
 
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {
         Box::pin(self.blocking(move |inner| {
-            // Renew the upload, because a client that finds its file here does not upload it again.
+            // Postpone the upload's expiry, because a client that finds its file here does not
+            // upload it again.
             inner.exchange.vault.renew_upload(&digest);
             let found = inner.exchange.vault.file(&digest);
             found.map(|it| it.map(state)).map_err(|error| internal(&error.into()))
@@ -335,8 +336,8 @@ impl RecordsPort for RecordService {
         Box::pin(self.blocking(move |inner| {
             inner.exchange.check_space()?;
             inner.exchange.vault.renew_upload(&digest);
-            let added = inner.exchange.vault.add_chunk(&digest, bytes, index, &content);
-            added.map(state).map_err(|error| inner.exchange.refused(error))
+            let result = inner.exchange.vault.add_chunk(&digest, bytes, index, &content);
+            result.map(state).map_err(|error| inner.exchange.refused(error))
         }))
     }
 
@@ -364,8 +365,8 @@ impl RecordsPort for RecordService {
             if index == 0 {
                 self.0.exchange.fetch_tables(Some(file)).await?;
             }
-            let here = self.file_state(file).await?;
-            if here.is_some_and(|it| it.complete)
+            let file_state = self.file_state(file).await?;
+            if file_state.is_some_and(|it| it.complete)
                 && !self.blocking(move |it| it.exchange.is_partners_table(&file)).await?
             {
                 let chunk = self.blocking(move |it| it.exchange.vault.chunk(&file, index)).await;
@@ -374,7 +375,7 @@ impl RecordsPort for RecordService {
             }
             let mut terms = Terms::default();
             terms.reference(&file.to_hex());
-            let question = RecordSearch {
+            let query = RecordSearch {
                 terms,
                 from_ms: 0,
                 until_ms: u64::MAX,
@@ -386,7 +387,7 @@ impl RecordsPort for RecordService {
                 withdrawn: false,
             };
             let record_type = RecordType::ReferenceTable;
-            for StoredRecord { version, .. } in self.find(record_type, question).await?.records {
+            for StoredRecord { version, .. } in self.find(record_type, query).await?.records {
                 let record = RecordRef { owner: version.member, record_type, id: version.id };
                 if let Ok(chunk) = self.chunk(record.clone(), file, index).await {
                     if index == 0 {
@@ -435,8 +436,8 @@ impl RecordsPort for RecordService {
         Box::pin(async move {
             let document = self.0.table_description(&version).await?;
             let record_type = RecordType::ReferenceTable;
-            let new = Submission::new(record_type, &document, None, Some(0));
-            self.file(officer, record_type, vec![new], true)
+            let submission = Submission::new(record_type, &document, None, Some(0));
+            self.file(officer, record_type, vec![submission], true)
                 .await
                 .pop()
                 .expect("one answer for each")
@@ -527,8 +528,8 @@ impl Inner {
 
     /// Reloads the published tables. On failure, the previous tables stay in use.
     fn update_tables(&self) {
-        let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
-        if let Err(error) = known {
+        let result = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
+        if let Err(error) = result {
             tracing::error!(%error, "failed to read the published code tables");
         }
     }
@@ -548,8 +549,7 @@ impl Inner {
         RecordRef { owner: self.node.member(), record_type, id }
     }
 
-    /// Returns a record's newest version, and version `number` (by default the newest) with its
-    /// readable part.
+    /// Looks up version `number` of a record, or the newest version if `number` is `None`.
     fn version(
         &self,
         agreed: &AgreementView,

@@ -1,4 +1,5 @@
-//! Openings of commitments: an own document with its secret, or some fields of a readable copy.
+//! Opens commitments, so that others can verify a record against the ledger. The owner can reveal
+//! the whole document with its secret. Any holder can disclose selected fields.
 
 use precinto_api::{NodeError, RecordOpening, codes};
 use precinto_exchange::{Entry, Opening};
@@ -12,7 +13,7 @@ use super::{Inner, internal};
 use crate::node::services::exchange::AgreementView;
 
 impl Inner {
-    /// Returns a version of an own record with its secret.
+    /// Returns the document and the secret of one version. This member must own the record.
     pub(super) fn opening(
         &self,
         record: &RecordRef,
@@ -26,7 +27,8 @@ impl Inner {
         }
     }
 
-    /// Discloses the fields at or below each pointer, as far as the member may read them now.
+    /// Discloses the fields at or below each JSON pointer. Omits the fields that the member may not
+    /// read now.
     pub(super) fn disclose(
         &self,
         record: &RecordRef,
@@ -34,16 +36,17 @@ impl Inner {
         pointers: &[String],
     ) -> Result<Disclosure, NodeError> {
         let (_, readable) = self.readable_copy(record, version)?;
-        // The commitment covers the copy as delivered, even if an agreement now withholds more.
+        // Build the disclosure from the copy as it was delivered. Only that copy matches the
+        // commitment, even if an agreement now withholds more fields.
         let copy = self.exchange.readable(&readable.commitment)?.ok_or_else(|| not_held(record))?;
         let invalid = |cause| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {cause}"));
         let delivered = match copy.opening {
             Opening::Part(part) => part,
             Opening::Secret(secret) => {
-                let whole = Record::read(record.record_type, copy.schema, &copy.text);
-                let whole = whole.map_err(|error| internal(&error.into()))?;
+                let full_record = Record::read(record.record_type, copy.schema, &copy.text);
+                let full_record = full_record.map_err(|error| internal(&error.into()))?;
                 let pointers = Vec::from_iter(pointers.iter().map(String::as_str));
-                let disclosed = whole.disclose(&Secret::new(secret), &pointers);
+                let disclosed = full_record.disclose(&Secret::new(secret), &pointers);
                 disclosed.map_err(|error| invalid(error.to_string()))?
             }
         };
@@ -59,16 +62,17 @@ impl Inner {
             .ok_or_else(|| invalid("the owner withholds these fields".into()))
     }
 
-    /// Returns the number and the readable part of a version, by default the newest.
+    /// Returns the version number and the readable part of `version`, or of the newest version if
+    /// that is `None`.
     fn readable_copy(
         &self,
         record: &RecordRef,
         version: Option<u32>,
     ) -> Result<(u32, Entry), NodeError> {
         let agreed = AgreementView::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let found = self.version(&agreed, record, version)?;
+        let lookup = self.version(&agreed, record, version)?;
         let copy =
-            found.and_then(|(_, (version, _), access)| Some((version.number, access?.entry)));
+            lookup.and_then(|(_, (version, _), access)| Some((version.number, access?.entry)));
         copy.ok_or_else(|| not_held(record))
     }
 }

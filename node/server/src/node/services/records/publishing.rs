@@ -1,5 +1,5 @@
-//! The record that describes a member's published table, and the members that receive a table's
-//! file.
+//! Builds the record that describes a published table, and determines which members receive the
+//! table's file.
 
 use std::collections::BTreeSet;
 
@@ -17,13 +17,13 @@ use crate::{
     node::{owner, services::exchange::AgreementView},
 };
 
-/// Maximum size of a file whose headings are read for its description. An import preview has the
-/// same limit.
+/// A table's description includes its column headings only if the file has at most this many bytes.
+/// An import preview has the same limit.
 const MAX_READ_BYTES: u64 = 32 << 20;
 
 impl Inner {
-    /// Returns the other members that can fetch a file as a common table, or as a table of this
-    /// node's member.
+    /// Returns the other members that can fetch a table's file. `common` says whether the table is
+    /// a common one, or belongs to this member.
     pub(super) fn table_receivers(
         &self,
         keys: &IdKeys,
@@ -38,10 +38,10 @@ impl Inner {
             return Ok(Err(TableObstacle::NoFile));
         }
         let nodes = exchange.nodes.borrow().clone();
-        let others = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
-        let others: BTreeSet<MemberId> = others.map(|it| it.member.clone()).collect();
+        let partners = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
+        let partners: BTreeSet<MemberId> = partners.map(|it| it.member.clone()).collect();
         if common {
-            return Ok(Ok(others.into_iter().collect()));
+            return Ok(Ok(partners.into_iter().collect()));
         }
         let AgreementView { ledger, agreements } =
             AgreementView::newest(&exchange.ledger, &exchange.member)?;
@@ -60,7 +60,7 @@ impl Inner {
             Err(error) => return Err(error),
         };
         let mut receivers = Vec::new();
-        for member in others {
+        for member in partners {
             let grant = ledger.grant(&agreements, &member, record_type, &version)?;
             if grant.is_ok_and(|it| !it.share.withholds("/file/sha256")) {
                 receivers.push(member);
@@ -69,7 +69,8 @@ impl Inner {
         Ok(if receivers.is_empty() { Err(TableObstacle::NoAgreement) } else { Ok(receivers) })
     }
 
-    /// Returns the document that describes a version whose file this node has.
+    /// Builds the JSON document that describes a table version. The table's file must be in the
+    /// vault.
     pub(super) async fn table_description(&self, publish: &Publish) -> Result<String, NodeError> {
         let file = publish.edition.digest;
         let exchange = self.exchange.clone();

@@ -1,14 +1,14 @@
-//! Determines whether a holder of a record received given fields of one version.
+//! Determines whether a holder of a record received specific fields of one version.
 //!
 //! A node stores only its last delivery to each holder. It infers earlier deliveries from the
-//! agreements, and such a result is not certain.
+//! agreements, so it cannot be certain about them.
 
 use std::ops::Range;
 
 use precinto_api::Holder;
 use precinto_protocol::agreements::{Agreement, RecordRef};
 
-/// Fields of a version of an own record.
+/// Selected fields in one version of a record that this member owns.
 pub(super) struct Fields<'a> {
     pub(super) record: &'a RecordRef,
     pub(super) version: u32,
@@ -39,35 +39,46 @@ impl Fields<'_> {
                 it.terms.shares.iter().filter(|it| it.record_type == self.record.record_type);
             shares.any(|share| self.places.iter().any(|it| !share.withholds(it)))
         };
-        let mut sharing = agreements.iter().filter(shares);
-        if delivered == Some(self.version) && sharing.clone().any(|it| it.id == holder.agreement) {
+        let mut sharing_agreements = agreements.iter().filter(shares);
+        if delivered == Some(self.version)
+            && sharing_agreements.clone().any(|it| it.id == holder.agreement)
+        {
             return Received::Yes;
         }
-        // An erased version may have had the same fields.
+        // If the replaced versions were ordered erased, consider all earlier deliveries: those
+        // versions may have had the same fields.
         let has_erased = holder.replaced.is_some();
         if !has_erased && delivered.is_some_and(|it| it < self.version) {
             return Received::No;
         }
         let from_ms = if has_erased { 0 } else { self.current_ms.start };
         let pair = [&*self.record.owner, &holder.member];
-        match sharing.any(|it| applied(agreements, it, pair, from_ms..self.current_ms.end)) {
+        match sharing_agreements
+            .any(|it| overlaps_period(agreements, it, pair, from_ms..self.current_ms.end))
+        {
             true => Received::Possibly,
             false => Received::No,
         }
     }
 }
 
-/// Whether an agreement between two members began before the end of a period, and had not ended at
-/// its start.
-fn applied(all: &[Agreement], agreement: &Agreement, pair: [&str; 2], period: Range<u64>) -> bool {
+/// Whether the agreement between the members in `pair` overlaps `period`: it began before the
+/// period ended, and had not ended when the period began.
+fn overlaps_period(
+    agreements: &[Agreement],
+    agreement: &Agreement,
+    pair: [&str; 2],
+    period: Range<u64>,
+) -> bool {
     let began_ms = |it: &Agreement| {
         let [one, other] = pair.map(|member| it.party(member)?.signed_ms);
         Some(one?.max(other?).max(it.terms.valid_from.start_ms()))
     };
-    let successors = all.iter().filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
-    let left = pair.into_iter().filter_map(|it| agreement.party(it)?.left_ms);
+    let successors =
+        agreements.iter().filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
+    let departure_times = pair.into_iter().filter_map(|it| agreement.party(it)?.left_ms);
     let expiry = agreement.terms.valid_until.map(|it| it.end_ms());
-    let mut ends = left.chain(expiry).chain(successors.filter_map(began_ms));
+    let mut ends = departure_times.chain(expiry).chain(successors.filter_map(began_ms));
     began_ms(agreement).is_some_and(|it| it < period.end) && ends.all(|it| it > period.start)
 }
 

@@ -1,4 +1,4 @@
-//! The rules for filing a scan that depend on the ledger.
+//! Checks a scan against the ledger before the scan is filed.
 
 use precinto_api::{FilingError, NodeError, codes};
 use precinto_library::Labelling;
@@ -9,22 +9,23 @@ use super::Inner;
 use crate::node::services::ledger_state::LedgerState;
 
 impl Inner {
-    /// Refuses a scan whose `control_result` names no result of this member.
+    /// Refuses a scan if its `control_result` is not the id of one of this member's results.
     pub(super) fn check_control_result(&self, record: &Record) -> Result<(), FilingError> {
         let id =
             record.value()["control_result"].as_str().and_then(|it| it.parse::<RecordId>().ok());
         let Some(id) = id else { return Ok(()) };
-        let result = self.own(RecordType::ControlResult, id);
-        if self.ledger()?.version(&result)?.is_some() {
+        let control_result = self.own(RecordType::ControlResult, id);
+        if self.ledger()?.version(&control_result)?.is_some() {
             return Ok(());
         }
-        let hint = format!("the ledger has no control result {id} of {}", result.owner);
+        let hint = format!("the ledger has no control result {id} of {}", control_result.owner);
         let problem = Problem { pointer: "/control_result".into(), code: Fault::Dangling, hint };
         Err(FilingError::Invalid(vec![problem]))
     }
 
-    /// Refuses a correction that keeps its taxonomy's name, if that name now refers to a table in
-    /// which the labels have other meanings.
+    /// Refuses a correction that would silently change the meaning of its labels. That happens if
+    /// the `taxonomy` field is unchanged, but now refers to a table that defines the labels
+    /// differently.
     pub(super) fn check_meanings(
         &self,
         ledger: &LedgerState,
@@ -38,10 +39,10 @@ impl Inner {
             return Ok(());
         };
         let filed_ms = ledger.filing_of(RecordType::ReferenceData, current)?.recorded_ms;
-        let before = Labelling::of(&current.member, &stored, filed_ms);
-        let after = Labelling::of(&current.member, document, u64::MAX);
+        let old_labelling = Labelling::of(&current.member, &stored, filed_ms);
+        let new_labelling = Labelling::of(&current.member, document, u64::MAX);
         let labels = annotations.iter().filter_map(|it| it["label"].as_str());
-        self.codes.labels().check_move(&before, &after, labels).map_err(|cause| {
+        self.codes.labels().check_move(&old_labelling, &new_labelling, labels).map_err(|cause| {
             let hint = "Another file was published under the name of the scan's table. Write the intended table as \
                         OWNER/NAME, such as common/cargo-labels, or publish its file as a new version and name that.";
             NodeError {

@@ -1,24 +1,24 @@
 //! Submits changes of records as transactions, and makes a repeated write harmless.
 //!
-//! A record's id derives from its type and reference, so a repetition names the same record. If the
-//! first filing awaits approval, `filing` returns that proposal. Otherwise, four mechanisms each
-//! cover a different kind of repetition:
+//! A record's id derives from its type and reference, so a repeated write refers to the same
+//! record. If the first filing awaits approval, the module `filing` returns that proposal.
+//! Otherwise, four mechanisms each cover a different kind of repetition:
 //!
 //! 1. *Same `Idempotency-Key`.* The key journal (`node/api/src/idempotency`) returns the first
 //!    attempt's results, even after a restart or a later change of the record, unless the
 //!    transaction was lost. The other mechanisms need no key.
 //! 2. *The first transaction is still pending at this node.* The ledger does not show it yet, and
-//!    would reject a second one. The in-memory cache [`RecentChanges`] recognizes the equal change,
-//!    and returns the first transaction.
-//! 3. *The first transaction was executed.* `comparing` finds the same content in the newest
-//!    version, and nothing is sent. The content of a replaced version is refused with
-//!    `earlier-version`, unless `follows` names the newest one. A node that still awaits the newest
-//!    version from the member's other node refuses with `not-caught-up`.
+//!    would reject a second one. The in-memory cache [`RecentChanges`] recognizes the identical
+//!    change, and returns the first transaction.
+//! 3. *The first transaction was executed.* The module `comparing` finds the same content in the
+//!    newest version, and nothing is sent. The content of a replaced version is refused with
+//!    `earlier-version`, unless `follows` is set to the newest version. A node that still awaits
+//!    the newest version from the member's other node refuses with `not-caught-up`.
 //! 4. *The first transaction was pending, but not in the cache*, as after a restart or at another
 //!    node of the member. The contract rejects the second one. If the HTTP handler waited for that
-//!    outcome, it files the document again as following a version that no record has
-//!    (`NO_VERSION`). That never writes: it reports `unchanged` if the vault has the winning
-//!    version with the same content, and otherwise the conflict remains.
+//!    outcome, it submits the document again with `follows` set to the impossible value
+//!    `NO_VERSION`. That attempt only compares and never writes. It reports `unchanged` if the
+//!    vault holds the committed version with the same content. Otherwise the conflict remains.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -42,7 +42,7 @@ use super::{
 /// before this many are pending.
 const GENERATION_SIZE: usize = 25_000;
 
-/// The changes that are being drafted, or were sent recently, by their [`digest`].
+/// The changes that are being drafted or were sent recently. Each is identified by its [`digest`].
 #[derive(Default)]
 pub(super) struct RecentChanges {
     drafting: KeyedLock,
@@ -58,27 +58,28 @@ impl RecentChanges {
 
     fn remember(&self, digests: &[Hash], results: &[Result<AcceptedChange, FilingError>]) {
         let mut sent = self.sent.lock();
-        // Insert in reverse order: if a request has two equal changes, the first one commits.
+        // Insert in reverse order, so that the first of two identical changes stays in the cache.
+        // That is the one that commits.
         for (digest, result) in digests.iter().zip(results).rev() {
-            if let Ok(filed @ AcceptedChange { transaction: Some(_), .. }) = result {
+            if let Ok(accepted @ AcceptedChange { transaction: Some(_), .. }) = result {
                 if sent[0].len() >= GENERATION_SIZE {
                     sent[1] = std::mem::take(&mut sent[0]);
                 }
-                sent[0].insert(*digest, filed.clone());
+                sent[0].insert(*digest, accepted.clone());
             }
         }
     }
 }
 
-/// Identifies a change by its action, the version that it follows, and its content.
+/// Returns a hash that identifies a change by its action, record type, `follows` value and content.
 pub(super) fn digest(
     action: &str,
     record_type: RecordType,
     follows: Option<u32>,
     content: &[&[u8]],
 ) -> Hash {
-    let head = format!("{action} {} {follows:?}\n", record_type.name());
-    tagged("precinto/record-change", &[&[head.as_bytes()], content].concat())
+    let header = format!("{action} {} {follows:?}\n", record_type.name());
+    tagged("precinto/record-change", &[&[header.as_bytes()], content].concat())
 }
 
 /// Changes that are ready to be sent, and the officer on whose behalf they are sent.
@@ -96,24 +97,24 @@ impl RecordService {
     ) -> Vec<Result<AcceptedChange, FilingError>> {
         let service = self.clone();
         let count = digests.len();
-        let turn = self.0.recent.drafting.lock(digests.clone()).await;
+        let drafting_guard = self.0.recent.drafting.lock(digests.clone()).await;
         let change = async move {
-            let _guard = turn;
+            let _guard = drafting_guard;
             let pending = service.still_pending(&digests).await?;
             let (officer, drafts) = service.blocking(move |inner| draft(inner, pending)).await?;
             let results = service.send(officer, drafts).await;
             service.0.recent.remember(&digests, &results);
             Ok::<_, FilingError>(results)
         };
-        // A separate task caches the transactions even if the client disconnects, which is when a
-        // retry is likely.
+        // Run in a separate task, so that the transactions are cached even if the client
+        // disconnects. That is when a retry is most likely.
         let results = tokio::spawn(change.in_current_span()).await;
         let results = results.unwrap_or_else(|error| Err(internal(&error.into()).into()));
         results.unwrap_or_else(|error| vec![Err(error); count])
     }
 
-    /// Like [`RecordService::change`], for one change, which is not drafted if an equal one is
-    /// pending.
+    /// Like [`RecordService::change`], but for a single change. Does not call `draft` if an
+    /// identical change is pending.
     pub(super) async fn change_one(
         &self,
         (caller, digest): (OnBehalf, Hash),
@@ -121,7 +122,7 @@ impl RecordService {
     ) -> Result<AcceptedChange, FilingError> {
         let draft = move |inner: &Inner, mut pending: Vec<Option<AcceptedChange>>| {
             let (officer, draft) = match pending.pop().flatten() {
-                Some(filed) => (caller, Draft::repeating(filed)),
+                Some(accepted) => (caller, Draft::repeating(accepted)),
                 None => draft(inner)?,
             };
             Ok((officer, vec![Ok(draft)]))
@@ -133,16 +134,16 @@ impl RecordService {
         &self,
         digests: &[Hash],
     ) -> Result<Vec<Option<AcceptedChange>>, FilingError> {
-        let mut found = self.0.recent.find(digests);
-        let ids: Vec<_> = found.iter().flatten().filter_map(|it| it.transaction).collect();
+        let mut recent_changes = self.0.recent.find(digests);
+        let ids: Vec<_> = recent_changes.iter().flatten().filter_map(|it| it.transaction).collect();
         if !ids.is_empty() {
             let views =
                 self.0.node.wait(ids, Wait { attested: false, within: Duration::ZERO }).await?;
-            for (filed, view) in found.iter_mut().filter(|it| it.is_some()).zip(views) {
-                filed.take_if(|_| view.status != Status::Pending);
+            for (accepted, view) in recent_changes.iter_mut().filter(|it| it.is_some()).zip(views) {
+                accepted.take_if(|_| view.status != Status::Pending);
             }
         }
-        Ok(found)
+        Ok(recent_changes)
     }
 
     /// Submits the drafts' calls on behalf of an officer. Returns one result per draft, in order.
@@ -157,27 +158,27 @@ impl RecordService {
         };
         let calls: Vec<OfficerCall> = drafts.iter().filter_map(call).collect();
         let mut sent = self.0.node.call_as(officer, calls).await.into_iter();
-        let filed = drafts.into_iter().map(|draft| {
+        let accepted = drafts.into_iter().map(|draft| {
             let Draft { id, version, step } = draft?;
-            let filed = AcceptedChange { id, version, transaction: None, proposal: None };
+            let accepted = AcceptedChange { id, version, transaction: None, proposal: None };
             Ok(match step {
-                Step::Nothing => filed,
+                Step::Nothing => accepted,
                 Step::Approval(commitment) => {
-                    AcceptedChange { proposal: Some(commitment), ..filed }
+                    AcceptedChange { proposal: Some(commitment), ..accepted }
                 }
                 Step::Pending(transaction) => {
-                    AcceptedChange { transaction: Some(transaction), ..filed }
+                    AcceptedChange { transaction: Some(transaction), ..accepted }
                 }
                 Step::Call(_) => {
                     let sent = sent.next().expect("the node answers every call");
                     AcceptedChange {
                         transaction: Some(sent.map_err(FilingError::Refused)?),
-                        ..filed
+                        ..accepted
                     }
                 }
             })
         });
-        filed.collect()
+        accepted.collect()
     }
 }
 

@@ -43,17 +43,22 @@ impl RecordService {
                 let content = self.blocking(move |it| {
                     let content =
                         tables::read(&it.exchange.vault, &file).map_err(|it| internal(&it))?;
-                    // The file may have been erased while this call waited for its turn.
-                    if content.len() as u64 == state.bytes { Ok(content) } else { Err(partial()) }
+                    // Check the size: the file may have been erased while this call waited for a
+                    // decoder.
+                    if content.len() as u64 == state.bytes {
+                        Ok(content)
+                    } else {
+                        Err(incomplete_file_error())
+                    }
                 });
                 return cache.get((file, job), content).await;
             }
             index = state.chunks;
         }
-        Err(partial())
+        Err(incomplete_file_error())
     }
 }
 
-fn partial() -> NodeError {
+fn incomplete_file_error() -> NodeError {
     NodeError::new(codes::FILE_NOT_HERE, "this node lacks a part of the table's file").retryable()
 }

@@ -37,14 +37,15 @@ use crate::{
 /// decades.
 const MAX_VERSIONS: usize = 12;
 
-/// Maximum number of loaded versions of an own or common taxonomy, where records may name any
-/// version. All taxonomies of one partner share one such limit.
+/// Maximum number of versions loaded for each taxonomy that is common or belongs to this member.
+/// The limit is high because a record may use any version. For a partner, the limit applies to all
+/// of its taxonomies together.
 const MAX_TAXONOMY_VERSIONS: usize = 100;
 
-/// Time after a publication during which a check waits for the table's file, in milliseconds.
+/// Validation waits for a table's file until this many milliseconds after the table was published.
 const ARRIVES_WITHIN_MS: u64 = 5_000;
 
-/// Pause before a table is read again after the host could not run its decoder.
+/// Pause before a table is read again if the decoder process could not be started.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
 /// The result of reading a version's file.
@@ -58,13 +59,13 @@ enum Content {
 }
 
 impl Content {
-    fn is_due(&self) -> bool {
-        matches!(self, Content::Unknown(Some(at)) if *at <= Instant::now())
+    fn is_retry_due(&self) -> bool {
+        matches!(self, Content::Unknown(Some(retry_at)) if *retry_at <= Instant::now())
     }
 }
 
-/// A version of a code list. For HS editions and taxonomies, a record names the one that it uses,
-/// regardless of which is in force.
+/// A version of a code list. A record states which HS edition or taxonomy it uses, regardless of
+/// which one is in force.
 #[derive(PartialEq, Eq, Debug)]
 enum List {
     /// A code list, with its name and its effective date.
@@ -84,11 +85,11 @@ struct Source {
     checks: tables::List,
     /// Digest of the file with the codes.
     file: Hash,
-    /// The version's `source`, which may end with the file's layout.
+    /// The version's `source` field. Its end may specify the layout of the file.
     text: String,
     /// Whether this node has the file, and the file is within the size limit.
     is_available: bool,
-    /// Whether this node lacks the file, while other nodes may validate records against it.
+    /// Whether this node lacks the file although other nodes may be validating records against it.
     missing: bool,
     /// The member that published the table, or [`COMMON`].
     owner: String,
@@ -108,8 +109,8 @@ struct LoadedTables {
     checker: Arc<Checker>,
     /// The taxonomies among the sources.
     labels: Arc<LabelTables>,
-    /// For each schema table, the label of the last version in force that this binary does not
-    /// know.
+    /// Maps each schema table to the label of the version that was last reported as unknown to this
+    /// binary.
     unknown_schemas: BTreeMap<String, String>,
 }
 
@@ -156,28 +157,28 @@ impl PublishedTables {
             let bytes = exchange.stored_bytes(&source.file);
             source.is_available = bytes.is_some_and(|it| it <= source.checks.max_bytes());
         }
-        let mut known = self.0.lock();
-        if known.sources != sources || known.contents.iter().any(Content::is_due) {
-            let mut before: Vec<_> =
-                take(&mut known.sources).into_iter().zip(take(&mut known.contents)).collect();
+        let mut loaded = self.0.lock();
+        if loaded.sources != sources || loaded.contents.iter().any(Content::is_retry_due) {
+            let mut previous: Vec<_> =
+                take(&mut loaded.sources).into_iter().zip(take(&mut loaded.contents)).collect();
             let content = |source: &Source| {
-                let at = before.iter().position(|it| it.0 == *source && !it.1.is_due());
-                at.map_or_else(|| source.load(vault), |at| before.swap_remove(at).1)
+                let index = previous.iter().position(|it| it.0 == *source && !it.1.is_retry_due());
+                index.map_or_else(|| source.load(vault), |index| previous.swap_remove(index).1)
             };
-            known.contents = sources.iter().map(content).collect();
-            // Add the oldest first, so that the newer version wins if two labels name the same HS
-            // edition for the same day.
-            let versions = sources.iter().zip(&known.contents).rev();
+            loaded.contents = sources.iter().map(content).collect();
+            // Add the oldest first, so that the newer version wins if two versions have the same HS
+            // edition and effective date.
+            let versions = sources.iter().zip(&loaded.contents).rev();
             let tables = versions
                 .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
-            let versions = || sources.iter().zip(&known.contents);
+            let versions = || sources.iter().zip(&loaded.contents);
             let labels = versions().filter_map(|(source, content)| source.labels(content));
             let labels = LabelTables::new(&exchange.member, labels.collect());
             let missing = versions().filter(|it| matches!(it.1, Content::Unknown(_)));
             let missing = Vec::from_iter(missing.map(|it| it.0.file));
-            known.checker = Arc::new(Checker::new(with_taxonomies(tables, &labels, &missing)));
-            known.labels = Arc::new(labels);
-            known.sources = sources;
+            loaded.checker = Arc::new(Checker::new(with_taxonomies(tables, &labels, &missing)));
+            loaded.labels = Arc::new(labels);
+            loaded.sources = sources;
         }
         Ok(())
     }
@@ -189,34 +190,34 @@ impl PublishedTables {
 
     /// Records that a schema version is unknown. Returns whether it still needs to be reported.
     fn is_first_report(&self, table: &str, label: &str) -> bool {
-        let before = self.0.lock().unknown_schemas.insert(table.into(), label.into());
-        before.is_none_or(|before| before != label)
+        let previous = self.0.lock().unknown_schemas.insert(table.into(), label.into());
+        previous.is_none_or(|previous| previous != label)
     }
 }
 
 impl Inner {
     /// Returns the newest published schema that is in force and known to this binary. Unknown
-    /// schemas are skipped: only a few people are needed to publish a common table, and they could
-    /// otherwise stop filing at all nodes.
+    /// schemas are skipped. Otherwise the few people who are needed to publish a common table could
+    /// block filing on all nodes.
     pub(super) fn schema(
         &self,
         record_type: RecordType,
     ) -> Result<Option<&'static Schema>, NodeError> {
-        let mut known = None;
-        let mut unknown = None;
+        let mut known_schema = None;
+        let mut unknown_label = None;
         let today = Date::of_ms(wall_clock_ms());
         let name = format!("schema-{record_type}");
         self.ledger()?.each_edition(COMMON, &name, |TableVersion { edition, .. }| {
             if edition.effective <= today {
                 let schema = Schema::with_hash(edition.digest);
-                known = schema.filter(|it| it.record_type == record_type);
-                if known.is_none() {
-                    unknown.get_or_insert(edition.label);
+                known_schema = schema.filter(|it| it.record_type == record_type);
+                if known_schema.is_none() {
+                    unknown_label.get_or_insert(edition.label);
                 }
             }
-            known.is_none()
+            known_schema.is_none()
         })?;
-        if let Some(label) = unknown.filter(|it| self.codes.is_first_report(&name, it)) {
+        if let Some(label) = unknown_label.filter(|it| self.codes.is_first_report(&name, it)) {
             self.exchange.metrics.alarm("record");
             tracing::error!(
                 code = "unknown-schema",
@@ -225,11 +226,12 @@ impl Inner {
                 "this binary does not know the schema in force; using an older schema"
             );
         }
-        Ok(known)
+        Ok(known_schema)
     }
 
-    /// Whether a private record in this vault had the file before `published_ms`. Anyone who knows
-    /// an image's digest can publish it as a table, and that must not make the image public.
+    /// Whether the file belonged to a private record in this vault before `published_ms`. Anyone
+    /// who knows an image's digest can publish it as a table, and that must not make the image
+    /// public.
     pub(super) fn was_private_before(
         &self,
         file: Hash,
@@ -284,29 +286,29 @@ impl Source {
     }
 
     /// Adds the codes of this version, unless it is a taxonomy.
-    fn add(&self, content: &Content, known: Tables) -> Tables {
+    fn add(&self, content: &Content, tables: Tables) -> Tables {
         let codes = match content {
             Content::Codes(codes) => Some(codes),
             Content::Unusable => None,
-            Content::Unknown(_) => return self.add_missing(known),
+            Content::Unknown(_) => return self.add_missing(tables),
         };
         match (&self.list, codes) {
-            (List::Codes(name, from), Some(codes)) => known.with(name, *from, codes.iter()),
+            (List::Codes(name, from), Some(codes)) => tables.with(name, *from, codes.iter()),
             (List::Edition(_, from), Some(codes @ Codes { edition: Some(year), .. })) => {
-                known.with(&format!("hs-{year}"), *from, codes.iter())
+                tables.with(&format!("hs-{year}"), *from, codes.iter())
             }
-            _ => known,
+            _ => tables,
         }
     }
 
     /// Adds this version as one whose codes are unknown.
-    fn add_missing(&self, known: Tables) -> Tables {
+    fn add_missing(&self, tables: Tables) -> Tables {
         match &self.list {
-            List::Labels(_) => known,
-            List::Codes(name, from) => known.with_missing(name, *from),
+            List::Labels(_) => tables,
+            List::Codes(name, from) => tables.with_missing(name, *from),
             List::Edition(label, from) => match tables::edition(label) {
-                Ok(year) => known.with_missing(&format!("hs-{year}"), *from),
-                Err(_) => known,
+                Ok(year) => tables.with_missing(&format!("hs-{year}"), *from),
+                Err(_) => tables,
             },
         }
     }
@@ -352,8 +354,8 @@ impl Source {
     }
 }
 
-/// Adds each usable taxonomy under its names. `missing` has the digests of the files whose codes
-/// are unknown.
+/// Adds each usable taxonomy to `tables`, under every name by which records can refer to it.
+/// `missing` lists the digests of the files whose codes are unknown.
 fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -> Tables {
     for (names, PublishedLabels { version, labels, .. }) in labels.usable() {
         let edition = &version.edition;
@@ -373,8 +375,9 @@ fn sources(ledger: &LedgerState, member: &str) -> Result<Vec<Source>, NodeError>
     let mut sources: Vec<Source> = Vec::new();
     for name in Tables::PUBLISHED {
         let Some(checks) = tables::List::of(TableKind::Codes, name) else { continue };
-        let own = versions(ledger, member, name)?;
-        let versions = if own.is_empty() { versions(ledger, COMMON, name)? } else { own };
+        let own_versions = versions(ledger, member, name)?;
+        let versions =
+            if own_versions.is_empty() { versions(ledger, COMMON, name)? } else { own_versions };
         for version in versions {
             let edition = &version.edition;
             let list = match name {
@@ -400,24 +403,24 @@ pub(in crate::node) fn taxonomies(
     ledger: &LedgerState,
     member: &str,
 ) -> Result<Vec<TableVersion>, NodeError> {
-    let mut all = Vec::new();
+    let mut taxonomy_versions = Vec::new();
     let mut counts = BTreeMap::<(String, Option<String>), usize>::new();
     for table in ledger.all_tables()? {
         if tables::List::of(table.kind, &table.name) != Some(tables::List::Labels) {
             continue;
         }
-        let is_partners = ![member, COMMON].contains(&table.owner.as_str());
-        let name = (!is_partners).then(|| table.name.clone());
+        let is_partner_table = ![member, COMMON].contains(&table.owner.as_str());
+        let name = (!is_partner_table).then(|| table.name.clone());
         let count = counts.entry((table.owner.clone(), name)).or_default();
         if *count < MAX_TAXONOMY_VERSIONS {
             ledger.each_publication(&table.owner, &table.name, |version| {
-                all.push(version);
+                taxonomy_versions.push(version);
                 *count += 1;
                 *count < MAX_TAXONOMY_VERSIONS
             })?;
         }
     }
-    Ok(all)
+    Ok(taxonomy_versions)
 }
 
 /// Returns the versions of a table that validation uses, with the latest effective date first.
@@ -432,10 +435,10 @@ fn versions(ledger: &LedgerState, owner: &str, name: &str) -> Result<Vec<TableVe
 
 /// Reads a whole file from the vault.
 pub(in crate::node) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
-    let mut text = Vec::new();
+    let mut content = Vec::new();
     for index in 0.. {
         let Some(chunk) = vault.chunk(file, index)? else { break };
-        text.extend(chunk);
+        content.extend(chunk);
     }
-    Ok(text)
+    Ok(content)
 }

@@ -15,8 +15,8 @@ use crate::node::{
     services::exchange::{AgreementView, Exchange},
 };
 
-/// Discloses the legal name and the identifiers that match `entries`, as far as the member may use
-/// these fields now.
+/// Discloses the operator's legal name, and each identifier that matches one of `entries`. Omits
+/// the fields that the member may not use now.
 pub(super) fn holder(
     exchange: &Exchange,
     agreed: &AgreementView,
@@ -29,23 +29,24 @@ pub(super) fn holder(
     let document: Value = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
     let visible = basis.visible(&document, &copy.withheld);
     let mut pointers = Vec::from_iter(visible.pointer(LEGAL_NAME).map(|_| LEGAL_NAME.to_owned()));
-    for (at, written) in visible["identifiers"].as_array().into_iter().flatten().enumerate() {
-        let Some((scheme, value)) = written["scheme"].as_str().zip(written["value"].as_str())
+    for (index, identifier) in visible["identifiers"].as_array().into_iter().flatten().enumerate() {
+        let Some((scheme, value)) = identifier["scheme"].as_str().zip(identifier["value"].as_str())
         else {
             continue;
         };
-        let written = PublicIdentifier { scheme: scheme.into(), value: value.into() };
-        if entries.iter().any(|entry| spelt(entry, &written).is_some()) {
-            pointers.extend(["scheme", "value"].map(|it| format!("/identifiers/{at}/{it}")));
+        let identifier = PublicIdentifier { scheme: scheme.into(), value: value.into() };
+        if entries.iter().any(|entry| spelt(entry, &identifier).is_some()) {
+            pointers.extend(["scheme", "value"].map(|it| format!("/identifiers/{index}/{it}")));
         }
     }
     let is_chosen = |it: &Field| pointers.contains(&it.pointer);
     Ok(match copy.opening {
         Opening::Part(part) => part.narrowed(is_chosen),
         Opening::Secret(secret) => {
-            let whole = Record::read(record.record_type, copy.schema, &copy.text)
+            let full_record = Record::read(record.record_type, copy.schema, &copy.text)
                 .map_err(|it| internal(&it.into()))?;
-            Some(whole.show(&Secret::new(secret), is_chosen)).filter(|it| !it.fields.is_empty())
+            Some(full_record.show(&Secret::new(secret), is_chosen))
+                .filter(|it| !it.fields.is_empty())
         }
     })
 }

@@ -1,7 +1,7 @@
 //! A projection of the control results with an irregularity: the member's own, and those that
-//! partners share for alerts. Results are selected by their public facts, so no other document is
-//! read. For a partner's corrected or withdrawn result, the projection also holds the replaced
-//! findings.
+//! partners share for alerts. The public facts on the ledger show which results have one, so only
+//! their documents are read. If a partner corrects or withdraws a result, the projection also keeps
+//! the earlier findings.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::node::{
     },
 };
 
-/// The findings, and the revisions of partners' results.
+/// Tracks the findings, and the partners' corrections and withdrawals of them.
 #[derive(Default)]
 pub(super) struct Alerts(pub(super) Projected<Findings>);
 
@@ -37,11 +37,11 @@ impl Tracker for Alerts {
         records @ (_, versions): (RecordType, &[Version<Facts>]),
     ) -> Result<Schedule, NodeError> {
         let mut schedule = self.0.reconsider(exchange, agreed, records)?;
-        for (at, newest) in versions.iter().enumerate() {
+        for (index, newest) in versions.iter().enumerate() {
             if newest.number > 1 && newest.member != exchange.member {
                 let (revision, ends_ms) = revision(exchange, agreed, newest)?.unzip();
                 self.0.revise((newest.member.clone(), newest.id), revision);
-                schedule.extend(ends_ms.flatten().map(|it| (at, Recheck::At(it))));
+                schedule.extend(ends_ms.flatten().map(|it| (index, Recheck::At(it))));
             }
         }
         Ok(schedule)
@@ -62,7 +62,7 @@ fn revision(
 ) -> Result<Option<(Revision, Option<u64>)>, NodeError> {
     let from_ms = wall_clock_ms().saturating_sub(ANNOUNCED_MS);
     let mut earlier = Vec::new();
-    let mut ends = Vec::new();
+    let mut retention_ends = Vec::new();
     let mut was_shared = false;
     let mut replaced_ms = newest.recorded_ms;
     let mut versions = agreed.ledger.earlier(Findings::TYPE, newest);
@@ -70,13 +70,13 @@ fn revision(
         && let Some(version) = versions.next().transpose()?
     {
         if has_finding(&version) {
-            let shown = exchange.alert_document(agreed, &version, newest)?;
-            let document = shown.as_ref().map_or(&Value::Null, |it| &it.document);
+            let alert_document = exchange.alert_document(agreed, &version, newest)?;
+            let document = alert_document.as_ref().map_or(&Value::Null, |it| &it.document);
             if let Some(mut finding) = Finding::read(&version, document) {
-                finding.hides_firms |= shown.as_ref().is_some_and(|it| it.hides_operators);
+                finding.hides_firms |= alert_document.as_ref().is_some_and(|it| it.hides_operators);
                 earlier.push((Arc::new(finding), replaced_ms));
             }
-            ends.extend(shown.and_then(|it| it.ends_ms));
+            retention_ends.extend(alert_document.and_then(|it| it.ends_ms));
             was_shared = was_shared || exchange.former_alert_basis(agreed, &version).is_some();
         }
         replaced_ms = version.recorded_ms;
@@ -85,16 +85,17 @@ fn revision(
         return Ok(None);
     };
     earlier.reverse();
-    let first = agreed.ledger.version_by_number(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
+    let first_version =
+        agreed.ledger.version_by_number(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
     let revision = Revision {
         newest: Arc::new(facts),
         withdrawn: newest.withdrawn,
         is_shared: Findings::basis(exchange, agreed, newest)?.is_some(),
         was_shared,
-        first_ms: first.map_or(0, |it| it.0.recorded_ms),
+        first_ms: first_version.map_or(0, |it| it.0.recorded_ms),
         earlier,
     };
-    Ok(Some((revision, ends.into_iter().min())))
+    Ok(Some((revision, retention_ends.into_iter().min())))
 }
 
 /// Returns the fields of one version of a partner's result that may appear in an alert; null if

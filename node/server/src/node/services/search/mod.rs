@@ -42,7 +42,7 @@ use super::{
 };
 use crate::node::{owner, port::internal};
 
-/// Interval at which the indexes follow the ledger between requests.
+/// Interval at which the indexes are updated in the background.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Pause after a failed update, so that a damaged vault does not flood the log.
@@ -120,8 +120,8 @@ impl Indexes {
         }
     }
 
-    /// Returns the aliases that are in force for the node's member, however long the register takes
-    /// to load.
+    /// Returns the aliases that are in force for the node's member. Waits without a timeout until
+    /// the register is loaded.
     pub(in crate::node) async fn links(
         &self,
         lookup_key: &[u8; 32],
@@ -131,7 +131,7 @@ impl Indexes {
         Ok(register.links(&self.exchange.member, &tag))
     }
 
-    fn incomplete(&self, index: &str, content: &str) -> NodeError {
+    fn still_loading_error(&self, index: &str, content: &str) -> NodeError {
         let message = format!("the node is still loading {content}");
         self.exchange.loading.error(index, codes::INDEX_INCOMPLETE, &message)
     }
@@ -161,10 +161,9 @@ impl SearchPort for Indexes {
     fn register(&self) -> PortFuture<'_, IndexGuard<Register>> {
         Box::pin(async move {
             let register = timeout(INDEX_WAIT, self.register.current(&self.exchange)).await;
-            Ok(Box::new(
-                register
-                    .map_err(|_| self.incomplete(REGISTER, "the register of authorizations"))??,
-            ) as IndexGuard<Register>)
+            Ok(Box::new(register.map_err(|_| {
+                self.still_loading_error(REGISTER, "the register of authorizations")
+            })??) as IndexGuard<Register>)
         })
     }
 
@@ -172,8 +171,9 @@ impl SearchPort for Indexes {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let names = timeout(within, self.names.current()).await;
-            let names =
-                names.map_err(|_| self.incomplete(NameIndex::NAME, "the names of operators"))??;
+            let names = names.map_err(|_| {
+                self.still_loading_error(NameIndex::NAME, "the names of operators")
+            })??;
             Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as IndexGuard<NameIndex>)
         })
     }
@@ -182,14 +182,15 @@ impl SearchPort for Indexes {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let found = timeout(within, self.findings.current()).await;
-            let found = found.map_err(|_| self.incomplete(Findings::NAME, "the findings"))??;
+            let found =
+                found.map_err(|_| self.still_loading_error(Findings::NAME, "the findings"))??;
             Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &*it.0)) as IndexGuard<Findings>)
         })
     }
 
-    fn alert_documents(&self, of: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>> {
+    fn alert_documents(&self, requested: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>> {
         Box::pin(self.read(move |exchange, agreed| {
-            of.iter().map(|it| findings::document(exchange, agreed, it)).collect()
+            requested.iter().map(|it| findings::document(exchange, agreed, it)).collect()
         }))
     }
 
@@ -210,27 +211,28 @@ impl SearchPort for Indexes {
             let (index, is_current) = self.names.latest().await?;
             let find = move |exchange: &Exchange, agreed: &AgreementView| {
                 let query = NameQuery::new(&text);
-                let mut found = NameMatches { indexing: !is_current, ..NameMatches::default() };
+                let mut matches = NameMatches { indexing: !is_current, ..NameMatches::default() };
                 for (examined, (details, grade)) in index.find(&query).enumerate() {
-                    if found.authorizations.len() == limit || examined >= MAX_CANDIDATES {
-                        found.more = true;
+                    if matches.authorizations.len() == limit || examined >= MAX_CANDIDATES {
+                        matches.more = true;
                         break;
                     }
-                    if grade == Grade::Similar && found.similar.len() >= limit {
+                    if grade == Grade::Similar && matches.similar.len() >= limit {
                         continue;
                     }
-                    // The index may not yet reflect a withdrawal or a change of an agreement.
+                    // Check the record itself, because the index may not yet reflect a withdrawal
+                    // or a changed agreement.
                     let key = RecordKey { owner: details.member.clone(), id: details.id };
-                    let Some((number, document)) = usable(exchange, agreed, &key)? else {
+                    let Some((number, document)) = usable_document(exchange, agreed, &key)? else {
                         continue;
                     };
                     match query.grade_document(&document) {
-                        Some(Grade::Similar) => found.similar.push((key.owner, number)),
-                        Some(_) => found.authorizations.push((key.owner, number)),
+                        Some(Grade::Similar) => matches.similar.push((key.owner, number)),
+                        Some(_) => matches.authorizations.push((key.owner, number)),
                         None => {}
                     }
                 }
-                Ok(found)
+                Ok(matches)
             };
             self.read(find).await
         })
@@ -256,32 +258,37 @@ impl SearchPort for Indexes {
 
     fn disclose(
         &self,
-        of: BTreeMap<(MemberId, RecordId), Vec<String>>,
+        entries_by_record: BTreeMap<(MemberId, RecordId), Vec<String>>,
     ) -> PortFuture<'_, BTreeMap<(MemberId, RecordId), Disclosure>> {
         Box::pin(self.read(move |exchange, agreed| {
-            let mut all = BTreeMap::new();
-            for ((owner, id), entries) in of {
+            let mut disclosures = BTreeMap::new();
+            for ((owner, id), entries) in entries_by_record {
                 let record = RecordKey { owner: owner.clone(), id }.with(RecordType::Aeo);
-                all.extend(
+                disclosures.extend(
                     disclosing::holder(exchange, agreed, &record, &entries)?
                         .map(|it| ((owner, id), it)),
                 );
             }
-            Ok(all)
+            Ok(disclosures)
         }))
     }
 
-    fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>> {
+    fn details(
+        &self,
+        authorizations: Vec<(MemberId, String)>,
+    ) -> PortFuture<'_, Vec<OperatorDetails>> {
         Box::pin(self.read(move |exchange, agreed| {
-            let found = of.iter().map(|(member, number)| details(exchange, agreed, member, number));
+            let found = authorizations
+                .iter()
+                .map(|(member, number)| details(exchange, agreed, member, number));
             found.filter_map(Result::transpose).collect()
         }))
     }
 }
 
-/// Returns the authorization number and the document of an `aeo` record, as far as the member may
-/// use it now.
-fn usable(
+/// Returns the authorization number and the document of an `aeo` record. The document contains only
+/// the fields that the member may use now.
+fn usable_document(
     exchange: &Exchange,
     agreed: &AgreementView,
     key: &RecordKey,
@@ -306,13 +313,13 @@ fn details(
     member: &str,
     number: &str,
 ) -> Result<Option<OperatorDetails>, NodeError> {
-    let mut rare = Terms::default();
-    let mut frequent = Terms::default();
-    rare.reference(number);
-    frequent.member(member);
+    let mut rare_terms = Terms::default();
+    let mut frequent_terms = Terms::default();
+    rare_terms.reference(number);
+    frequent_terms.member(member);
     let search = Search {
         kind: RecordType::Aeo.name().into(),
-        terms: [rare.into_sorted(), frequent.into_sorted()].concat(),
+        terms: [rare_terms.into_sorted(), frequent_terms.into_sorted()].concat(),
         from_ms: 0,
         until_ms: u64::MAX,
         after: None,
@@ -327,7 +334,7 @@ fn details(
         }
         let key = RecordKey { owner: member.into(), id: entry.id };
         if let Some((number, document)) =
-            usable(exchange, agreed, &key)?.filter(|it| it.0 == number)
+            usable_document(exchange, agreed, &key)?.filter(|it| it.0 == number)
             && let Some(details) = OperatorDetails::read(member, &number, key.id, &document)
         {
             return Ok(Some(details));

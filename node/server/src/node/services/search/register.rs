@@ -1,5 +1,5 @@
-//! Keeps the register of authorizations current with the ledger. The first request starts its
-//! loading.
+//! Keeps the register of authorizations up to date with the ledger. The register is loaded at the
+//! first request.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ pub(super) const REGISTER: &str = "register";
 
 /// Maximum number of entries or events in one step, so that a node can stop while it loads a large
 /// register.
-const STEP: usize = 1000;
+const STEP_SIZE: usize = 1000;
 
 /// The first components of the state keys to load, in loading order.
 const KEY_PREFIXES: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
@@ -36,16 +36,16 @@ const KEY_PREFIXES: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
 #[derive(Default)]
 pub(super) struct LiveRegister(Arc<RwLock<Follower>>);
 
-/// The register, and the position up to which it has followed the ledger.
+/// The register, and the position up to which it includes the ledger's events.
 #[derive(Default)]
 pub(super) struct Follower {
     register: Register,
-    /// The first event that the register lacks; `None` before the first request.
+    /// The next event to apply to the register; `None` before the first request.
     next_event: Option<Position>,
     /// While the register is loading: the index into [`KEY_PREFIXES`], and the last key that was
     /// read.
     loading: Option<(usize, Option<Vec<u8>>)>,
-    /// Number of keys that loading has read.
+    /// Number of state keys loaded so far.
     loaded: u64,
 }
 
@@ -69,21 +69,21 @@ impl LiveRegister {
             || follower.register.needs_status_refresh(present_ms(&follower))
         {
             drop(follower);
-            let mut writing = self.0.clone().write_owned().await;
+            let mut write_guard = self.0.clone().write_owned().await;
             // Read under the lock, so that no step sees an older state than the step before it.
             let state = LedgerState::newest(ledger)?;
             let exchange = exchange.clone();
-            let (result, writing) = owner::blocking(move || {
-                let step = writing.step(&state);
-                if writing.has_reached(end) {
-                    let present_ms = exchange.link.present_ms(writing.register.state().time_ms);
-                    writing.register.refresh_statuses(present_ms);
+            let (result, write_guard) = owner::blocking(move || {
+                let step = write_guard.step(&state);
+                if write_guard.has_reached(end) {
+                    let present_ms = exchange.link.present_ms(write_guard.register.state().time_ms);
+                    write_guard.register.refresh_statuses(present_ms);
                 }
-                (step.and_then(|()| writing.report_progress(&exchange, &state)), writing)
+                (step.and_then(|()| write_guard.report_progress(&exchange, &state)), write_guard)
             })
             .await;
             result.map_err(|error| internal(&error))?;
-            follower = writing.downgrade();
+            follower = write_guard.downgrade();
         }
         Ok(OwnedRwLockReadGuard::map(follower, |it| &it.register))
     }
@@ -100,8 +100,9 @@ impl Follower {
     fn report_progress(&self, exchange: &Exchange, state: &LedgerState) -> anyhow::Result<()> {
         let mut progress = None;
         if let (Some(_), Some(contract)) = (&self.loading, state.contract_id(aeo::CONTRACT)?) {
-            let count =
-                |part| StateKey::new(contract).component(part).map(|it| exchange.count_keys(&it));
+            let count = |prefix| {
+                StateKey::new(contract).component(prefix).map(|it| exchange.count_keys(&it))
+            };
             progress =
                 Some((self.loaded, KEY_PREFIXES.into_iter().map(count).sum::<Result<_, _>>()?));
         }
@@ -115,8 +116,8 @@ impl Follower {
         let (height, time_ms) =
             view.head()?.map_or((0, 0), |it| (it.block.height, it.block.time_ms));
         let end = Position { height: height + 1, index: 0 };
-        // Installing a snapshot leaves a gap in the events. The snapshot's own block has a summary
-        // but no events, so check the summary of the previous block.
+        // Reload the register if an installed snapshot has left a gap in the events. The snapshot's
+        // own block has a summary but no events, so check the summary of the previous block.
         let next = match self.next_event {
             Some(next) if next >= end || view.summary(next.height - 1)?.is_some() => next,
             _ => {
@@ -137,7 +138,7 @@ impl Follower {
         if let Some(position) = self.loading.clone() {
             return self.load(view, contract, position);
         }
-        let events = view.events(next, STEP)?;
+        let events = view.events(next, STEP_SIZE)?;
         for stored in &events {
             let event = cbor::decode::<EventRecord>(&stored.bytes)?.event;
             if event.contract != aeo::CONTRACT {
@@ -151,7 +152,7 @@ impl Follower {
                 self.read_history(view, contract, &authorization)?;
             }
         }
-        self.next_event = Some(match events.get(STEP - 1) {
+        self.next_event = Some(match events.get(STEP_SIZE - 1) {
             Some(last) => Position { index: last.position.index + 1, ..last.position },
             None => {
                 self.register.advance(height, time_ms);
@@ -167,21 +168,21 @@ impl Follower {
         &mut self,
         view: &LedgerView,
         contract: u32,
-        (part, after): (usize, Option<Vec<u8>>),
+        (prefix_index, after): (usize, Option<Vec<u8>>),
     ) -> anyhow::Result<()> {
-        let prefix = StateKey::new(contract).component(KEY_PREFIXES[part])?;
-        let page = view.state_scan(prefix.as_bytes(), after.as_deref(), STEP)?;
+        let prefix = StateKey::new(contract).component(KEY_PREFIXES[prefix_index])?;
+        let page = view.state_scan(prefix.as_bytes(), after.as_deref(), STEP_SIZE)?;
         for (_, value) in &page {
-            match KEY_PREFIXES[part] {
+            match KEY_PREFIXES[prefix_index] {
                 ALIAS => self.register.set_alias(cbor::decode(value)?),
                 MRA => self.register.set_mra(cbor::decode(value)?),
                 _ => self.read_history(view, contract, &cbor::decode(value)?)?,
             }
         }
         self.loaded += page.len() as u64;
-        self.loading = match page.into_iter().nth(STEP - 1) {
-            Some((last, _)) => Some((part, Some(last))),
-            None => (part + 1 < KEY_PREFIXES.len()).then_some((part + 1, None)),
+        self.loading = match page.into_iter().nth(STEP_SIZE - 1) {
+            Some((last, _)) => Some((prefix_index, Some(last))),
+            None => (prefix_index + 1 < KEY_PREFIXES.len()).then_some((prefix_index + 1, None)),
         };
         Ok(())
     }

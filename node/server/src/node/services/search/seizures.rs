@@ -1,5 +1,5 @@
-//! The seized quantities of the usable control results. Results are selected by their public facts,
-//! so a result without a finding costs nothing.
+//! Totals of the seized quantities in the control results that the member may use. The public facts
+//! on the ledger show which results have a finding, so only their documents are read.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,8 @@ use crate::node::services::{
     projection::Projection,
 };
 
-/// Maximum length of a code in a schema, in bytes. A partial copy is not validated, so a partner
-/// could send any text.
+/// Maximum length that the schemas allow for a code, in bytes. It is enforced here because a
+/// partial copy is not validated, so a partner could send any text.
 const MAX_CODE_BYTES: usize = 40;
 
 /// A code; `None` if the field is absent or withheld.
@@ -72,13 +72,13 @@ impl Projection for Seizures {
 
     fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Self::Item {
         let Facts::Control(facts) = &version.facts else { return (Month::FIRST, Box::default()) };
-        let Some(all) = Seized::all(document) else {
+        let Some(seizures) = Seized::all(document) else {
             return (facts.month, [(Key::Unknown, 0)].into());
         };
         let code = |text: Option<&str>| text.filter(|it| it.len() <= MAX_CODE_BYTES).map(Box::from);
         let country = |field: &str| code(document["route"][field].as_str());
         let mut amounts = BTreeMap::<Key, u128>::new();
-        for it in all {
+        for it in seizures {
             let goods = [Some(it.irregularity), it.drug, Some(it.unit)].map(code);
             let route = Key::Route(goods.clone(), country("departure"), country("destination"));
             for key in [route, Key::Concealment(goods, code(it.concealment))] {
@@ -109,7 +109,7 @@ impl Projection for Seizures {
 }
 
 impl Seizures {
-    /// Adds the quantities of a scope to a summary.
+    /// Adds to `summary` the seized quantities of the members and months in `scope`.
     pub(super) fn add_to(&self, summary: &mut ControlSummary, scope: &SummaryScope) {
         let mut totals = BTreeMap::<&Key, Tally>::new();
         let months = self.0.iter().filter(|((member, month), _)| scope.has(member, *month));
@@ -120,7 +120,7 @@ impl Seizures {
         }
         let text = |code: &Code| code.as_deref().map(str::to_owned);
         for (key, Tally { amount, count }) in totals {
-            let of = |[irregularity, drug, unit]: &Goods| SeizedQuantity {
+            let base_row = |[irregularity, drug, unit]: &Goods| SeizedQuantity {
                 irregularity: text(irregularity).unwrap_or_default(),
                 drug: text(drug),
                 unit: text(unit).unwrap_or_default(),
@@ -133,14 +133,14 @@ impl Seizures {
                     let row = SeizedQuantity {
                         departure: text(from),
                         destination: text(to),
-                        ..of(goods)
+                        ..base_row(goods)
                     };
                     summary.seized_by_route.push(row);
                 }
                 Key::Concealment(goods, method) => {
                     summary
                         .seized_by_concealment
-                        .push(SeizedQuantity { concealment: text(method), ..of(goods) });
+                        .push(SeizedQuantity { concealment: text(method), ..base_row(goods) });
                 }
                 Key::Unknown => summary.seized_unknown = count,
             }

@@ -19,15 +19,16 @@ use crate::node::services::{
     projection::Projection,
 };
 
-/// Upper bounds of the ranges of delays, in whole days. The last range has no bound.
+/// Histogram buckets for the delay between a control and the entry of its result. Each value is an
+/// upper bound in whole days. The last bucket has no bound.
 const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
 
-/// The findings, in the order of a month's rows.
+/// The possible outcomes of a control, in the order in which a summary lists them.
 const FINDINGS: [Finding; 4] =
     [Finding::Conforming, Finding::Discrepancy, Finding::Minor, Finding::NotVerified];
 
-/// The key of one counter for a member and month. Every result has a list of keys, so the type is
-/// kept small. The first key in the list holds the month.
+/// The key of one counter for a member and month. A list of keys is stored for every control
+/// result, so the type must stay small. The first key in that list holds the month.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::node) enum Key {
     /// Month, index into [`FINDINGS`], and whether the selection was random.
@@ -83,7 +84,7 @@ impl Projection for Counters {
     fn include(&mut self, version: &Version<Facts>, keys: Self::Item) -> Self::Item {
         let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(version.member.clone()).or_default();
-        for key in dated(&keys) {
+        for key in with_month(&keys) {
             let tally = counters.entry(key).or_default();
             tally.count += 1;
             tally.findings += u64::from(is_irregular);
@@ -94,7 +95,7 @@ impl Projection for Counters {
     fn exclude(&mut self, owner: &str, keys: Self::Item) {
         let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(owner.into()).or_default();
-        for key in dated(&keys) {
+        for key in with_month(&keys) {
             if let Some(Tally { count: count @ 2.., findings }) = counters.remove(&key) {
                 let findings = findings - u64::from(is_irregular);
                 counters.insert(key, Tally { count: count - 1, findings });
@@ -103,7 +104,7 @@ impl Projection for Counters {
     }
 }
 
-fn dated(keys: &[Key]) -> impl Iterator<Item = (Month, Key)> {
+fn with_month(keys: &[Key]) -> impl Iterator<Item = (Month, Key)> {
     let month = match keys.first() {
         Some(Key::Row(month, ..) | Key::LeftOut(month)) => *month,
         _ => Month::FIRST,
@@ -126,7 +127,8 @@ fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
     };
     let mut keys = BTreeSet::from([Key::Row(facts.month, finding, random)]);
     keys.extend(facts.categories.iter().copied().map(Key::Category));
-    // The public chapter is known even if the lines are withheld.
+    // Count the HS chapter from the public facts, which is known even if the goods lines are
+    // withheld.
     keys.extend((facts.chapter != 0).then_some(Key::Chapter(facts.chapter)));
     for line in document["lines"].as_array().into_iter().flatten() {
         let chapter = line["hs"].as_str().and_then(|it| it.get(..2)?.parse().ok());
@@ -136,14 +138,14 @@ fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
     let time = |name: &str| parse_time(document[name].as_str()?);
     if let Some((controlled_ms, entered_ms)) = time("controlled").zip(time("entered")) {
         let days = entered_ms.saturating_sub(controlled_ms) / DAY_MS;
-        let exceeded = DELAYS.iter().flatten().filter(|bound| days > u64::from(**bound));
-        keys.insert(Key::Delay(exceeded.count() as u8));
+        let exceeded_bounds = DELAYS.iter().flatten().filter(|bound| days > u64::from(**bound));
+        keys.insert(Key::Delay(exceeded_bounds.count() as u8));
     }
     keys
 }
 
 impl Counters {
-    /// Returns the counts of a scope.
+    /// Returns the counts for the members and months in `scope`.
     pub(super) fn summary(&self, scope: &SummaryScope) -> ControlSummary {
         let delays = DELAYS.map(|days| DelayCount { days, count: 0 }).into();
         let mut summary = ControlSummary { delays, ..ControlSummary::default() };

@@ -18,13 +18,15 @@ pub(super) fn page(
     view: &LedgerView,
     filter: &TransactionFilter,
 ) -> anyhow::Result<TransactionPage> {
-    // The oldest summary belongs to the genesis or to a snapshot, and has no block.
-    let first = view.base()? + 1;
-    let newest = Cursor { height: last_height(view, first, filter.until_ms)?, index: u32::MAX };
+    // Skip the oldest block summary: it belongs to the genesis or to a snapshot, and has no stored
+    // block.
+    let first_height = view.base()? + 1;
+    let newest =
+        Cursor { height: last_height(view, first_height, filter.until_ms)?, index: u32::MAX };
     let start = filter.start.map_or(newest, |start| start.min(newest));
     let mut page = TransactionPage::default();
     let mut examined = 0;
-    for height in (first..=start.height).rev() {
+    for height in (first_height..=start.height).rev() {
         let Some(summary) = view.summary(height)?.filter(|it| it.time_ms >= filter.from_ms) else {
             break;
         };
@@ -72,7 +74,11 @@ pub(super) fn page(
 }
 
 /// Returns the events of one item of a block. A block stores its events in the order of its items.
-fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Result<Vec<Event>> {
+fn events_of(
+    view: &LedgerView,
+    block: &BlockSummary,
+    item_index: u32,
+) -> anyhow::Result<Vec<Event>> {
     let read = |index: u32| -> anyhow::Result<EventRecord> {
         let stored = view.events(Position { height: block.height, index }, 1)?.pop();
         Ok(cbor::decode(&stored.context("an event of a block is missing")?.bytes)?)
@@ -81,7 +87,7 @@ fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Resu
     let mut high = block.events;
     while low < high {
         let middle = low + (high - low) / 2;
-        match read(middle)?.index < item {
+        match read(middle)?.index < item_index {
             true => low = middle + 1,
             false => high = middle,
         }
@@ -89,7 +95,7 @@ fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Resu
     let mut events = Vec::new();
     for index in low..block.events {
         let record = read(index)?;
-        if record.index != item {
+        if record.index != item_index {
             break;
         }
         events.push(record.event);
@@ -97,14 +103,14 @@ fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Resu
     Ok(events)
 }
 
-/// Returns the height of the last block up to a ledger time, or a height below `first` if there is
-/// none.
+/// Returns the height of the last block whose ledger time is at most `until_ms`, or a height below
+/// `first_height` if there is none.
 pub(in crate::node) fn last_height(
     view: &LedgerView,
-    first: u64,
+    first_height: u64,
     until_ms: u64,
 ) -> anyhow::Result<u64> {
-    let mut low = first - 1;
+    let mut low = first_height - 1;
     let mut high = view.head()?.map_or(0, |head| head.block.height);
     while low < high {
         let middle = high - (high - low) / 2;
