@@ -28,7 +28,7 @@ function bundled(entry: string): string {
 }
 
 /** Returns the hash source with which the Content Security Policy allows an inline script or style. */
-function source(text: string): string {
+function cspHash(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
 
@@ -36,8 +36,8 @@ const style = bundled("page/style.css");
 const script = bundled("page/main.ts");
 const policy = [
   "default-src 'none'",
-  `script-src ${source(script)}`,
-  `style-src ${source(style)}`,
+  `script-src ${cspHash(script)}`,
+  `style-src ${cspHash(style)}`,
   "base-uri 'none'",
   "form-action 'none'",
   "require-trusted-types-for 'script'",

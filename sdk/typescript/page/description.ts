@@ -18,10 +18,10 @@ export function facts(all: Fact[]): HTMLElement {
 }
 
 /** A table cell. A phone shows each row as a card, with `title` in place of the table's headings. */
-export function titled(title: string | undefined, ...content: (Node | string)[]): HTMLElement {
-  const made = element("td", ...content);
-  made.dataset["title"] = title;
-  return made;
+export function titledCell(title: string | undefined, ...content: (Node | string)[]): HTMLElement {
+  const created = element("td", ...content);
+  created.dataset["title"] = title;
+  return created;
 }
 
 /** The library's own message, which is in English. */
@@ -48,39 +48,39 @@ export function description(
   describe: (asked: Asked) => Description,
   fingerprints: Fact[],
 ): HTMLElement {
-  const it = describe({});
-  const sections = element("div", ...it.sections.map((each) => section(w, each)));
+  const content = describe({});
+  const sections = element("div", ...content.sections.map((each) => section(w, each)));
   sections.ariaLive = "polite";
   const ask = (asked: Asked): void =>
     sections.replaceChildren(...describe(asked).sections.map((each) => section(w, each)));
   return element(
     "section",
     element(
-      `div.verdict.${it.verdict.tone}`,
-      element("h2", it.verdict.text),
-      element("p.lead", it.verdict.detail ?? ""),
+      `div.verdict.${content.verdict.tone}`,
+      element("h2", content.verdict.text),
+      element("p.lead", content.verdict.detail ?? ""),
       facts([
-        [w.t("subject"), { text: it.subject }],
-        [w.t("question"), { text: it.question }],
+        [w.t("subject"), { text: content.subject }],
+        [w.t("question"), { text: content.question }],
       ]),
     ),
-    element("p", it.signed),
-    ...it.notices.map((text) => element("p.notice", text)),
-    ...(it.problem ? [problem(w, it.problem)] : []),
-    ...(it.asks.effectiveMs !== undefined || it.asksScope ? [form(w, it, ask)] : []),
+    element("p", content.signed),
+    ...content.notices.map((text) => element("p.notice", text)),
+    ...(content.problem ? [problem(w, content.problem)] : []),
+    ...(content.asks.effectiveMs !== undefined || content.asksScope ? [form(w, content, ask)] : []),
     sections,
-    element("section.limits", ...limits(w, it.limits), facts(fingerprints)),
+    element("section.limits", ...limits(w, content.limits), facts(fingerprints)),
   );
 }
 
-function section(w: Words, it: Section): HTMLElement {
+function section(w: Words, content: Section): HTMLElement {
   return element(
     "article",
-    element("h3", it.title),
-    ...(it.verdict ? [element("div.standing", ...cell(it.verdict))] : []),
-    ...(it.texts ?? []).map((text) => element("p", text)),
-    facts(it.facts ?? []),
-    ...(it.table?.rows.length ? table(w, it.table) : []),
+    element("h3", content.title),
+    ...(content.verdict ? [element("div.standing", ...cell(content.verdict))] : []),
+    ...(content.texts ?? []).map((text) => element("p", text)),
+    facts(content.facts ?? []),
+    ...(content.table?.rows.length ? table(w, content.table) : []),
   );
 }
 
@@ -100,7 +100,7 @@ function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElemen
     const rows = choices[filter.selectedIndex]?.rows ?? all;
     const shown = rows.slice(start, start + PAGE);
     body.replaceChildren(
-      ...shown.map((row) => element("tr", ...row.map((it, at) => titled(columns[at], ...cell(it))))),
+      ...shown.map((row) => element("tr", ...row.map((it, at) => titledCell(columns[at], ...cell(it))))),
     );
     const values = {
       from: w.count(start + 1),

@@ -4,9 +4,9 @@ import { type Checked, checkFile, MAX_LIST_BYTES, type Proven, toHex, type Trust
 import type { Row } from "../src/rows.js";
 
 export const MAX_FILES = 5_000;
-const HASHED_AT_ONCE = 1024 * 1024;
+const HASH_CHUNK_BYTES = 1024 * 1024;
 
-export interface Chosen {
+export interface ChosenFile {
   path: string;
   file: File;
 }
@@ -20,7 +20,7 @@ export interface Item {
   parts?: { proven: Proven; rows: Row[] }[];
 }
 
-export const chosenOf = (file: File): Chosen => ({ path: file.webkitRelativePath || file.name, file });
+export const chosenOf = (file: File): ChosenFile => ({ path: file.webkitRelativePath || file.name, file });
 
 /** The part of the File System Access API that only Chromium has. */
 interface Handle extends FileSystemFileHandle {
@@ -33,7 +33,7 @@ interface Handle extends FileSystemFileHandle {
  */
 export async function addDirectory(
   item: DataTransferItem & { getAsFileSystemHandle?: () => Promise<Handle> },
-  found: Chosen[],
+  found: ChosenFile[],
 ): Promise<void> {
   // Chromium cannot read a directory's entries in a page that was opened from a disk, but it can read its
   // handles.
@@ -41,7 +41,7 @@ export async function addDirectory(
   else await walk(item.webkitGetAsEntry() as FileSystemDirectoryEntry, found);
 }
 
-async function walkHandle(handle: Handle, parent: string, found: Chosen[]): Promise<void> {
+async function walkHandle(handle: Handle, parent: string, found: ChosenFile[]): Promise<void> {
   const path = parent + handle.name;
   if (!handle.values) return void found.push({ path, file: await handle.getFile() });
   for await (const child of handle.values()) {
@@ -50,7 +50,7 @@ async function walkHandle(handle: Handle, parent: string, found: Chosen[]): Prom
   }
 }
 
-async function walk(directory: FileSystemDirectoryEntry, found: Chosen[]): Promise<void> {
+async function walk(directory: FileSystemDirectoryEntry, found: ChosenFile[]): Promise<void> {
   const reader = directory.createReader();
   for (;;) {
     const entries = await new Promise<FileSystemEntry[]>((...settle) => reader.readEntries(...settle));
@@ -69,15 +69,15 @@ async function walk(directory: FileSystemDirectoryEntry, found: Chosen[]): Promi
 async function digestOf(file: File): Promise<string> {
   if (file.size > MAX_LIST_BYTES) return "";
   const hash = sha256.create();
-  for (let at = 0; at < file.size; at += HASHED_AT_ONCE) {
-    hash.update(new Uint8Array(await file.slice(at, at + HASHED_AT_ONCE).arrayBuffer()));
+  for (let at = 0; at < file.size; at += HASH_CHUNK_BYTES) {
+    hash.update(new Uint8Array(await file.slice(at, at + HASH_CHUNK_BYTES).arrayBuffer()));
   }
   return toHex(hash.digest());
 }
 
 /** Checks the files one at a time. Each read yields to the event loop, so the page stays responsive. */
 export async function checkAll(
-  chosen: Chosen[],
+  chosen: ChosenFile[],
   trust: Trust,
   signal: AbortSignal,
   report: (share: number) => void,

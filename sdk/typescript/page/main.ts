@@ -1,6 +1,6 @@
 /** The verification page. It verifies the chosen files as soon as it also has a trust file. */
 import { equal, tagged } from "../src/bytes.js";
-import { code, facts as factsOf, inert } from "../src/describe/model.js";
+import { code, facts as factsOf, sanitize } from "../src/describe/model.js";
 import {
   describe,
   type Fact,
@@ -17,8 +17,8 @@ import {
 import { unlessRefused } from "../src/refused.js";
 import { signerSetHash } from "../src/signers.js";
 import { description, facts, problem } from "./description.js";
-import { element, required } from "./dom.js";
-import { addDirectory, checkAll, type Chosen, chosenOf, type Item, MAX_FILES } from "./files.js";
+import { element, requireElement } from "./dom.js";
+import { addDirectory, checkAll, type ChosenFile, chosenOf, type Item, MAX_FILES } from "./files.js";
 import { type Member, memberNames, provenMembers, readNames } from "./members.js";
 import { notesOf } from "./notes.js";
 import { report, summary } from "./report.js";
@@ -26,13 +26,13 @@ import { report, summary } from "./report.js";
 /** The files of `src/locales/` by language tag. `build.ts` inserts them. */
 declare const LOCALES: Record<string, Messages> & { en: Messages };
 
-const language = required("#language", HTMLSelectElement);
-const trustInput = required("#trust", HTMLInputElement);
-const trustState = required("#trust-state", HTMLElement);
-const proofInput = required("#proof", HTMLInputElement);
-const directoryInput = required("#directory", HTMLInputElement);
-const scanned = required("#scanned", HTMLTextAreaElement);
-const result = required("#result", HTMLElement);
+const language = requireElement("#language", HTMLSelectElement);
+const trustInput = requireElement("#trust", HTMLInputElement);
+const trustState = requireElement("#trust-state", HTMLElement);
+const proofInput = requireElement("#proof", HTMLInputElement);
+const directoryInput = requireElement("#directory", HTMLInputElement);
+const scanned = requireElement("#scanned", HTMLTextAreaElement);
+const result = requireElement("#result", HTMLElement);
 
 /** The read limit for a trust file. A larger file is truncated, and is therefore refused. */
 const MAX_TRUST_BYTES = 8 * 1024 * 1024;
@@ -43,7 +43,7 @@ let running = new AbortController();
 let messages = LOCALES.en;
 let members: Member[] = [];
 // A browser may remember what was chosen before the page was loaded again.
-let chosen: Chosen[] = [...(proofInput.files ?? [])].map(chosenOf);
+let chosen: ChosenFile[] = [...(proofInput.files ?? [])].map(chosenOf);
 
 function show(area: HTMLElement, view: (w: Words) => HTMLElement[]): void {
   const names = memberNames(members, messages["language.locale"]);
@@ -75,14 +75,14 @@ const read = async (file: File): Promise<Uint8Array> =>
 
 async function check(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // Clear the previous results.
-  const given = [...(trustInput.files ?? [])].slice(0, 4);
+  const trustInputs = [...(trustInput.files ?? [])].slice(0, 4);
   const isNames = (file: File): boolean => file.name.endsWith(".precinto");
-  const trustFiles = await Promise.all(given.filter((it) => !isNames(it)).map(read));
-  const nameFiles = await Promise.all(given.filter(isNames).map(read));
+  const trustFiles = await Promise.all(trustInputs.filter((it) => !isNames(it)).map(read));
+  const nameFiles = await Promise.all(trustInputs.filter(isNames).map(read));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {
     return show(trustState, (w) =>
-      chosen.length + given.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
+      chosen.length + trustInputs.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
     );
   }
   const trusted = loadTrust(trustFiles, nameFiles);
@@ -99,24 +99,26 @@ async function check(signal: AbortSignal): Promise<void> {
   for (const { checked } of items) {
     if (checked.result === "verified" && checked.proven) members.push(...provenMembers(checked.proven));
   }
-  const all = (): void =>
-    showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, one)]);
+  const showReport = (): void =>
+    showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, showFile)]);
   function cutOff(w: Words, item: Item): HTMLElement[] {
     const list = item.checked.result === "verified" && item.checked.list;
     const text = list && list.knownMs < list.timeMs && summary(w, item, notesOf([item], trust, w));
     return text ? [element("p.problem", text)] : [];
   }
-  const one = (item: Item, { path, digest, checked } = item): void =>
+  const showFile = (item: Item, { path, digest, checked } = item): void =>
     showResult((w) => [
       ...cutOff(w, item),
-      ...(items.length > 1 ? [Object.assign(element("button", w.t("report.back")), { onclick: all })] : []),
+      ...(items.length > 1
+        ? [Object.assign(element("button", w.t("report.back")), { onclick: showReport })]
+        : []),
       description(w, (asked) => describe(checked, trust, w, asked), [
-        ...factsOf([w.t("file"), inert(path)], ["SHA-256", code(digest)]),
+        ...factsOf([w.t("file"), sanitize(path)], ["SHA-256", code(digest)]),
         ...network(w),
       ]),
     ]);
-  if (items.length === 1) one(items[0] as Item);
-  else all();
+  if (items.length === 1) showFile(items[0] as Item);
+  else showReport();
 }
 
 /**
@@ -170,7 +172,7 @@ function put(files: File[], input: HTMLInputElement): void {
 }
 
 /** Sets the files to check, and clears the inputs other than `source`. */
-function choose(files: Chosen[], source?: HTMLInputElement): void {
+function choose(files: ChosenFile[], source?: HTMLInputElement): void {
   chosen = files;
   if (source !== directoryInput) directoryInput.value = "";
   if (source !== proofInput) put(source ? [] : files.map((it) => it.file), proofInput);
@@ -183,7 +185,7 @@ function choose(files: Chosen[], source?: HTMLInputElement): void {
  */
 async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
   const mayTrust = items.length <= 2 || !trustInput.files?.length;
-  const found = [] as Chosen[];
+  const found = [] as ChosenFile[];
   const trustFiles = [] as File[];
   // The items are readable only during the event, so all reads start immediately.
   await Promise.all(
@@ -225,7 +227,7 @@ for (const input of [proofInput, directoryInput]) {
     start(() => choose([...(input.files ?? [])].map(chosenOf), input)),
   );
 }
-required("#verify-text", HTMLElement).addEventListener("click", () => {
+requireElement("#verify-text", HTMLElement).addEventListener("click", () => {
   void start(() => choose([chosenOf(new File([scanned.value], messages.scanned))]));
 });
 document.addEventListener("dragover", (event) => event.preventDefault());

@@ -2,7 +2,7 @@
  * Reads the names of the network and its members. A JSON trust file has no names, and a member's id does
  * not always start with its country code.
  */
-import { Reader } from "../src/cbor.js";
+import { CborReader } from "../src/cbor.js";
 import type { Proven } from "../src/index.js";
 import { unlessRefused } from "../src/refused.js";
 import { GOVERNANCE, parseKey } from "../src/state.js";
@@ -13,7 +13,7 @@ export interface Member {
   country: string;
 }
 
-function readMember(reader: Reader): Member {
+function readMember(reader: CborReader): Member {
   reader.array(4);
   const member = { id: reader.text(), name: reader.text(), country: reader.text() };
   reader.bytes(32); // root key
@@ -22,7 +22,7 @@ function readMember(reader: Reader): Member {
 
 /** Returns the network's name and its founders; null if the file is not a genesis. */
 export function readNames(file: Uint8Array): { network: string; founders: Member[] } | null {
-  const reader = new Reader(file, "the genesis", "trust");
+  const reader = new CborReader(file, "the genesis", "trust");
   return unlessRefused(() => {
     reader.array(8);
     reader.number(); // protocol version
@@ -39,7 +39,7 @@ export function provenMembers({ claims }: Proven): Member[] {
     const parsed = parseKey(key);
     const kind = parsed?.contract === GOVERNANCE && new TextDecoder().decode(parsed.components[0]);
     if (!value || (kind !== "member" && kind !== "former-member")) return [];
-    const reader = new Reader(value, "a member", "malformed");
+    const reader = new CborReader(value, "a member", "malformed");
     if (kind === "former-member") reader.array(2);
     return unlessRefused(() => [readMember(reader)]) ?? [];
   });

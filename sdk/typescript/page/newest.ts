@@ -6,7 +6,7 @@ import type { Proven, ProvenListing, StateRecord, Trust } from "../src/index.js"
 import { listingOf } from "../src/listing.js";
 import { stateKey } from "../src/state.js";
 
-interface Listed {
+interface FileListing {
   /** The prefix, in hex. */
   key: string;
   records: StateRecord[];
@@ -20,8 +20,8 @@ export const listingsOf = ({ claims }: Proven): ProvenListing[] =>
 export const operatorKey = (trust: Trust, kind: "h" | "i", tag: string): Uint8Array =>
   stateKey(trust.contracts.get("aeo") ?? 0, kind, hexToBytes(tag));
 
-export class Newest {
-  readonly #listed = new Map<string, Listed>();
+export class NewestState {
+  readonly #listed = new Map<string, FileListing>();
   readonly #keys: string[];
   readonly #removals = new Map<string, Uint8Array>();
   readonly #signers = new Map<string, Proven["signers"]["signers"][number]>();
@@ -71,7 +71,7 @@ export class Newest {
     const all = [...prefix].flatMap((_, at) => this.#listed.get(key.slice(0, 2 * at + 2)) ?? []);
     if (all.length === 0) return null;
     for (let at = this.#after(key); this.#keys[at]?.startsWith(key); at++) {
-      all.push(this.#listed.get(this.#keys[at] as string) as Listed);
+      all.push(this.#listed.get(this.#keys[at] as string) as FileListing);
     }
     let records: StateRecord[] = [];
     for (const listed of all.sort((a, b) => a.rank - b.rank)) {

@@ -5,8 +5,8 @@
 import { toHex } from "../src/bytes.js";
 import { oneLine, sectionsOf } from "../src/describe/index.js";
 import { rowAnswer } from "../src/describe/list.js";
-import { inert, joined } from "../src/describe/model.js";
-import { fateOf, recordsOf } from "../src/describe/records.js";
+import { sanitize, joined } from "../src/describe/model.js";
+import { laterChangeOf, recordsOf } from "../src/describe/records.js";
 import {
   benefits,
   type Exported,
@@ -19,7 +19,7 @@ import {
 import { rowDecider } from "../src/rows.js";
 import { stateKey } from "../src/state.js";
 import type { Item } from "./files.js";
-import { listingsOf, Newest, operatorKey } from "./newest.js";
+import { listingsOf, NewestState, operatorKey } from "./newest.js";
 
 /**
  * The notes of each file: one for its query, or one for each entry of its list. A note describes the
@@ -35,9 +35,9 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
   const partsOf = ({ checked, parts = [] }: Item): NonNullable<Item["parts"]> =>
     checked.result !== "verified" ? [] : checked.proven ? [{ proven: checked.proven, rows: [] }] : parts;
   const bundles = items.flatMap((it) =>
-    partsOf(it).map(({ proven }) => ({ proven, file: inert(it.path) })),
+    partsOf(it).map(({ proven }) => ({ proven, file: sanitize(it.path) })),
   );
-  const newest = new Newest(bundles, trust);
+  const newest = new NewestState(bundles, trust);
   const aeo = trust.contracts.get("aeo");
 
   function notes(item: Item): (string | null)[] {
@@ -88,15 +88,15 @@ function answerLine(
   const times = { effectiveMs, knownMs: data === own ? knownMs : data.timeMs };
   if (subject) return oneLine(w, data, { subject, ...times });
   const now = recordsOf(data, exported, trust);
-  const fates = recordsOf(own, exported, trust).map(({ version }, at) => {
-    return w.t(fateOf(version, now[at]?.versions.at(-1) ?? version) ?? "notarized");
+  const laterChanges = recordsOf(own, exported, trust).map(({ version }, at) => {
+    return w.t(laterChangeOf(version, now[at]?.versions.at(-1) ?? version) ?? "notarized");
   });
   const claims = listingsOf(data).filter((it) => !it.versions);
   const sections = sectionsOf(w, { ...data, claims, disclosed: null }, undefined, trust, times).all;
   const reasons = benefits(data, times).flatMap((it) =>
     it.reason === "due" ? [] : w.t(`reason.${it.reason}`),
   );
-  return joined([...fates, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
+  return joined([...laterChanges, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
 }
 
 /** The results that need the reader's attention, the most urgent first. */

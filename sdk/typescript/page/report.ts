@@ -1,10 +1,10 @@
 /**
  * The printable audit report on several files: the checker's name, the time, the network and the results.
  */
-import { inert, joined } from "../src/describe/model.js";
+import { sanitize, joined } from "../src/describe/model.js";
 import { type Cell, describe, type Description, type Fact, type Trust, type Words } from "../src/index.js";
 import type { ProvenHead } from "../src/list.js";
-import { cell, facts, limits, titled } from "./description.js";
+import { cell, facts, limits, titledCell } from "./description.js";
 import { element } from "./dom.js";
 import type { Item } from "./files.js";
 import { grouped, type Notes, notesOf } from "./notes.js";
@@ -27,8 +27,8 @@ const LIMITS = [
   "report.limit.complete",
 ] as const;
 /** The maximum number of flagged files that the summary names. The table lists all of them first. */
-const MOST_NAMED = 20;
-const ROWS_AT_ONCE = 100;
+const MAX_NAMED_FILES = 20;
+const ROWS_PER_BATCH = 100;
 
 /** The name that the reader typed. It outlives a change of the language or the files. */
 let checker = "";
@@ -55,10 +55,10 @@ export function report(
     w.t("report.verified", { count: w.count(verified), total: w.count(items.length) }),
     ...findings.map(([it, files]) => w.t(`report.${it}`, { count: w.count(files.length) })),
   ];
-  const named = flagged.map((it) => {
-    const { result } = it.checked;
-    const why = result === "verified" ? summary(w, it, notes) : w.t(`result.${result}`);
-    return element("li", element("strong", inert(it.path)), ` – ${why}`);
+  const named = flagged.map((entry) => {
+    const { result } = entry.checked;
+    const why = result === "verified" ? summary(w, entry, notes) : w.t(`result.${result}`);
+    return element("li", element("strong", sanitize(entry.path)), ` – ${why}`);
   });
   const print = Object.assign(element("button", w.t("report.print")), { onclick: () => window.print() });
   return element(
@@ -68,8 +68,8 @@ export function report(
       element("h2", lead.join("; ")),
       element(
         "ul",
-        ...named.slice(0, MOST_NAMED),
-        ...(named.length > MOST_NAMED ? [element("li", "…")] : []),
+        ...named.slice(0, MAX_NAMED_FILES),
+        ...(named.length > MAX_NAMED_FILES ? [element("li", "…")] : []),
       ),
       element("p.hint", w.t("report.meaning")),
     ),
@@ -108,15 +108,15 @@ function* rows(
   open: (item: Item) => void,
 ): Generator<HTMLElement> {
   for (const item of items) {
-    const it = describe(item.checked, trust, w);
-    yield row(w, item, it, summary(w, item, notes), open);
-    const entries = item.checked.kind === "list" ? (it.sections[0]?.table?.rows ?? []) : [];
+    const content = describe(item.checked, trust, w);
+    yield row(w, item, content, summary(w, item, notes), open);
+    const entries = item.checked.kind === "list" ? (content.sections[0]?.table?.rows ?? []) : [];
     for (const [at, [entry, answer, subject, tie]] of entries.entries()) {
       const note = notes.get(item)?.[at];
       const cells = [entry, tie, subject, { text: note ?? "", tone: "suspended" as const }, answer];
       yield element(
         "tbody",
-        element("tr", ...cells.map((value) => titled("", ...cell(value ?? { text: "" })))),
+        element("tr", ...cells.map((value) => titledCell("", ...cell(value ?? { text: "" })))),
       );
     }
   }
@@ -124,19 +124,19 @@ function* rows(
 
 /** Builds the table in batches, so that the page stays responsive. Printing adds all remaining rows. */
 function table(w: Words, remaining: Generator<HTMLElement>): HTMLElement {
-  const made = element(
+  const created = element(
     "table",
     element("thead", element("tr", ...COLUMNS.map((it) => element("th", w.t(it))))),
   );
-  function step(count = ROWS_AT_ONCE): void {
+  function step(count = ROWS_PER_BATCH): void {
     for (let next = remaining.next(); !next.done; next = remaining.next()) {
-      made.append(next.value);
-      if (--count === 0) return void setTimeout(() => made.isConnected && step());
+      created.append(next.value);
+      if (--count === 0) return void setTimeout(() => created.isConnected && step());
     }
   }
   window.onbeforeprint = () => step(Infinity);
   step();
-  return made;
+  return created;
 }
 
 function checkedBy(w: Words): HTMLElement {
@@ -156,23 +156,29 @@ function signatures(w: Words, { signedBy, timeMs }: ProvenHead): string {
   return joined([`${w.t("signer")} ${members}`, w.time(timeMs)]);
 }
 
-function row(w: Words, item: Item, it: Description, note: string, open: (item: Item) => void): HTMLElement {
+function row(
+  w: Words,
+  item: Item,
+  content: Description,
+  note: string,
+  open: (item: Item) => void,
+): HTMLElement {
   const { path, digest, checked } = item;
-  const name = Object.assign(element("button", inert(path)), { onclick: () => open(item) });
+  const name = Object.assign(element("button", sanitize(path)), { onclick: () => open(item) });
   const result = w.t(`result.${checked.result}`);
   const head = checked.result === "verified" && (checked.proven ?? checked.list);
   const values: Cell[] = head
-    ? [{ text: result }, { text: it.subject }, { text: it.question }, it.verdict]
+    ? [{ text: result }, { text: content.subject }, { text: content.question }, content.verdict]
     : [
-        { text: result, tone: it.verdict.tone ?? "neutral" },
-        { text: joined([it.verdict.detail, it.signed], " "), detail: it.problem },
+        { text: result, tone: content.verdict.tone ?? "neutral" },
+        { text: joined([content.verdict.detail, content.signed], " "), detail: content.problem },
       ];
   const cells = values.map((value, at) =>
-    titled(head || at === 0 ? w.t(COLUMNS[at + 1] ?? "file") : "", ...cell(value)),
+    titledCell(head || at === 0 ? w.t(COLUMNS[at + 1] ?? "file") : "", ...cell(value)),
   );
   if (!head) cells.at(-1)?.setAttribute("colspan", "3");
-  const remarks = note ? [element("strong.suspended", note), ...it.notices] : it.notices;
-  const below = titled(
+  const remarks = note ? [element("strong.suspended", note), ...content.notices] : content.notices;
+  const below = titledCell(
     "",
     ...remarks.map((text) => element("div.notice", text)),
     element("div.hint", head ? signatures(w, head) : ""),
@@ -181,7 +187,11 @@ function row(w: Words, item: Item, it: Description, note: string, open: (item: I
   below.setAttribute("colspan", `${COLUMNS.length}`);
   return element(
     "tbody",
-    element("tr", titled(w.t("file"), name, element("div.hint", w.t(`file.${checked.kind}`))), ...cells),
+    element(
+      "tr",
+      titledCell(w.t("file"), name, element("div.hint", w.t(`file.${checked.kind}`))),
+      ...cells,
+    ),
     element("tr", below),
   );
 }

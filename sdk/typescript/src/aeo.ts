@@ -1,6 +1,6 @@
 /** The `aeo` contract: an operator's recorded authorizations, and their status at any time. */
 import { toHex } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { Refused } from "./refused.js";
@@ -121,7 +121,7 @@ export interface Withholding {
  * The reference prefix of automatic decisions: the extension of a withholding to a linked operator, and the
  * lifting of that extension when the original withholding is lifted.
  */
-const AUTOMATIC = "not-published/from/";
+const AUTOMATIC_PREFIX = "not-published/from/";
 
 /**
  * Whether, by `knownMs`, a supervisor of the party had manually lifted a withholding that was automatically
@@ -129,10 +129,12 @@ const AUTOMATIC = "not-published/from/";
  */
 export function isReleased(of: Authorization, party: string, knownMs: bigint): boolean {
   const log = (of.withholdings ?? []).filter((it) => it.party === party && it.recordedMs <= knownMs);
-  return log.some((it, at) => {
+  return log.some((decision, at) => {
     const before = log[at - 1];
-    const followsExtension = before?.action === "withhold" && before.reference.startsWith(AUTOMATIC);
-    return followsExtension && it.action === "lift" && !it.reference.startsWith(AUTOMATIC);
+    const followsExtension = before?.action === "withhold" && before.reference.startsWith(AUTOMATIC_PREFIX);
+    return (
+      followsExtension && decision.action === "lift" && !decision.reference.startsWith(AUTOMATIC_PREFIX)
+    );
   });
 }
 
@@ -190,12 +192,12 @@ export class Authorization {
    * none. A bundle contains nothing that was recorded after its own time (`Proven.timeMs`).
    */
   standing(effectiveMs: bigint, knownMs: bigint): Standing | null {
-    const stood = this.#recorded(effectiveMs, knownMs);
-    if (!stood || !["valid", "not-yet-valid", "suspended"].includes(stood.standing)) return stood;
-    if (this.issuerLeft === "unproven") return { ...stood, standing: "issuer-unproven" };
+    const result = this.#recorded(effectiveMs, knownMs);
+    if (!result || !["valid", "not-yet-valid", "suspended"].includes(result.standing)) return result;
+    if (this.issuerLeft === "unproven") return { ...result, standing: "issuer-unproven" };
     return hasLeft(this.issuerLeft, effectiveMs, knownMs)
-      ? { ...stood, standing: "issuer-left", sinceMs: this.issuerLeft }
-      : stood;
+      ? { ...result, standing: "issuer-left", sinceMs: this.issuerLeft }
+      : result;
   }
 
   /** Returns the status from the history, without considering whether the issuer has left the network. */
@@ -203,13 +205,13 @@ export class Authorization {
     const known = this.history.filter(({ recordedMs }) => recordedMs <= knownMs);
     const grant = known[0];
     if (grant === undefined) return null;
-    const counting = known.filter((it) => it === grant || it.effectiveMs <= effectiveMs).reverse();
-    const given = counting.find(({ action }) => action !== "amend") ?? grant;
-    const period = counting.find(({ action }) => action === "certify" || action === "amend") ?? grant;
+    const effective = known.filter((it) => it === grant || it.effectiveMs <= effectiveMs).reverse();
+    const statusChange = effective.find(({ action }) => action !== "amend") ?? grant;
+    const period = effective.find(({ action }) => action === "certify" || action === "amend") ?? grant;
     const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = period;
     const start = BigInt(validFrom) * DAY_MS;
     const end = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
-    const stood = (standing: Standing["standing"], sinceMs: bigint) => ({
+    const result = (standing: Standing["standing"], sinceMs: bigint) => ({
       standing,
       sinceMs,
       terms,
@@ -217,14 +219,17 @@ export class Authorization {
       validFrom,
     });
 
-    if (given.status !== "valid" && given.status !== "suspended")
-      return stood(given.status, given.effectiveMs);
-    if (end !== null && effectiveMs >= end) return stood("expired", expiredSince(counting));
-    if (given.status === "suspended") return stood("suspended", given.effectiveMs);
-    const { recordedMs } = counting[0] ?? grant;
+    if (statusChange.status !== "valid" && statusChange.status !== "suspended")
+      return result(statusChange.status, statusChange.effectiveMs);
+    if (end !== null && effectiveMs >= end) return result("expired", expiredSince(effective));
+    if (statusChange.status === "suspended") return result("suspended", statusChange.effectiveMs);
+    const { recordedMs } = effective[0] ?? grant;
     if (effectiveMs < start)
-      return stood("not-yet-valid", recordedMs < effectiveMs ? recordedMs : effectiveMs);
-    return stood("valid", given === grant || given.effectiveMs < start ? start : given.effectiveMs);
+      return result("not-yet-valid", recordedMs < effectiveMs ? recordedMs : effectiveMs);
+    return result(
+      "valid",
+      statusChange === grant || statusChange.effectiveMs < start ? start : statusChange.effectiveMs,
+    );
   }
 }
 
@@ -350,14 +355,14 @@ function readTransition({ payload, timeMs, transaction }: LogEntry): Transition 
   });
 }
 
-function readPerson(reader: Reader): void {
+function readPerson(reader: CborReader): void {
   const fields = reader.array(1, 2);
   reader.bytes(32); // key id
   reader.optional(1, fields, () => reader.bytes(16)); // pseudonym
 }
 
 /** Reads the state of an authorization that is stored with each transition. */
-export function readState(reader: Reader): { validFrom: number; terms: Terms; status: Status } {
+export function readState(reader: CborReader): { validFrom: number; terms: Terms; status: Status } {
   reader.array(9);
   reader.bytes(32); // tag
   reader.text(); // member
@@ -371,7 +376,7 @@ export function readState(reader: Reader): { validFrom: number; terms: Terms; st
   return { validFrom, terms, status };
 }
 
-function readTerms(reader: Reader): Terms {
+function readTerms(reader: CborReader): Terms {
   const fields = reader.array(4, 6);
   const types = reader.list(() => reader.oneOf(TYPES));
   const roles = reader.list(() => reader.oneOf(SUPPLY_CHAIN_ROLES));

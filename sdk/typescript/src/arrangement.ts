@@ -1,7 +1,7 @@
 /** The `aeo` contract: mutual recognition arrangements (MRAs), and the aliases of an identifier. */
 import { SUPPLY_CHAIN_ROLES, type Terms, TYPES } from "./aeo.js";
 import { toHex } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import type { StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
@@ -48,12 +48,12 @@ function subject(aeo: number | undefined, prefix: Uint8Array, kind: string): Uin
   return String.fromCharCode(...(key.components[0] ?? [])) === kind ? key.components[1] : undefined;
 }
 
-function values<T>(records: StateRecord[], what: string, read: (reader: Reader) => T): T[] {
+function values<T>(records: StateRecord[], what: string, read: (reader: CborReader) => T): T[] {
   return records.map(({ value }) => decode(value ?? new Uint8Array(), what, read));
 }
 
 /** Reads a list of structures that have `fields` fields each. */
-function structures<T>(reader: Reader, fields: number, read: () => T): T[] {
+function structures<T>(reader: CborReader, fields: number, read: () => T): T[] {
   return reader.list(() => {
     reader.array(fields);
     return read();
@@ -88,7 +88,7 @@ export function aliases(
   return tag?.length === 32 ? { tag: toHex(tag), found: values(records, "an alias", readAlias) } : null;
 }
 
-function readArrangement(reader: Reader): Arrangement {
+function readArrangement(reader: CborReader): Arrangement {
   reader.array(5);
   reader.text(); // id
   const terms = reader.array(7, 8);
@@ -115,7 +115,7 @@ function readArrangement(reader: Reader): Arrangement {
   };
 }
 
-function readAlias(reader: Reader): Alias {
+function readAlias(reader: CborReader): Alias {
   reader.array(6);
   reader.bytes(32); // alias tag
   const operator = toHex(reader.bytes(32));

@@ -79,16 +79,16 @@ export interface Benefit {
   results: Eligibility[];
 }
 
-type Asked = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint } & Pick<Proven, "removals">;
-type Times = Pick<Asked, "effectiveMs" | "knownMs">;
+type ResolvedQuery = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint } & Pick<Proven, "removals">;
+type Times = Pick<ResolvedQuery, "effectiveMs" | "knownMs">;
 type Inputs = ReturnType<typeof inputsOf>;
 type Pair = [party: string, issuer: string];
-type Reasoned = [reason: BenefitReason, sinceMs: bigint | null];
+type Outcome = [reason: BenefitReason, sinceMs: bigint | null];
 
 const latest = (...times: bigint[]): bigint => times.reduce((a, b) => (a > b ? a : b));
 const earliest = (...times: bigint[]): bigint => times.reduce((a, b) => (a < b ? a : b));
 const unique = <T>(items: T[]): T[] => [...new Set(items)];
-const only = <T>(asked: T | undefined, all: T[]): T[] => (asked === undefined ? all : [asked]);
+const specifiedOrAll = <T>(query: T | undefined, all: T[]): T[] => (query === undefined ? all : [query]);
 const closest = <T extends { reason: BenefitReason }>(items: T[]): T | undefined =>
   [...items].sort((a, b) => REASONS.indexOf(b.reason) - REASONS.indexOf(a.reason))[0];
 
@@ -98,18 +98,18 @@ const closest = <T extends { reason: BenefitReason }>(items: T[]): T | undefined
  */
 export function benefits({ claims, timeMs, removals }: Proven, question: BenefitQuestion = {}): Benefit[] {
   const knownMs = question.knownMs ?? timeMs;
-  const asked = { ...question, removals, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
+  const query = { ...question, removals, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
   const listings = claims.filter((it) => it.kind === "listing");
   const inputs = inputsOf(listings);
   const { histories, aliases } = inputs;
   const isJoined = listings.some((it) => it.authorizations?.joined);
-  if (asked.tag !== undefined && !histories.has(asked.tag)) return [];
-  const tags = only(asked.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
+  if (query.tag !== undefined && !histories.has(query.tag)) return [];
+  const tags = specifiedOrAll(query.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
   return listings.flatMap(({ arrangement }) => {
-    if (!arrangement || (asked.mra ?? arrangement.id) !== arrangement.id) return [];
+    if (!arrangement || (query.mra ?? arrangement.id) !== arrangement.id) return [];
     const { id, found: mra } = arrangement;
     return tags.map((tag): Benefit => {
-      if (!mra || acceptedMs(mra, mra.proposedBy, asked) === undefined) {
+      if (!mra || acceptedMs(mra, mra.proposedBy, query) === undefined) {
         return { mra: id, tag, reason: "unknown-mra", complete: true, results: [] };
       }
       const declared = aliases.get(tag) ?? [];
@@ -118,7 +118,7 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
       // If an alias links to a withheld operator, an incomplete proof cannot show eligibility: an omitted
       // listing may contain the withholding.
       const mayBeDue = isListed || !isJoined;
-      const all = decide(mra, asked, inputs, tag).filter((it) => it.reason !== "due" || mayBeDue);
+      const all = decide(mra, query, inputs, tag).filter((it) => it.reason !== "due" || mayBeDue);
       const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
       const results = all.filter(
         (it) =>
@@ -157,7 +157,7 @@ export function inputsOf(listings: ProvenListing[]): {
  * Returns the authorizations that a lookup tag resolves to, directly or through the aliases that apply to
  * `party`. If `party` is null, the aliases of any member apply.
  */
-function reached(
+function reachable(
   { histories, aliases }: Inputs,
   tag: string,
   party: string | null,
@@ -167,7 +167,9 @@ function reached(
   return unique([tag, ...declared.map((it) => it.operator)])
     .sort()
     .flatMap((it) => histories.get(it) ?? [])
-    .filter((it) => it.operator === tag || declared.some((alias) => leads(alias, party, it, knownMs)))
+    .filter(
+      (it) => it.operator === tag || declared.some((alias) => aliasResolvesTo(alias, party, it, knownMs)),
+    )
     .filter((it) => it.standing(effectiveMs, knownMs));
 }
 
@@ -183,8 +185,8 @@ export function governingAmong(
   { party, knownMs, tags }: { party: string; knownMs: bigint; tags: string[] },
   others: Authorization[],
 ): Withholding[][] {
-  const reached = isReleased(of, party, knownMs) ? [] : others.map((it) => it.operator);
-  return unique([...tags, ...reached])
+  const reachable = isReleased(of, party, knownMs) ? [] : others.map((it) => it.operator);
+  return unique([...tags, ...reachable])
     .sort()
     .map((it) => withholdings.get(it) ?? []);
 }
@@ -196,12 +198,17 @@ export function governingOf(
   { tag, party }: { tag: string; party: string },
   times: Times,
 ): Withholding[][] {
-  const issued = reached(inputs, tag, party, times).filter((it) => it.member === of.member);
+  const issued = reachable(inputs, tag, party, times).filter((it) => it.member === of.member);
   return governingAmong(inputs, of, { party, knownMs: times.knownMs, tags: [tag] }, issued);
 }
 
 /** Whether an alias resolves to the authorization `to` for `party`. A null `party` means any member. */
-export function leads(alias: Alias, party: string | null, to: Authorization, knownMs: bigint): boolean {
+export function aliasResolvesTo(
+  alias: Alias,
+  party: string | null,
+  to: Authorization,
+  knownMs: bigint,
+): boolean {
   const period = alias.periods.find(
     (it) => it.fromMs <= knownMs && (it.untilMs === null || knownMs < it.untilMs),
   );
@@ -209,22 +216,26 @@ export function leads(alias: Alias, party: string | null, to: Authorization, kno
   return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : to.member);
 }
 
-export function acceptedMs(mra: Arrangement, member: string, { knownMs }: Asked): bigint | undefined {
+export function acceptedMs(
+  mra: Arrangement,
+  member: string,
+  { knownMs }: ResolvedQuery,
+): bigint | undefined {
   return mra.acceptances.find((it) => it.member === member && it.acceptedMs <= knownMs)?.acceptedMs;
 }
 
-function decide(mra: Arrangement, asked: Asked, inputs: Inputs, tag: string): Eligibility[] {
-  const found = unique(reached(inputs, tag, null, asked).map((it) => it.member)).sort();
-  const issuers = only(asked.issuer, found.length > 0 ? found : mra.parties);
-  const isExact = asked.party !== undefined && asked.issuer !== undefined;
-  return only(asked.party, mra.parties).flatMap((party) =>
+function decide(mra: Arrangement, query: ResolvedQuery, inputs: Inputs, tag: string): Eligibility[] {
+  const found = unique(reachable(inputs, tag, null, query).map((it) => it.member)).sort();
+  const issuers = specifiedOrAll(query.issuer, found.length > 0 ? found : mra.parties);
+  const isExact = query.party !== undefined && query.issuer !== undefined;
+  return specifiedOrAll(query.party, mra.parties).flatMap((party) =>
     issuers
       .filter((issuer) => isExact || issuer !== party)
       .flatMap((issuer) => {
-        const issued = reached(inputs, tag, party, asked).filter((it) => it.member === issuer);
+        const issued = reachable(inputs, tag, party, query).filter((it) => it.member === issuer);
         return (issued.length > 0 ? issued : [null]).flatMap((it) => {
-          const governing = it ? governingOf(inputs, it, { tag, party }, asked) : [];
-          return evaluate(mra, [party, issuer], it, asked, governing) ?? [];
+          const governing = it ? governingOf(inputs, it, { tag, party }, query) : [];
+          return evaluate(mra, [party, issuer], it, query, governing) ?? [];
         });
       }),
   );
@@ -234,17 +245,17 @@ export function evaluate(
   mra: Arrangement,
   pair: Pair,
   of: Authorization | null,
-  asked: Asked,
+  query: ResolvedQuery,
   governing: Withholding[][],
 ): Eligibility | undefined {
-  const stood = of?.standing(asked.effectiveMs, asked.knownMs) ?? null;
-  const { types, roles } = stood?.terms ?? mra;
-  const start = inForce(mra, pair, asked);
-  const decision = of ? decidingWithholding(of, pair[0], asked, governing) : undefined;
-  const answers = only(asked.type, types).flatMap((type) =>
-    only(asked.role, roles).map((role) => {
-      const judged = typeof start === "bigint" ? judge(mra, start, stood, type, role) : start;
-      const [reason, sinceMs] = afterWithholding(judged, decision);
+  const status = of?.standing(query.effectiveMs, query.knownMs) ?? null;
+  const { types, roles } = status?.terms ?? mra;
+  const start = inForce(mra, pair, query);
+  const decision = of ? decidingWithholding(of, pair[0], query, governing) : undefined;
+  const answers = specifiedOrAll(query.type, types).flatMap((type) =>
+    specifiedOrAll(query.role, roles).map((role) => {
+      const outcome = typeof start === "bigint" ? checkTerms(mra, start, status, type, role) : start;
+      const [reason, sinceMs] = afterWithholding(outcome, decision);
       return { reason, sinceMs, type, role };
     }),
   );
@@ -256,7 +267,7 @@ export function evaluate(
       issuer: pair[1],
       number: of?.number ?? null,
       reason: best.reason,
-      sinceMs: sinceFor(asked, best, stood),
+      sinceMs: sinceFor(query, best, status),
       types: unique(due.map((it) => it.type)),
       roles: unique(due.map((it) => it.role)),
     }
@@ -269,56 +280,56 @@ export function evaluate(
  * because earlier terms may have been eligible.
  */
 function sinceFor(
-  asked: Asked,
+  query: ResolvedQuery,
   { reason, sinceMs }: Pick<Eligibility, "reason" | "sinceMs">,
-  stood: Standing | null,
+  status: Standing | null,
 ): bigint | null {
   const dependsOnTerms =
-    (reason === "type-not-recognized" && asked.type === undefined) ||
-    (reason === "role-not-recognized" && asked.role === undefined);
-  if (!dependsOnTerms || stood === null) return sinceMs;
-  return stood.termsMs <= asked.effectiveMs ? latest(sinceMs ?? 0n, stood.termsMs) : null;
+    (reason === "type-not-recognized" && query.type === undefined) ||
+    (reason === "role-not-recognized" && query.role === undefined);
+  if (!dependsOnTerms || status === null) return sinceMs;
+  return status.termsMs <= query.effectiveMs ? latest(sinceMs ?? 0n, status.termsMs) : null;
 }
 
 /** Applies the party's decision to a benefit that is otherwise due. */
-function afterWithholding([reason, sinceMs]: Reasoned, decision: Withholding | undefined): Reasoned {
+function afterWithholding([reason, sinceMs]: Outcome, decision: Withholding | undefined): Outcome {
   if (reason !== "due" || !decision) return [reason, sinceMs];
   const { action, effectiveMs } = decision;
   return action === "withhold" ? ["withheld", effectiveMs] : ["due", latest(sinceMs ?? 0n, effectiveMs)];
 }
 
 /** Returns the start time of the arrangement between two members, or the reason why it is not in force. */
-function inForce(mra: Arrangement, pair: Pair, asked: Asked): bigint | Reasoned {
+function inForce(mra: Arrangement, pair: Pair, query: ResolvedQuery): bigint | Outcome {
   if (!mra.parties.includes(pair[0])) return ["member-not-party", null];
   if (!mra.parties.includes(pair[1])) return ["partner-not-party", null];
-  const accepted = pair.flatMap((it) => acceptedMs(mra, it, asked) ?? []);
+  const accepted = pair.flatMap((it) => acceptedMs(mra, it, query) ?? []);
   if (accepted.length < 2) return ["mra-not-accepted", null];
   const own = mra.activations.find(({ a, b }) => pair.includes(a) && pair.includes(b));
   const start = BigInt(own?.from ?? mra.validFrom) * DAY_MS;
-  if (asked.effectiveMs < start) return ["mra-not-yet-in-force", null];
+  if (query.effectiveMs < start) return ["mra-not-yet-in-force", null];
   const left = mra.departures
-    .filter((it) => pair.includes(it.member) && it.recordedMs <= asked.knownMs)
+    .filter((it) => pair.includes(it.member) && it.recordedMs <= query.knownMs)
     .map((it) => it.effectiveMs);
   const ends = mra.validUntil === null ? left : [...left, BigInt(mra.validUntil + 1) * DAY_MS];
   const removed = pair
-    .map((it) => asked.removals.get(it))
-    .filter((it) => hasLeft(it, asked.effectiveMs, asked.knownMs));
-  if (ends.some((it) => it <= asked.effectiveMs)) return ["mra-ended", earliest(...ends, ...removed)];
+    .map((it) => query.removals.get(it))
+    .filter((it) => hasLeft(it, query.effectiveMs, query.knownMs));
+  if (ends.some((it) => it <= query.effectiveMs)) return ["mra-ended", earliest(...ends, ...removed)];
   if (left.some((it) => it <= latest(...accepted))) return ["mra-not-accepted", null];
   return removed.length > 0 ? ["mra-ended", earliest(...removed)] : start;
 }
 
-function judge(
+function checkTerms(
   mra: Arrangement,
   start: bigint,
-  stood: Standing | null,
+  status: Standing | null,
   type: Terms["types"][number],
   role: Terms["roles"][number],
-): Reasoned {
+): Outcome {
   if (!mra.types.includes(type)) return ["type-not-recognized", start];
   if (!mra.roles.includes(role)) return ["role-not-recognized", start];
-  if (stood === null) return ["unknown-operator", null];
-  const { standing, sinceMs, terms, termsMs } = stood;
+  if (status === null) return ["unknown-operator", null];
+  const { standing, sinceMs, terms, termsMs } = status;
   // This result never reaches a caller: a member's removal ends the arrangement first, and `benefits` omits
   // the results of unproven issuers.
   if (standing === "issuer-left" || standing === "issuer-unproven") return ["unknown-operator", null];

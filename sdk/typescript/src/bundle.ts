@@ -1,6 +1,6 @@
 /** Decodes and verifies proof bundles (`.precinto` files). */
 import { compare, concat, equal, startsWith, tagged } from "./bytes.js";
-import { decode, encode, Reader } from "./cbor.js";
+import { decode, encode, CborReader } from "./cbor.js";
 import { checkSigners, readSeal, type Replacement, type Seal } from "./chain.js";
 import { type Disclosure, readDisclosure } from "./commitment.js";
 import { checkDetails, checkTag, type Holder } from "./details.js";
@@ -19,8 +19,8 @@ import {
 } from "./transaction.js";
 import type { Pin, Trust } from "./trust.js";
 
-const LARGEST = 4 * 1024 * 1024;
-const ANSWERS = ["precinto/answer/1", "precinto/answer/2"];
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+const ANSWER_LABELS = ["precinto/answer/1", "precinto/answer/2"];
 /**
  * The hash's domain separation tag for each file label. All versions have the same body format. A later
  * version exists only so that older verifiers refuse files with entries that they do not understand.
@@ -94,7 +94,7 @@ interface Bundle {
  */
 export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Uint8Array } = {}): Proven {
   const { label, body } = unwrap(file);
-  if (!ANSWERS.includes(label)) return checkBundle(decode(body, "the bundle", readBundle), [], trust);
+  if (!ANSWER_LABELS.includes(label)) return checkBundle(decode(body, "the bundle", readBundle), [], trust);
   const [question, bundle, details] = decode(body, "the proof", (reader) => {
     reader.array(3);
     return [readQuestion(reader), readBundle(reader), reader.list(() => readDisclosure(reader))] as const;
@@ -152,17 +152,17 @@ export function checkBundle(bundle: Bundle, details: Disclosure[], trust: Trust)
  * @throws {Refused} if the file is not a proof
  */
 export function shorten(file: Uint8Array): Uint8Array {
-  const { label, tag, body: whole } = unwrap(file);
-  const reader = new Reader(whole, "the bundle", "malformed");
+  const { label, tag, body: fullBody } = unwrap(file);
+  const reader = new CborReader(fullBody, "the bundle", "malformed");
   const [, start] = reader.encoded(() => {
-    if (ANSWERS.includes(label)) {
+    if (ANSWER_LABELS.includes(label)) {
       reader.array(3);
       readQuestion(reader);
     }
     reader.array(3, 4);
   });
   const [, seals] = reader.encoded(() => reader.list(() => readSeal(reader)));
-  const body = concat([start, encode([]), whole.subarray(start.length + seals.length)]);
+  const body = concat([start, encode([]), fullBody.subarray(start.length + seals.length)]);
   return encode([label, body, tagged(tag, body)]);
 }
 
@@ -184,7 +184,8 @@ export function readFile(file: Uint8Array): Uint8Array {
 }
 
 function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Array } {
-  if (file.length > LARGEST) throw new Refused("malformed", `the file is larger than ${LARGEST} bytes`);
+  if (file.length > MAX_FILE_BYTES)
+    throw new Refused("malformed", `the file is larger than ${MAX_FILE_BYTES} bytes`);
   return decode(
     file,
     "the file",
@@ -202,7 +203,7 @@ function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Arra
   );
 }
 
-export function readBundle(reader: Reader): Bundle {
+export function readBundle(reader: CborReader): Bundle {
   const fields = reader.array(3, 4);
   const seals = reader.list(() => readSeal(reader));
   const head = readHead(reader);

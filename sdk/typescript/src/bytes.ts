@@ -5,13 +5,13 @@ export { bytesToHex as toHex, sha256, utf8ToBytes as utf8 };
 
 /** Concatenates `parts`. It takes an array, because the number of arguments in a call is limited. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
+  const result = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;
   for (const part of parts) {
-    whole.set(part, at);
+    result.set(part, at);
     at += part.length;
   }
-  return whole;
+  return result;
 }
 
 /** Decodes hexadecimal text; null if `text` is not hexadecimal or has the wrong length. */

@@ -23,7 +23,7 @@ const NAMES = ["a number", "a negative number", "a byte string", "a text string"
 /** The smallest values that need 1, 2, 4 and 8 bytes. */
 const SMALLEST = [24n, 0x100n, 0x1_0000n, 0x1_0000_0000n];
 
-export class Reader {
+export class CborReader {
   readonly #bytes: Uint8Array;
   readonly #what: string;
   readonly #reason: Reason;
@@ -69,14 +69,14 @@ export class Reader {
   }
 
   /** Reads an unsigned integer of at most `max`. */
-  u64(most = 0xffff_ffff_ffff_ffffn): bigint {
+  u64(max = 0xffff_ffff_ffff_ffffn): bigint {
     const value = this.#argument(UNSIGNED);
-    return value <= most ? value : this.fail(`a number of at most ${most} is expected`);
+    return value <= max ? value : this.fail(`a number of at most ${max} is expected`);
   }
 
   /** Reads an unsigned integer as a `number`. `max` must be a safe integer. */
-  number(most = 0xffff_ffff): number {
-    return Number(this.u64(BigInt(most)));
+  number(max = 0xffff_ffff): number {
+    return Number(this.u64(BigInt(max)));
   }
 
   /** Reads an enumeration's index, and returns its name from `names`. */
@@ -131,9 +131,9 @@ export class Reader {
    * Reads the header of an array with `min` to `max` elements, and returns its length. The caller reads the
    * elements.
    */
-  array(least: number, most = least): number {
+  array(min: number, max = min): number {
     const length = this.#length(ARRAY);
-    if (length < least || length > most) this.fail(`an array of ${least} to ${most} items is expected`);
+    if (length < min || length > max) this.fail(`an array of ${min} to ${max} items is expected`);
     return length;
   }
 
@@ -209,10 +209,10 @@ export class Reader {
 export function decode<T>(
   bytes: Uint8Array,
   what: string,
-  read: (reader: Reader) => T,
+  read: (reader: CborReader) => T,
   reason: Reason = "malformed",
 ): T {
-  const reader = new Reader(bytes, what, reason);
+  const reader = new CborReader(bytes, what, reason);
   const value = read(reader);
   reader.end();
   return value;

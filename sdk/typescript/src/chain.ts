@@ -3,7 +3,7 @@
  * file or a bundle.
  */
 import { equal } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import { checkChannel, checkHead, type Cosigner, type Head, readHead, requireMembers } from "./head.js";
 import { NeedsSeals, Refused } from "./refused.js";
 import { majority, readSignerSet, type SignerSet, signerSetHash } from "./signers.js";
@@ -28,7 +28,7 @@ export interface Replacement {
   timeMs: bigint;
 }
 
-export function readSeal(reader: Reader): Seal {
+export function readSeal(reader: CborReader): Seal {
   const [seal, encoded] = reader.encoded(() => {
     reader.array(3);
     const head = readHead(reader);
@@ -41,14 +41,15 @@ export function readSeal(reader: Reader): Seal {
 const trustedSeals = ({ seals = [] }: Trust): Seal[] =>
   seals.map(({ seal }, at) => decode(seal, `seals[${at}] of the trust file`, readSeal, "trust"));
 
-const required = (set: SignerSet, { members }: Trust): number => Math.max(1, members ?? majority(set));
+const requiredMembers = (set: SignerSet, { members }: Trust): number =>
+  Math.max(1, members ?? majority(set));
 
 /** Verifies the seals in order, and returns all sets, beginning with the trusted one. */
-function follow(seals: Seal[], trust: Trust): SignerSet[] {
+function verifySeals(seals: Seal[], trust: Trust): SignerSet[] {
   const sets = [trust.signers];
   for (const { head, next, value, proof } of seals) {
     const signers = sets.at(-1) as SignerSet;
-    checkHead(head, signers, trust, Math.min(majority(signers), required(signers, trust)));
+    checkHead(head, signers, trust, Math.min(majority(signers), requiredMembers(signers, trust)));
     const proven =
       next.version === signers.version + 1n && isValue(proof, NEXT_SIGNER_SET, value, head.block.stateRoot);
     if (!proven) throw new Refused("signatures", `signer set ${next.version} is not proven`);
@@ -63,7 +64,7 @@ function follow(seals: Seal[], trust: Trust): SignerSet[] {
  * @throws {Refused} if a seal is not valid
  */
 export function newestSigners(trust: Trust): SignerSet {
-  return follow(trustedSeals(trust), trust).at(-1) as SignerSet;
+  return verifySeals(trustedSeals(trust), trust).at(-1) as SignerSet;
 }
 
 /** Returns the trust file's seals or the bundle's, whichever list is longer. */
@@ -89,14 +90,14 @@ export function checkSigners(
   const { block } = head;
   checkChannel(head, trust);
   const seals = merge(carried, trust);
-  const all = follow(seals, trust);
+  const all = verifySeals(seals, trust);
   const position = carried.length || Math.max(0, Number(block.signerSetVersion - trust.signers.version));
   const signers = all[position];
   if (signers === undefined) throw new NeedsSeals(block.signerSetVersion, all.length);
   seals
     .slice(0, position)
-    .forEach((it, at) => requireMembers(it.head, required(all[at] as SignerSet, trust)));
-  const { root, signedBy } = checkHead(head, signers, trust, required(signers, trust));
+    .forEach((it, at) => requireMembers(it.head, requiredMembers(all[at] as SignerSet, trust)));
+  const { root, signedBy } = checkHead(head, signers, trust, requiredMembers(signers, trust));
   const end = trust.seals?.[position];
   if (end && (block.height >= end.height || block.timeMs >= end.timeMs)) {
     const replaced = `signer set ${signers.version} was replaced in block ${end.height}`;

@@ -1,8 +1,8 @@
 /** Checks a document, or some of its fields, against a record's commitment on the ledger. */
 import { hmac } from "@noble/hashes/hmac";
 import { compare, concat, equal, sha256, tagged, uint, utf8 } from "./bytes.js";
-import { decode, encode, type Reader, type Scalar } from "./cbor.js";
-import { MAX_FIELDS, readFields, unfitField } from "./document.js";
+import { decode, encode, type CborReader, type Scalar } from "./cbor.js";
+import { MAX_FIELDS, readFields, fieldProblem } from "./document.js";
 import { leafHash, nodeHash, rootOf } from "./log.js";
 import { Refused } from "./refused.js";
 
@@ -29,7 +29,7 @@ export interface Disclosure {
   commitment: Uint8Array;
 }
 
-interface Shown {
+interface DisclosedField {
   index: number;
   pointer: string;
   value: Scalar;
@@ -69,13 +69,13 @@ export function verifyDisclosure(disclosure: Uint8Array, commitment: Uint8Array)
 }
 
 /** Reads a disclosure, and computes the commitment that it implies. */
-export function readDisclosure(reader: Reader): Disclosure {
+export function readDisclosure(reader: CborReader): Disclosure {
   reader.array(5);
   const recordType = reader.oneOf(RECORD_TYPES);
   const schema = reader.bytes(32);
   const leaves = reader.number();
   if (!isPowerOfTwo(leaves) || leaves > MAX_FIELDS) reader.fail(`invalid number of leaves: ${leaves}`);
-  const shown = reader.list(() => readShown(reader));
+  const shown = reader.list(() => readDisclosedField(reader));
   checkOrder(shown, leaves, reader);
   const root = rootFrom(
     shown,
@@ -91,20 +91,20 @@ export function readDisclosure(reader: Reader): Disclosure {
   };
 }
 
-function readShown(reader: Reader): Shown {
+function readDisclosedField(reader: CborReader): DisclosedField {
   reader.array(3);
   const index = reader.number();
   const salt = reader.bytes(32);
   reader.array(2);
   const pointer = reader.text();
   const value = reader.scalar();
-  const unfit = unfitField(pointer, value);
+  const unfit = fieldProblem(pointer, value);
   if (unfit !== null) reader.fail(`invalid field: ${unfit}`);
   return { index, pointer, value, leaf: fieldLeaf(salt, pointer, value) };
 }
 
 /** Checks that the indices and pointers ascend, and that no field is nested in another. */
-function checkOrder(shown: Shown[], leaves: number, reader: Reader): void {
+function checkOrder(shown: DisclosedField[], leaves: number, reader: CborReader): void {
   const last = shown.at(-1);
   if (last === undefined || last.index >= leaves) reader.fail("fields of the record are expected");
   const pointers = new Set(shown.map(({ pointer }) => pointer));
@@ -122,7 +122,7 @@ function checkOrder(shown: Shown[], leaves: number, reader: Reader): void {
  * Computes the Merkle root from the disclosed fields and the sibling `hashes`; null if there are too few or
  * too many hashes.
  */
-function rootFrom(shown: Shown[], leaves: number, hashes: Uint8Array[]): Uint8Array | null {
+function rootFrom(shown: DisclosedField[], leaves: number, hashes: Uint8Array[]): Uint8Array | null {
   let level = shown.map(({ index, leaf }) => ({ index, hash: leafHash(leaf) }));
   let used = 0;
   for (let width = leaves; width > 1; width /= 2) {
@@ -131,13 +131,13 @@ function rootFrom(shown: Shown[], leaves: number, hashes: Uint8Array[]): Uint8Ar
       const { index, hash } = level[at] as (typeof level)[0];
       const next = level[at + 1];
       const isPair = index % 2 === 0 && next?.index === index + 1;
-      const beside = isPair ? next.hash : hashes[used];
-      if (beside === undefined) return null;
+      const sibling = isPair ? next.hash : hashes[used];
+      if (sibling === undefined) return null;
       if (isPair) at += 1;
       else used += 1;
       above.push({
         index: Math.floor(index / 2),
-        hash: index % 2 === 0 ? nodeHash(hash, beside) : nodeHash(beside, hash),
+        hash: index % 2 === 0 ? nodeHash(hash, sibling) : nodeHash(sibling, hash),
       });
     }
     level = above;

@@ -6,7 +6,7 @@ import type { Disclosure } from "./commitment.js";
 import { describeKey } from "./listing.js";
 import { versionsOf } from "./notarized.js";
 import { Refused } from "./refused.js";
-import { spells, textOf } from "./spelling.js";
+import { matchesIdentifier, normalizeEntry } from "./spelling.js";
 import type { Trust } from "./trust.js";
 
 export type Identifier = [scheme: string, identifier: string];
@@ -63,8 +63,8 @@ export function holderOf(holders: Holder[], of: { member: string; number: string
 }
 
 /** Whether an entry is a spelling of a disclosed identifier. Separators in the identifier are ignored. */
-export function spellsDisclosed(entry: string, [scheme, value]: Identifier): boolean {
-  return spells(entry, scheme, textOf(value).replace(/[ .-]/g, ""));
+export function matchesDisclosed(entry: string, [scheme, value]: Identifier): boolean {
+  return matchesIdentifier(entry, scheme, normalizeEntry(value).replace(/[ .-]/g, ""));
 }
 
 /**

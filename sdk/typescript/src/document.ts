@@ -10,7 +10,7 @@ const MAX_DEPTH = 32;
 const MAX_TEXT_BYTES = 65_535;
 const MAX_PROBLEMS = 100;
 
-const HALF_CHARACTER = /\p{Surrogate}/u;
+const LONE_SURROGATE = /\p{Surrogate}/u;
 const POINTER = /^(\/([^~/]|~[01])*)*$/;
 
 /** The reason why a document's field cannot be included in a commitment. */
@@ -42,7 +42,7 @@ export class RefusedDocument extends Refused {
 }
 
 /** Returns the reason why a record cannot have this field; null if the field is allowed. */
-export function unfitField(pointer: string, value: Scalar): Unfit | null {
+export function fieldProblem(pointer: string, value: Scalar): Unfit | null {
   if (utf8(pointer).length > MAX_POINTER_BYTES) return "long-pointer";
   if (pointer.split("/").length - 1 > MAX_DEPTH) return "deep";
   if (!POINTER.test(pointer)) return "no-pointer";
@@ -61,16 +61,16 @@ export function readFields(document: string): Map<string, Scalar> {
   } catch {
     throw new RefusedDocument([["", "not-json"]]);
   }
-  const walk = new Walk();
-  for (const token of tokens(document)) walk.take(token);
-  const fields = [...walk.fields].map(([pointer, value]) => ({ pointer, value, key: utf8(pointer) }));
+  const collector = new FieldCollector();
+  for (const token of tokens(document)) collector.take(token);
+  const fields = [...collector.fields].map(([pointer, value]) => ({ pointer, value, key: utf8(pointer) }));
   const size = fields.reduce(
     (sum, { key, value }) => sum + key.length + (typeof value === "string" ? utf8(value).length : 0),
     0,
   );
-  if (fields.length > MAX_FIELDS) walk.refuse("", "many-fields");
-  else if (size > MAX_BYTES) walk.refuse("", "large");
-  if (walk.problems.length > 0) throw new RefusedDocument(walk.problems);
+  if (fields.length > MAX_FIELDS) collector.refuse("", "many-fields");
+  else if (size > MAX_BYTES) collector.refuse("", "large");
+  if (collector.problems.length > 0) throw new RefusedDocument(collector.problems);
   return new Map(
     fields.sort((a, b) => compare(a.key, b.key)).map(({ pointer, value }) => [pointer, value]),
   );
@@ -96,7 +96,7 @@ function* tokens(json: string): Generator<string> {
 }
 
 /** A list or object that is not closed yet. */
-interface Open {
+interface OpenContainer {
   /** The container's JSON pointer; null if its content is skipped after an error. */
   pointer: string | null;
   /** The keys seen so far in an object; null for a list. */
@@ -107,10 +107,10 @@ interface Open {
 }
 
 /** Collects a document's fields from its tokens. It uses no recursion, so deep nesting is safe. */
-class Walk {
+class FieldCollector {
   readonly fields = new Map<string, Scalar>();
   readonly problems: [string, Unfit][] = [];
-  readonly #open: Open[] = [];
+  readonly #open: OpenContainer[] = [];
 
   refuse(pointer: string, unfit: Unfit): void {
     if (this.problems.length < MAX_PROBLEMS)
@@ -119,16 +119,16 @@ class Walk {
 
   take(token: string): void {
     if (token === "}" || token === "]") {
-      const { pointer, length } = this.#open.pop() as Open;
+      const { pointer, length } = this.#open.pop() as OpenContainer;
       if (length === 0 && pointer !== null) this.fields.set(pointer, token === "}" ? {} : []);
       return;
     }
-    const within = this.#open.at(-1);
-    if (within?.names && within.name === null) {
-      within.name = JSON.parse(token) as string;
+    const container = this.#open.at(-1);
+    if (container?.names && container.name === null) {
+      container.name = JSON.parse(token) as string;
       return;
     }
-    const pointer = within === undefined ? "" : this.#place(within);
+    const pointer = container === undefined ? "" : this.#nextPointer(container);
     if (token === "{" || token === "[") {
       this.#open.push({ pointer, names: token === "{" ? new Set() : null, name: null, length: 0 });
     } else if (pointer !== null) {
@@ -137,38 +137,38 @@ class Walk {
   }
 
   /** Returns the pointer of a container's next value; null if the value is skipped because of an error. */
-  #place(within: Open): string | null {
-    const { pointer, names, name } = within;
-    within.name = null;
-    within.length += 1;
+  #nextPointer(container: OpenContainer): string | null {
+    const { pointer, names, name } = container;
+    container.name = null;
+    container.length += 1;
     if (pointer === null || this.fields.size > MAX_FIELDS) return null;
-    if (name !== null && HALF_CHARACTER.test(name)) {
+    if (name !== null && LONE_SURROGATE.test(name)) {
       this.refuse(pointer, "half-character");
       return null;
     }
-    const escaped = name?.replaceAll("~", "~0").replaceAll("/", "~1") ?? `${within.length - 1}`;
-    const place = `${pointer}/${escaped}`;
-    const unfit = unfitField(place, null) ?? (names?.has(escaped) ? "repeated" : null);
+    const escaped = name?.replaceAll("~", "~0").replaceAll("/", "~1") ?? `${container.length - 1}`;
+    const childPointer = `${pointer}/${escaped}`;
+    const unfit = fieldProblem(childPointer, null) ?? (names?.has(escaped) ? "repeated" : null);
     names?.add(escaped);
-    if (unfit !== null) this.refuse(place, unfit);
-    return unfit === null ? place : null;
+    if (unfit !== null) this.refuse(childPointer, unfit);
+    return unfit === null ? childPointer : null;
   }
 
   #scalar(pointer: string, token: string): void {
     const number = /^[-0-9]/.test(token);
     // -0 becomes 0.
     const value = number ? Number(token) + 0 : (JSON.parse(token) as Scalar);
-    const unfit = (number ? unfitNumber(token) : unfitText(value)) ?? unfitField(pointer, value);
+    const unfit = (number ? numberProblem(token) : textProblem(value)) ?? fieldProblem(pointer, value);
     if (unfit !== null) this.refuse(pointer, unfit);
     else this.fields.set(pointer, value);
   }
 }
 
-function unfitNumber(token: string): Unfit | null {
+function numberProblem(token: string): Unfit | null {
   if (/[.eE]/.test(token)) return "decimal";
   return Number.isSafeInteger(Number(token)) ? null : "large-integer";
 }
 
-function unfitText(value: Scalar): Unfit | null {
-  return typeof value === "string" && HALF_CHARACTER.test(value) ? "half-character" : null;
+function textProblem(value: Scalar): Unfit | null {
+  return typeof value === "string" && LONE_SURROGATE.test(value) ? "half-character" : null;
 }

@@ -1,6 +1,6 @@
 /** The subjects of events whose payloads the HTTP API does not decode. */
 import { toHex } from "./bytes.js";
-import { Reader } from "./cbor.js";
+import { CborReader } from "./cbor.js";
 import { unlessRefused } from "./refused.js";
 
 export type EventSubject =
@@ -15,7 +15,7 @@ export type EventSubject =
  * This reads the first fields of the payload, and verifies nothing.
  */
 export function eventSubject(topic: string, payload: Uint8Array): EventSubject | null {
-  const reader = new Reader(payload, "the event", "malformed");
+  const reader = new CborReader(payload, "the event", "malformed");
   const [contract] = topic.split(".");
   return unlessRefused((): EventSubject | null => {
     reader.array(1, Infinity);

@@ -49,15 +49,15 @@ export function applyRemovals(listings: ProvenListing[], { signers }: SignerSet)
     proven.add(member);
     if (removedMs !== null) removals.set(member, removedMs);
   }
-  function name(member: string, ...issued: ({ issuerLeft?: Removal } | undefined)[]): void {
+  function applyRemoval(member: string, ...issued: ({ issuerLeft?: Removal } | undefined)[]): void {
     if (!proven.has(member)) removals.set(member, "unproven");
     const removal = removals.get(member);
     for (const it of issued) if (it && removal !== undefined) it.issuerLeft = removal;
   }
   for (const { authorizations, documents, arrangement, records } of listings) {
-    authorizations?.found.forEach((it) => name(it.member, it));
-    documents?.found.forEach((it, at) => name(it.issuer, it, records[at]?.entries?.[0]));
-    arrangement?.found?.parties.forEach((it) => name(it));
+    authorizations?.found.forEach((it) => applyRemoval(it.member, it));
+    documents?.found.forEach((it, at) => applyRemoval(it.issuer, it, records[at]?.entries?.[0]));
+    arrangement?.found?.parties.forEach((it) => applyRemoval(it));
   }
   return removals;
 }

@@ -2,7 +2,7 @@
  * Heads: the newest block that a bundle covers, and the members' signatures of the log up to that block.
  */
 import { equal, toBase64, toHex, utf8 } from "./bytes.js";
-import type { Reader } from "./cbor.js";
+import type { CborReader } from "./cbor.js";
 import { isSigned } from "./ed25519.js";
 import { type BlockLeaf, readBlockLeaf } from "./leaves.js";
 import { rootFromPath } from "./log.js";
@@ -11,7 +11,7 @@ import { type Signer, signerName, type SignerSet, signerSetHash } from "./signer
 import type { Trust } from "./trust.js";
 
 /** The latest time that can be signed, in seconds. */
-const LATEST = (1n << 63n) - 1n;
+const MAX_TIME_S = (1n << 63n) - 1n;
 
 export interface Head {
   size: bigint;
@@ -30,13 +30,13 @@ export interface Checkpoint {
   root: Uint8Array;
 }
 
-export function readHead(reader: Reader): Head {
+export function readHead(reader: CborReader): Head {
   reader.array(4);
   return {
     size: reader.u64(),
     cosignatures: reader.list(() => {
       reader.array(3);
-      return { node: reader.u64(), timeS: reader.u64(LATEST), signature: reader.bytes(64) };
+      return { node: reader.u64(), timeS: reader.u64(MAX_TIME_S), signature: reader.bytes(64) };
     }),
     block: readBlockLeaf(reader),
     path: reader.list(() => reader.bytes(32)),
@@ -62,7 +62,7 @@ export function checkHead(
   head: Head,
   signers: SignerSet,
   trust: Trust,
-  wanted: number,
+  required: number,
 ): { root: Uint8Array; signedBy: Cosigner[] } {
   const { block, size } = head;
   checkChannel(head, trust);
@@ -75,7 +75,7 @@ export function checkHead(
 
   // Check the list of signers first, because that limits the number of signatures to verify.
   const signedBy = cosigners(head, signers);
-  requireMembers(head, wanted);
+  requireMembers(head, required);
   const checkpoint = { channel: trust.channel, epoch: block.epoch, size, root };
   head.cosignatures.forEach(({ node, timeS, signature }, at) => {
     const { key, member } = signedBy[at] as Signer;
@@ -105,11 +105,11 @@ function cosigners({ cosignatures }: Head, { signers }: SignerSet): Signer[] {
  * Refuses a head with fewer than `required` signatures. `checkHead` ensures that the signatures are valid
  * and come from different members.
  */
-export function requireMembers({ block, cosignatures: { length } }: Head, wanted: number): void {
+export function requireMembers({ block, cosignatures: { length } }: Head, required: number): void {
   // The test uses `>=` so that the head is refused if `required` is NaN.
-  if (length >= wanted) return;
+  if (length >= required) return;
   throw new Refused(
     "signatures",
-    `${length} members signed block ${block.height}; ${wanted} are required, also when the signer set changes`,
+    `${length} members signed block ${block.height}; ${required} are required, also when the signer set changes`,
   );
 }

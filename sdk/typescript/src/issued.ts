@@ -3,7 +3,7 @@
  * digest of its file.
  */
 import { toHex } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
@@ -112,13 +112,13 @@ export function documents(
   return { digest: digest ? toHex(digest) : null, found };
 }
 
-function readChange(reader: Reader): IssuedDocument {
+function readChange(reader: CborReader): IssuedDocument {
   reader.array(2);
   reader.oneOf(ACTIONS);
   return readDocument(reader);
 }
 
-function readDocument(reader: Reader): IssuedDocument {
+function readDocument(reader: CborReader): IssuedDocument {
   const fields = reader.array(9, 12);
   const hash = (): string => toHex(reader.bytes(32));
   return {

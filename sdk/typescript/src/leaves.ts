@@ -1,10 +1,10 @@
 /** The leaves of the log that describe blocks and transactions. */
-import type { Reader } from "./cbor.js";
+import type { CborReader } from "./cbor.js";
 
 const VERSION = 1;
 const OUTCOME = 1;
 const BLOCK = 2;
-const LARGEST = 65_535;
+const MAX_LEAF_BYTES = 65_535;
 
 export const ROLES = [
   "node",
@@ -45,7 +45,7 @@ export interface OutcomeLeaf {
   rejected: string | null;
 }
 
-export function readBlockLeaf(reader: Reader): BlockLeaf {
+export function readBlockLeaf(reader: CborReader): BlockLeaf {
   return readLeaf(reader, 16, BLOCK, () => {
     const channel = reader.bytes(32);
     const epoch = reader.u64();
@@ -65,7 +65,7 @@ export function readBlockLeaf(reader: Reader): BlockLeaf {
   });
 }
 
-export function readOutcomeLeaf(reader: Reader): OutcomeLeaf {
+export function readOutcomeLeaf(reader: CborReader): OutcomeLeaf {
   return readLeaf(reader, 12, OUTCOME, () => {
     reader.bytes(32); // channel
     const height = reader.u64();
@@ -82,7 +82,7 @@ export function readOutcomeLeaf(reader: Reader): OutcomeLeaf {
 }
 
 function readLeaf<T>(
-  reader: Reader,
+  reader: CborReader,
   fields: number,
   kind: number,
   read: () => T,
@@ -93,6 +93,6 @@ function readLeaf<T>(
       reader.fail("unexpected leaf version or kind");
     return read();
   });
-  if (encoded.length > LARGEST) reader.fail("the leaf is too large");
+  if (encoded.length > MAX_LEAF_BYTES) reader.fail("the leaf is too large");
   return { ...leaf, encoded };
 }

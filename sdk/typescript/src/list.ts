@@ -2,7 +2,7 @@
 import { SUPPLY_CHAIN_ROLES, TYPES } from "./aeo.js";
 import { checkBundle, type Proven, readBundle } from "./bundle.js";
 import { equal, sha256, startsWith, toHex, uint, utf8 } from "./bytes.js";
-import { decode, encode, Reader } from "./cbor.js";
+import { decode, encode, CborReader } from "./cbor.js";
 import { readDisclosure } from "./commitment.js";
 import { checkTag } from "./details.js";
 import type { Removal } from "./former.js";
@@ -18,7 +18,7 @@ const VERSIONS = [
   { label: "precinto/list/1", tag: "precinto/list", hasDetails: false },
   { label: "precinto/list/2", tag: "precinto/list/2", hasDetails: true },
 ].map((it) => ({ ...it, beginning: Uint8Array.of(0x83, ...encode(it.label)) }));
-const HASHED_AT_ONCE = 1024 * 1024;
+const HASH_CHUNK_BYTES = 1024 * 1024;
 const PAUSE_AFTER_MS = 50;
 
 /** The facts about the ledger and its signers that every proof has, without the proof's content. */
@@ -64,7 +64,7 @@ export async function verifyList(
 ): Promise<ProvenList> {
   const pause = pacer(signal);
   const { body, hasDetails } = await readBody(file, pause);
-  const reader = new Reader(body, "the list", "malformed");
+  const reader = new CborReader(body, "the list", "malformed");
   const question = readQuestion(reader);
   const total = reader.array(1, MAX_ROWS);
   const rows = [] as ProvenRow[];
@@ -79,8 +79,8 @@ export async function verifyList(
     const details = reader.optional(2, fields, () => reader.list(() => readDisclosure(reader)));
     const proven = checkBundle(bundle, details ?? [], trust);
     const { claims, disclosed, question: none, answer, holders, ...head } = proven;
-    const asked = { ...question, knownMs: least(question.knownMs, head.timeMs) };
-    rows.push(...part.map(rowDecider(proven, asked, trust.contracts.get("aeo"), lookupKey !== undefined)));
+    const query = { ...question, knownMs: min(question.knownMs, head.timeMs) };
+    rows.push(...part.map(rowDecider(proven, query, trust.contracts.get("aeo"), lookupKey !== undefined)));
     head.removals.forEach((removal, member) => removals.set(member, removal));
     heads.push(head);
     onPart?.(proven, part);
@@ -93,14 +93,14 @@ export async function verifyList(
   return {
     ...question,
     ...earliest,
-    knownMs: least(question.knownMs, earliest.timeMs),
+    knownMs: min(question.knownMs, earliest.timeMs),
     epoch,
     removals,
     rows,
   };
 }
 
-const least = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
 /**
  * Returns a function that yields to the event loop at most once per `PAUSE_AFTER_MS`, so that a page stays
@@ -127,22 +127,22 @@ async function readBody(
   const version = VERSIONS.find((it) => startsWith(file, it.beginning));
   if (!version) throw new Refused("damaged", "the file: a list proof of version 1 or 2 is expected");
   const { beginning, tag, hasDetails } = version;
-  const read = (reader: Reader): [Uint8Array, Uint8Array] => {
+  const read = (reader: CborReader): [Uint8Array, Uint8Array] => {
     reader.literal(beginning, "a label");
     return [reader.bytes(), reader.bytes(32)];
   };
   const [body, expected] = decode(file, "the file", read, "damaged");
   // Compute the same hash as `tagged`, but in chunks, because hashing a long list takes seconds.
   const hash = sha256.create().update(uint(tag.length, 1)).update(utf8(tag));
-  for (let at = 0; at < body.length; at += HASHED_AT_ONCE) {
-    hash.update(body.subarray(at, at + HASHED_AT_ONCE));
+  for (let at = 0; at < body.length; at += HASH_CHUNK_BYTES) {
+    hash.update(body.subarray(at, at + HASH_CHUNK_BYTES));
     await pause();
   }
   if (!equal(hash.digest(), expected)) throw new Refused("damaged", "the file: hash mismatch");
   return { body, hasDetails };
 }
 
-function readQuestion(reader: Reader): ListQuestion {
+function readQuestion(reader: CborReader): ListQuestion {
   reader.array(5);
   const party = reader.text();
   reader.array(2);
@@ -155,7 +155,7 @@ function readQuestion(reader: Reader): ListQuestion {
   };
 }
 
-function readRow(reader: Reader, lookupKey: Uint8Array | undefined): Row {
+function readRow(reader: CborReader, lookupKey: Uint8Array | undefined): Row {
   const pair = (): [string, string] => {
     reader.array(2);
     return [reader.text(), reader.text()];

@@ -2,7 +2,7 @@
 import { type Authorizations, authorizations } from "./aeo.js";
 import { type Aliases, aliases, arrangement, type ListedArrangement } from "./arrangement.js";
 import { toHex } from "./bytes.js";
-import type { Reader } from "./cbor.js";
+import type { CborReader } from "./cbor.js";
 import { type FormerMember, formerMember, type Removal } from "./former.js";
 import { type Documents, documents } from "./issued.js";
 import { rootOf } from "./log.js";
@@ -11,7 +11,7 @@ import { type RecordVersion, versions } from "./notarized.js";
 import { Refused, unlessRefused } from "./refused.js";
 import {
   isAbsent,
-  isAllOf,
+  isCompleteListing,
   type Leaf,
   parseKey,
   type Path,
@@ -77,7 +77,7 @@ export interface ListingClaim {
   found: { absence: Path } | { records: (Leaf & StateRecord)[]; steps: Step[] };
 }
 
-export function readListingClaim(reader: Reader): ListingClaim {
+export function readListingClaim(reader: CborReader): ListingClaim {
   reader.array(2);
   return {
     prefix: readKey(reader),
@@ -88,7 +88,7 @@ export function readListingClaim(reader: Reader): ListingClaim {
   };
 }
 
-function readRecord(reader: Reader): Leaf & StateRecord {
+function readRecord(reader: CborReader): Leaf & StateRecord {
   reader.array(2);
   const key = readKey(reader);
   return reader.variant<Leaf & StateRecord>(
@@ -111,7 +111,7 @@ function readRecord(reader: Reader): Leaf & StateRecord {
   );
 }
 
-function readLogEntry(reader: Reader): LogEntry {
+function readLogEntry(reader: CborReader): LogEntry {
   reader.array(6);
   const height = reader.u64();
   reader.number(); // index of the transaction in its block
@@ -137,7 +137,7 @@ export function checkListing(
   const proven =
     "absence" in found
       ? isAbsent(found.absence, prefix, stateRoot)
-      : isAllOf(found.records, found.steps, prefix, stateRoot);
+      : isCompleteListing(found.records, found.steps, prefix, stateRoot);
   if (!proven) throw new Refused("unproven", `the listing of ${toHex(prefix)} does not match the state`);
   const records =
     "absence" in found ? [] : found.records.map(({ key, value, entries }) => ({ key, value, entries }));

@@ -1,12 +1,12 @@
 /** Merkle trees over leaves in order (RFC 9162): the channel's log and each record log. */
 import { concat, sha256 } from "./bytes.js";
-import type { Reader } from "./cbor.js";
+import type { CborReader } from "./cbor.js";
 
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
 /** The exclusive upper bound on a log's size. */
-const SIZE_END = 1n << 63n;
+const SIZE_LIMIT = 1n << 63n;
 
 export function leafHash(leaf: Uint8Array): Uint8Array {
   return sha256(concat([LEAF, leaf]));
@@ -17,12 +17,12 @@ export function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
 }
 
 /** The position of a leaf in a log, and its inclusion proof. */
-export interface Place {
+export interface InclusionProof {
   index: bigint;
   path: Uint8Array[];
 }
 
-export function readPlace(reader: Reader): Place {
+export function readInclusionProof(reader: CborReader): InclusionProof {
   return { index: reader.u64(), path: reader.list(() => reader.bytes(32)) };
 }
 
@@ -30,19 +30,23 @@ export function readPlace(reader: Reader): Place {
  * Computes the root of a log with `size` leaves from a leaf and its inclusion proof (RFC 9162 section
  * 2.1.3.2). Returns null if the path has the wrong length, or the index is out of range.
  */
-export function rootFromPath(leaf: Uint8Array, { index, path }: Place, size: bigint): Uint8Array | null {
-  if (index >= size || size >= SIZE_END) return null;
+export function rootFromPath(
+  leaf: Uint8Array,
+  { index, path }: InclusionProof,
+  size: bigint,
+): Uint8Array | null {
+  if (index >= size || size >= SIZE_LIMIT) return null;
   let hash = leafHash(leaf);
   let at = index;
   let last = size - 1n;
-  for (const beside of path) {
+  for (const sibling of path) {
     if (last === 0n) return null;
     // Skip the levels at which this subtree is the last one and has no sibling.
     while (at === last && (at & 1n) === 0n) {
       at = at >> 1n;
       last = last >> 1n;
     }
-    hash = (at & 1n) === 1n ? nodeHash(beside, hash) : nodeHash(hash, beside);
+    hash = (at & 1n) === 1n ? nodeHash(sibling, hash) : nodeHash(hash, sibling);
     at = at >> 1n;
     last = last >> 1n;
   }

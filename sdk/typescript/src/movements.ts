@@ -1,6 +1,6 @@
 /** The border crossings under an ATA carnet, which the `documents` contract records. */
 import { toHex } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import type { LogEntry, StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
@@ -56,7 +56,7 @@ export function movements(
 
 const text = (bytes?: Uint8Array): string => new TextDecoder().decode(bytes);
 
-function readMovement(reader: Reader, { timeMs }: LogEntry, found: Movement[]): void {
+function readMovement(reader: CborReader, { timeMs }: LogEntry, found: Movement[]): void {
   reader.array(2);
   const member = reader.text();
   reader.array(4);
@@ -77,7 +77,7 @@ function readMovement(reader: Reader, { timeMs }: LogEntry, found: Movement[]): 
   });
 }
 
-function readNote(reader: Reader, { timeMs }: LogEntry, found: Movement[]): void {
+function readNote(reader: CborReader, { timeMs }: LogEntry, found: Movement[]): void {
   const noted = (): Movement => found[reader.number() - 1] ?? reader.fail("a note names no movement");
   reader.variant<Movement>(
     [2, () => Object.assign(noted(), { voucher: reader.number() })],

@@ -2,7 +2,7 @@
  * Notarized records: the ledger's entries for control results and reference data, which their owners store.
  */
 import { toHex } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import { DOCUMENT_KINDS } from "./issued.js";
 import type { StateRecord } from "./listing.js";
 import { unlessRefused } from "./refused.js";
@@ -33,7 +33,7 @@ const CATEGORIES = [
 ] as const;
 
 /** The decoder of a record's public facts, for each contract that notarizes records. */
-const FACTS: Record<string, (reader: Reader) => Facts> = {
+const FACTS: Record<string, (reader: CborReader) => Facts> = {
   "control-results": readControlFacts,
   "reference-data": readReferenceFacts,
   "aeo-details": readOperatorFacts,
@@ -89,11 +89,11 @@ export function versions(
 /** Decodes the record versions under one key. Values that are not versions are skipped. */
 export function versionsOf({ value, entries }: StateRecord, readFacts = skipFacts): RecordVersion[] {
   const encoded = value === null ? (entries ?? []).map(({ payload }) => payload) : [value];
-  const read = (reader: Reader): RecordVersion => readVersion(reader, readFacts);
+  const read = (reader: CborReader): RecordVersion => readVersion(reader, readFacts);
   return encoded.flatMap((it) => unlessRefused(() => decode(it, "a version", read)) ?? []);
 }
 
-function readVersion(reader: Reader, readFacts: (reader: Reader) => Facts): RecordVersion {
+function readVersion(reader: CborReader, readFacts: (reader: CborReader) => Facts): RecordVersion {
   const fields = reader.array(9, 11);
   const member = reader.text();
   const id = toHex(reader.bytes(16));
@@ -112,7 +112,7 @@ function readVersion(reader: Reader, readFacts: (reader: Reader) => Facts): Reco
   return { member, id, number, commitment, schema, facts, recordedMs, withdrawn };
 }
 
-function readControlFacts(reader: Reader): Facts {
+function readControlFacts(reader: CborReader): Facts {
   reader.array(4);
   const months = reader.number();
   const year = `${Math.floor(months / 12)}`.padStart(4, "0");
@@ -124,7 +124,7 @@ function readControlFacts(reader: Reader): Facts {
   };
 }
 
-function readReferenceFacts(reader: Reader): Facts {
+function readReferenceFacts(reader: CborReader): Facts {
   reader.array(6);
   return {
     modality: reader.oneOf(["x-ray", "spectrum"]),
@@ -140,7 +140,7 @@ function readReferenceFacts(reader: Reader): Facts {
  * Returns the decoder for the details of a document or a reference table, whose only public fact is the
  * kind.
  */
-function readKind(kinds: readonly string[]): (reader: Reader) => Facts {
+function readKind(kinds: readonly string[]): (reader: CborReader) => Facts {
   return (reader) => {
     reader.array(1);
     return { kind: reader.oneOf(kinds) };
@@ -148,17 +148,17 @@ function readKind(kinds: readonly string[]): (reader: Reader) => Facts {
 }
 
 /** The only public fact of an operator's details is the number of the authorization. */
-function readOperatorFacts(reader: Reader): Facts {
+function readOperatorFacts(reader: CborReader): Facts {
   reader.array(1);
   return { number: reader.text() };
 }
 
-function readModelFacts(reader: Reader): Facts {
+function readModelFacts(reader: CborReader): Facts {
   reader.array(1);
   return { status: reader.oneOf(["candidate", "active", "retired"]) };
 }
 
-function skipFacts(reader: Reader): Facts {
+function skipFacts(reader: CborReader): Facts {
   reader.skip();
   return {};
 }

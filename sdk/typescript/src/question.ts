@@ -1,10 +1,10 @@
 /** The question that a proof stores, and its answer. */
 import { type Authorization, DAY_MS, type Standing, SUPPLY_CHAIN_ROLES, type Terms, TYPES } from "./aeo.js";
-import { type BenefitReason, benefits, inputsOf, leads } from "./benefit.js";
+import { type BenefitReason, benefits, inputsOf, aliasResolvesTo } from "./benefit.js";
 import type { Proven } from "./bundle.js";
 import { compare, toHex, utf8 } from "./bytes.js";
-import type { Reader } from "./cbor.js";
-import { type Holder, holderOf, type Identifier, spellsDisclosed } from "./details.js";
+import type { CborReader } from "./cbor.js";
+import { type Holder, holderOf, type Identifier, matchesDisclosed } from "./details.js";
 import { documentAt, type DocumentStanding, documentStanding } from "./issued.js";
 import type { ProvenListing } from "./listing.js";
 import { parseKey } from "./state.js";
@@ -61,9 +61,12 @@ export interface Answer {
   version: TableVersion | null;
 }
 
-type Found = Pick<Answer, "result"> & { authorization?: Authorization | undefined; version?: TableVersion };
+type PartialAnswer = Pick<Answer, "result"> & {
+  authorization?: Authorization | undefined;
+  version?: TableVersion;
+};
 
-export function readQuestion(reader: Reader): Question {
+export function readQuestion(reader: CborReader): Question {
   function named(): Named {
     reader.array(2);
     const tag = toHex(reader.bytes(32));
@@ -103,11 +106,11 @@ export function readQuestion(reader: Reader): Question {
  */
 export function answerOf(proven: Proven, question: Question, hasKey = false): Answer {
   const { result, authorization = null, version = null } = find(proven, question);
-  const isOpen = result === "unproven" || result === "issuer-unproven";
+  const isUnproven = result === "unproven" || result === "issuer-unproven";
   const holder = authorization && holderOf(proven.holders, authorization);
   return {
     result,
-    yes: isOpen ? null : ["valid", "due", "in-force"].includes(result),
+    yes: isUnproven ? null : ["valid", "due", "in-force"].includes(result),
     authorization,
     holder,
     tie: authorization && tieOf(question, authorization, holder, hasKey),
@@ -120,7 +123,7 @@ export function authorizationsOf({ claims }: Proven): Authorization[] {
   return claims.flatMap((it) => (it.kind === "listing" && it.authorizations?.found) || []);
 }
 
-function find(proven: Proven, question: Question): Found {
+function find(proven: Proven, question: Question): PartialAnswer {
   const { subject, effectiveMs, knownMs } = question;
   const listings = proven.claims.filter((it) => it.kind === "listing");
   const numbered = (issuer: string, number: string | null | undefined): Authorization | undefined =>
@@ -129,14 +132,16 @@ function find(proven: Proven, question: Question): Found {
     case "operator": {
       const { histories, aliases } = inputsOf(listings);
       const aliased = (aliases.get(subject.tag) ?? []).flatMap((alias) =>
-        (histories.get(alias.operator) ?? []).filter((it) => leads(alias, subject.party, it, knownMs)),
+        (histories.get(alias.operator) ?? []).filter((it) =>
+          aliasResolvesTo(alias, subject.party, it, knownMs),
+        ),
       );
       const own = histories.get(subject.tag);
-      return own ? greatest([...own, ...aliased], question) : { result: "unproven" };
+      return own ? bestAuthorization([...own, ...aliased], question) : { result: "unproven" };
     }
     case "authorization": {
       const found = numbered(subject.issuer, subject.number);
-      return found ? greatest([found], question) : { result: "unproven" };
+      return found ? bestAuthorization([found], question) : { result: "unproven" };
     }
     case "benefit": {
       const [decision] = benefits(proven, { ...subject, effectiveMs, knownMs });
@@ -164,10 +169,10 @@ function isHistory({ prefix }: ProvenListing): boolean {
   return new TextDecoder().decode(parseKey(prefix)?.components[0]) === "h";
 }
 
-function greatest(all: Authorization[], { effectiveMs, knownMs }: Question): Found {
+function bestAuthorization(all: Authorization[], { effectiveMs, knownMs }: Question): PartialAnswer {
   const known = all.flatMap((of) => {
-    const stood = of.standing(effectiveMs, knownMs);
-    return stood ? { of, ...stood } : [];
+    const status = of.standing(effectiveMs, knownMs);
+    return status ? { of, ...status } : [];
   });
   known.sort(
     (a, b) =>
@@ -193,6 +198,6 @@ function tieOf(
   const published = of.standing(effectiveMs, knownMs)?.terms.identifier;
   if (of.operator === subject.tag && published?.[0] === scheme && published[1] === value)
     return "published";
-  const isDisclosed = holder?.identifiers.some((it) => it[0] === scheme && spellsDisclosed(value, it));
+  const isDisclosed = holder?.identifiers.some((it) => it[0] === scheme && matchesDisclosed(value, it));
   return isDisclosed ? "issuer-record" : null;
 }

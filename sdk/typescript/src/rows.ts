@@ -16,13 +16,13 @@ import {
   evaluate,
   governingAmong,
   inputsOf,
-  leads,
+  aliasResolvesTo,
   REASONS,
 } from "./benefit.js";
 import type { Proven } from "./bundle.js";
 import { compare, equal, utf8 } from "./bytes.js";
-import { type Holder, holderOf, type Identifier, spellsDisclosed } from "./details.js";
-import { isNumber, spells } from "./spelling.js";
+import { type Holder, holderOf, type Identifier, matchesDisclosed } from "./details.js";
+import { matchesNumber, matchesIdentifier } from "./spelling.js";
 import { stateKey } from "./state.js";
 
 /** The query parameters with which a list was checked. No member signed these values. */
@@ -88,7 +88,7 @@ export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTC
 
 interface Candidate {
   of: Authorization;
-  stood: Standing;
+  status: Standing;
   reason: RowReason;
 }
 
@@ -96,11 +96,11 @@ interface Candidate {
 const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitReason);
 
 function order(a: Candidate, b: Candidate): number {
-  const keys = ({ reason, stood }: Candidate): number[] => [
+  const keys = ({ reason, status }: Candidate): number[] => [
     rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
-    Number(stood.standing === "valid"),
+    Number(status.standing === "valid"),
     rank(reason),
-    stood.validFrom,
+    status.validFrom,
   ];
   const other = keys(b);
   return (
@@ -133,20 +133,20 @@ export function rowDecider(
     ofParty.length > 0 &&
     !signers.signers.some((it) => it.member === party) &&
     !listings.some((it) => it.formerMember?.member === party);
-  const asked = { effectiveMs, knownMs, removals, ...(type && { type }), ...(role && { role }) };
-  const proposed = ofParty.filter((it) => acceptedMs(it, it.proposedBy, asked) !== undefined);
+  const query = { effectiveMs, knownMs, removals, ...(type && { type }), ...(role && { role }) };
+  const proposed = ofParty.filter((it) => acceptedMs(it, it.proposedBy, query) !== undefined);
 
   /**
    * Returns the authorizations that a lookup tag resolves to for the party; null if the bundle lacks a
    * required listing.
    */
-  function reached(tag: string): Authorization[] | null {
+  function resolveTag(tag: string): Authorization[] | null {
     const declared = aliases.get(tag);
     const own = histories.get(tag);
     if (!declared || !own || declared.some((it) => !histories.has(it.operator))) return null;
     return own.concat(
       declared.flatMap((alias) =>
-        (histories.get(alias.operator) ?? []).filter((it) => leads(alias, party, it, knownMs)),
+        (histories.get(alias.operator) ?? []).filter((it) => aliasResolvesTo(alias, party, it, knownMs)),
       ),
     );
   }
@@ -157,7 +157,7 @@ export function rowDecider(
       .filter((mra) => mra.parties.includes(of.member))
       .flatMap(
         (mra): RowReason[] | RowReason =>
-          evaluate(mra, [party, of.member], of, asked, governing)?.reason ?? [],
+          evaluate(mra, [party, of.member], of, query, governing)?.reason ?? [],
       )
       .reduce((best, it) => (rank(it) > rank(best) ? it : best), "no-arrangement");
   }
@@ -166,13 +166,13 @@ export function rowDecider(
     const { entry, match, subjects, only } = row;
     const none = { entry, match, authorization: null, holder: null, tie: null, identifiers: [] };
     if (subjects.length === 0) return { ...none, proven: false, reason: "not-identified" };
-    const all = subjects.map((it) => reached(it.tag));
+    const all = subjects.map((it) => resolveTag(it.tag));
     const known = all
       .flatMap((it) => it ?? [])
       .filter((it) => !only || (it.member === only[0] && it.number === only[1]))
       .flatMap((of) => {
-        const stood = of.standing(effectiveMs, knownMs);
-        return stood ? [{ of, stood }] : [];
+        const status = of.standing(effectiveMs, knownMs);
+        return status ? [{ of, status }] : [];
       });
     const tags = subjects.map((it) => it.tag);
     const others = known.map((it) => it.of);
@@ -187,12 +187,12 @@ export function rowDecider(
     const keyed = hasKey &&
       !only && { identifiers: subjects.map((it) => it.identifier).filter((it) => it !== null) };
     if (!deciding) return { ...none, proven: true, reason: "no-authorization", ...keyed };
-    const { of, stood, reason } = deciding;
-    const authorization = { issuer: of.member, number: of.number, standing: stood.standing };
+    const { of, status, reason } = deciding;
+    const authorization = { issuer: of.member, number: of.number, standing: status.standing };
     const holder = holderOf(holders, of);
     const tied = tieOf(row, deciding, holder, hasKey);
     const shown = tied.identifiers.length === 0 && keyed;
-    const withheld = reason === "withheld" && decidingWithholding(of, party, asked, governing(of));
+    const withheld = reason === "withheld" && decidingWithholding(of, party, query, governing(of));
     const result = { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
     return withheld ? { ...result, withheld } : result;
   };
@@ -200,20 +200,20 @@ export function rowDecider(
 
 function tieOf(
   { entry, subjects, only }: Row,
-  { of, stood }: Candidate,
+  { of, status }: Candidate,
   holder: Holder | null,
   hasKey: boolean,
 ): Pick<ProvenRow, "tie" | "identifiers"> {
-  if (only) return { tie: isNumber(entry, only[1]) ? "number" : null, identifiers: [] };
+  if (only) return { tie: matchesNumber(entry, only[1]) ? "number" : null, identifiers: [] };
   const spelled = subjects.flatMap(({ tag, identifier }) =>
-    identifier && spells(entry, ...identifier) ? [{ tag, identifier }] : [],
+    identifier && matchesIdentifier(entry, ...identifier) ? [{ tag, identifier }] : [],
   );
   if (hasKey && spelled.length === subjects.length) return { tie: "lookup-key", identifiers: [] };
-  const [scheme, value] = stood.terms.identifier ?? [];
+  const [scheme, value] = status.terms.identifier ?? [];
   const published = spelled.find(
     ({ tag, identifier }) => tag === of.operator && identifier[0] === scheme && identifier[1] === value,
   );
   if (published) return { tie: "published", identifiers: [published.identifier] };
-  const disclosed = holder?.identifiers.find((it) => spellsDisclosed(entry, it));
+  const disclosed = holder?.identifiers.find((it) => matchesDisclosed(entry, it));
   return disclosed ? { tie: "issuer-record", identifiers: [disclosed] } : { tie: null, identifiers: [] };
 }

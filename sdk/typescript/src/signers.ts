@@ -1,6 +1,6 @@
 /** Signer sets: the nodes and root keys that are entitled to sign the log. */
 import { tagged } from "./bytes.js";
-import { encode, type Encodable, type Reader } from "./cbor.js";
+import { encode, type Encodable, type CborReader } from "./cbor.js";
 
 /** Signers with this number or a higher one are members' root keys, not nodes. */
 export const FIRST_ROOT_SIGNER = 1n << 48n;
@@ -27,7 +27,7 @@ export function signerName(number: bigint): string {
   return number >= FIRST_ROOT_SIGNER ? "a root key" : `node ${number}`;
 }
 
-export function readSignerSet(reader: Reader): SignerSet {
+export function readSignerSet(reader: CborReader): SignerSet {
   reader.array(3);
   return {
     version: reader.u64(),

@@ -5,9 +5,9 @@ const NATIONAL =
 const SCHEMES = [...NATIONAL, "eori", "tin", "us-mid", "aeo", "duns"];
 const LONGEST_PREFIX = 24;
 /** Matches an ending which suggests that a number lacks its check digit or has decimal places. */
-const DOUBTFUL_END = /(-|\.0*|[0-9][ .-][0-9]{3})$/;
+const AMBIGUOUS_END = /(-|\.0*|[0-9][ .-][0-9]{3})$/;
 
-export function textOf(entry: string): string {
+export function normalizeEntry(entry: string): string {
   return entry
     .replace(/[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g, "")
     .replace(/[\u2010-\u2015\u2212\ufe58\ufe63\uff0d]/g, "-")
@@ -18,16 +18,16 @@ export function textOf(entry: string): string {
     .replace(/ +/g, (it, at: number, all: string) => (at === 0 || at + it.length === all.length ? "" : it));
 }
 
-export function isNumber(entry: string, number: string): boolean {
-  return textOf(entry).replace(/[ -]+/g, (it) => (it.includes(" ") ? "-" : it)) === number;
+export function matchesNumber(entry: string, number: string): boolean {
+  return normalizeEntry(entry).replace(/[ -]+/g, (it) => (it.includes(" ") ? "-" : it)) === number;
 }
 
-export function spells(entry: string, scheme: string, identifier: string): boolean {
+export function matchesIdentifier(entry: string, scheme: string, identifier: string): boolean {
   const register = NATIONAL.find((it) => identifier.startsWith(it.slice(0, 2).toUpperCase()));
-  if (scheme === "tin" && register) return spells(entry, register, identifier.slice(2));
-  const text = textOf(entry);
+  if (scheme === "tin" && register) return matchesIdentifier(entry, register, identifier.slice(2));
+  const text = normalizeEntry(entry);
   const isNational = NATIONAL.includes(scheme);
-  if (!SCHEMES.includes(scheme) || (isNational && DOUBTFUL_END.test(text))) return false;
+  if (!SCHEMES.includes(scheme) || (isNational && AMBIGUOUS_END.test(text))) return false;
   const wanted = isNational ? identifier.replace(/^0+/, "") : identifier;
   const compact = text.replace(/[ .-]/g, "");
   if (wanted === "" || !compact.endsWith(wanted)) return false;

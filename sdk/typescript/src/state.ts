@@ -1,11 +1,11 @@
 /** The state tree: a crit-bit trie over all keys, whose root is in every block leaf. */
 import { compare, concat, equal, startsWith, tagged, uint, utf8 } from "./bytes.js";
-import type { Reader } from "./cbor.js";
+import type { CborReader } from "./cbor.js";
 
 /** Id of the contract whose state is the registry. */
 export const GOVERNANCE = 1;
 
-const LONGEST_KEY = 128;
+const MAX_KEY_BYTES = 128;
 
 /** The entry under a key: a plain value or a record log, and its digest. */
 export interface Entry {
@@ -39,7 +39,7 @@ export function stateKey(contract: number, ...components: (string | Uint8Array)[
 
 /** Splits a state key into its contract id and components; null if the key is malformed. */
 export function parseKey(key: Uint8Array): { contract: number; components: Uint8Array[] } | null {
-  if (key.length < 4 || key.length > LONGEST_KEY) return null;
+  if (key.length < 4 || key.length > MAX_KEY_BYTES) return null;
   const components: Uint8Array[] = [];
   let component: number[] = [];
   for (let at = 4; at < key.length; at += 1) {
@@ -62,19 +62,19 @@ export function parseKey(key: Uint8Array): { contract: number; components: Uint8
   return { contract: new DataView(key.buffer, key.byteOffset).getUint32(0), components };
 }
 
-export function readKey(reader: Reader): Uint8Array {
+export function readKey(reader: CborReader): Uint8Array {
   const key = reader.bytes();
   return parseKey(key) === null ? reader.fail("a state key is expected") : key;
 }
 
-export function readSteps(reader: Reader): Step[] {
+export function readSteps(reader: CborReader): Step[] {
   return reader.list(() => {
     reader.array(3);
     return { bit: reader.number(0xffff), count: reader.u64(), sibling: reader.bytes(32) };
   });
 }
 
-export function readLeaf(reader: Reader): Leaf {
+export function readLeaf(reader: CborReader): Leaf {
   reader.array(2);
   const key = readKey(reader);
   reader.array(2);
@@ -82,7 +82,7 @@ export function readLeaf(reader: Reader): Leaf {
 }
 
 /** Reads a state proof. */
-export function readPath(reader: Reader): Path {
+export function readPath(reader: CborReader): Path {
   return reader.variant<Path>(
     [0, () => null],
     [
@@ -110,7 +110,7 @@ export function isPathOf(path: Path, key: Uint8Array, root: Uint8Array): boolean
   const { leaf, steps } = path;
   return (
     steps.every(({ bit }) => bitOf(leaf.key, bit) === bitOf(key, bit)) &&
-    isRoot(climb(leafHash(leaf), steps, key), root)
+    isRoot(hashToRoot(leafHash(leaf), steps, key), root)
   );
 }
 
@@ -130,7 +130,7 @@ export function isAbsent(path: Path, prefix: Uint8Array, root: Uint8Array): bool
  * Whether `leaves` is the complete, sorted and non-empty list of the leaves under `root` whose keys begin
  * with `prefix`.
  */
-export function isAllOf(
+export function isCompleteListing(
   leaves: readonly Leaf[],
   steps: readonly Step[],
   prefix: Uint8Array,
@@ -144,7 +144,7 @@ export function isAllOf(
     leaves.length > 0 &&
     inOrder &&
     steps.every(({ bit }) => bit < 8 * prefix.length) &&
-    isRoot(climb(subtree(leaves), steps, prefix), root)
+    isRoot(hashToRoot(subtree(leaves), steps, prefix), root)
   );
 }
 
@@ -156,7 +156,7 @@ function isRoot(hash: Uint8Array | null, root: Uint8Array): boolean {
  * Hashes from a subtree up to the root. At each step, the bit of `key` selects the side. Returns null if
  * the steps are out of order.
  */
-function climb(from: Uint8Array, steps: readonly Step[], key: Uint8Array): Uint8Array | null {
+function hashToRoot(from: Uint8Array, steps: readonly Step[], key: Uint8Array): Uint8Array | null {
   if (steps.some(({ bit }, at) => at > 0 && bit <= (steps[at - 1] as Step).bit)) return null;
   return steps.reduceRight(
     (hash, { bit, count, sibling }) =>

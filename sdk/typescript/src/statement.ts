@@ -1,9 +1,9 @@
 /** Statements: the content of a transaction that its author signs. */
 import { concat, tagged, toHex, utf8 } from "./bytes.js";
-import { decode, encode, type Reader } from "./cbor.js";
+import { decode, encode, type CborReader } from "./cbor.js";
 import { type Role, ROLES } from "./leaves.js";
 
-const LARGEST = 61_440;
+const MAX_STATEMENT_BYTES = 61_440;
 const TAGGED_ARRAY_OF_4 = Uint8Array.of(0xd2, 0x84);
 const EMPTY_MAP = Uint8Array.of(0xa0);
 /**
@@ -37,7 +37,7 @@ export interface Statement {
 /** Reads a statement of canonical form; its signature is not checked. */
 export function readStatement(bytes: Uint8Array): Statement {
   return decode(bytes, "the statement", (reader) => {
-    if (bytes.length > LARGEST) reader.fail("the statement is too large");
+    if (bytes.length > MAX_STATEMENT_BYTES) reader.fail("the statement is too large");
     reader.literal(TAGGED_ARRAY_OF_4, "a signed message");
     const header = reader.bytes();
     reader.literal(EMPTY_MAP, "an empty unprotected header");
@@ -54,7 +54,7 @@ export function readStatement(bytes: Uint8Array): Statement {
  * Checks the protected header. Its claims must repeat the author's key id and the contract's name as text
  * (RFC 9943).
  */
-function readHeader(reader: Reader, contract: string): void {
+function readHeader(reader: CborReader, contract: string): void {
   reader.literal(PROTECTED, "algorithm, content type and key id");
   const author = toHex(reader.bytes(32));
   reader.literal(CLAIMS, "claims");
@@ -63,7 +63,7 @@ function readHeader(reader: Reader, contract: string): void {
   if (reader.text() !== contract) reader.fail("the contract is expected as subject");
 }
 
-function readCall(reader: Reader): Omit<Statement, "id" | "signed" | "signature"> {
+function readCall(reader: CborReader): Omit<Statement, "id" | "signed" | "signature"> {
   const fields = reader.array(7, 8);
   reader.bytes(32); // channel
   const contract = readName(reader);
@@ -82,12 +82,12 @@ function readCall(reader: Reader): Omit<Statement, "id" | "signed" | "signature"
   };
 }
 
-function readOfficer(reader: Reader): { pseudonym: string; role: Role } {
+function readOfficer(reader: CborReader): { pseudonym: string; role: Role } {
   reader.array(2);
   return { pseudonym: toHex(reader.bytes(16)), role: reader.oneOf(ROLES) };
 }
 
-function readName(reader: Reader): string {
+function readName(reader: CborReader): string {
   const name = reader.text();
   const length = utf8(name).length;
   return length >= 1 && length <= 64 ? name : reader.fail("a name of 1 to 64 bytes is expected");

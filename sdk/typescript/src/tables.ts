@@ -1,6 +1,6 @@
 /** The `reference-tables` contract: the versions of a table, and the version in force on a day. */
 import { toHex } from "./bytes.js";
-import { decode, type Reader } from "./cbor.js";
+import { decode, type CborReader } from "./cbor.js";
 import type { StateRecord } from "./listing.js";
 import { parseKey } from "./state.js";
 
@@ -63,7 +63,7 @@ export function tableHistory(
   return { owner, name, versions: [...new Map(changes.map((it) => [it.number, it])).values()] };
 }
 
-function readVersion(reader: Reader): TableVersion {
+function readVersion(reader: CborReader): TableVersion {
   const fields = reader.array(5, 6);
   reader.text(); // owner
   reader.text(); // name

@@ -1,9 +1,9 @@
 /** Claims that a transaction is in the log, with its outcome. */
 import { equal, toHex } from "./bytes.js";
-import type { Reader } from "./cbor.js";
+import type { CborReader } from "./cbor.js";
 import { isSigned } from "./ed25519.js";
 import { type BlockLeaf, type OutcomeLeaf, readBlockLeaf, readOutcomeLeaf, type Role } from "./leaves.js";
-import { type Place, readPlace, rootFromPath } from "./log.js";
+import { type InclusionProof, readInclusionProof, rootFromPath } from "./log.js";
 import { Refused } from "./refused.js";
 import { keyId, readStatement } from "./statement.js";
 
@@ -30,24 +30,24 @@ export interface ProvenTransaction {
   timeMs: bigint;
 }
 
-export interface TransactionClaim extends Place {
+export interface TransactionClaim extends InclusionProof {
   outcome: OutcomeLeaf;
   /**
    * The block that executed the transaction, with its inclusion proof; null if this is the head's block.
    */
-  included: (Place & { block: BlockLeaf }) | null;
+  included: (InclusionProof & { block: BlockLeaf }) | null;
   key: Uint8Array;
   statement: Uint8Array;
 }
 
-export function readTransactionClaim(reader: Reader): TransactionClaim {
+export function readTransactionClaim(reader: CborReader): TransactionClaim {
   reader.array(6);
   return {
-    ...readPlace(reader),
+    ...readInclusionProof(reader),
     outcome: readOutcomeLeaf(reader),
     included: reader.nullable(() => {
       reader.array(3);
-      return { ...readPlace(reader), block: readBlockLeaf(reader) };
+      return { ...readInclusionProof(reader), block: readBlockLeaf(reader) };
     }),
     key: reader.bytes(32),
     statement: reader.bytes(),
@@ -66,7 +66,7 @@ export function checkTransaction(
   const refuse = (problem: string): never => {
     throw new Refused("unproven", `transaction ${transaction}: ${problem}`);
   };
-  const isInLog = (leaf: Uint8Array, place: Place): boolean => {
+  const isInLog = (leaf: Uint8Array, place: InclusionProof): boolean => {
     const found = rootFromPath(leaf, place, size);
     return found !== null && equal(found, root);
   };

@@ -1,6 +1,6 @@
 /** The verifier's trust anchor, which comes from a trust file or from the network's genesis. */
 import { compare, tagged, toHex, utf8 } from "./bytes.js";
-import { arrayOf, decode, encode, type Reader } from "./cbor.js";
+import { arrayOf, decode, encode, type CborReader } from "./cbor.js";
 import { Fields } from "./fields.js";
 import { Refused } from "./refused.js";
 import { FIRST_ROOT_SIGNER, type Signer, type SignerSet, signerSetHash } from "./signers.js";
@@ -104,10 +104,10 @@ function fromJson(text: string): Trust {
       root: pin.has("root") ? pin.hash("root") : null,
     },
     ...(file.has("seals") && {
-      seals: file.objects("seals", ["seal", "height", "time_ms"]).map((it) => ({
-        seal: it.base64("seal"),
-        height: it.number("height"),
-        timeMs: it.number("time_ms"),
+      seals: file.objects("seals", ["seal", "height", "time_ms"]).map((entry) => ({
+        seal: entry.base64("seal"),
+        height: entry.number("height"),
+        timeMs: entry.number("time_ms"),
       })),
     }),
     ...(file.has("linked") && {
@@ -130,7 +130,7 @@ function parse(json: string): unknown {
  * Reads the trust anchor from a genesis, and validates only the fields that a verifier needs. Every node of
  * the network has already validated the genesis with the trusted hash.
  */
-function fromGenesis(reader: Reader, genesis: Uint8Array): Trust {
+function fromGenesis(reader: CborReader, genesis: Uint8Array): Trust {
   reader.array(8);
   const version = reader.number();
   if (version < 1 || version > NEWEST_PROTOCOL) {
@@ -159,7 +159,7 @@ function fromGenesis(reader: Reader, genesis: Uint8Array): Trust {
 }
 
 /** A member with its root key. */
-function readMember(reader: Reader): Omit<Signer, "node"> {
+function readMember(reader: CborReader): Omit<Signer, "node"> {
   reader.array(4);
   const member = reader.text();
   reader.text(); // name
@@ -167,7 +167,7 @@ function readMember(reader: Reader): Omit<Signer, "node"> {
   return { member, key: reader.bytes(32) };
 }
 
-function readNode(reader: Reader): Signer {
+function readNode(reader: CborReader): Signer {
   reader.array(8);
   const node = reader.u64();
   const member = reader.text();
@@ -180,7 +180,7 @@ function readNode(reader: Reader): Signer {
   return { node, member, key };
 }
 
-function readIdentity(reader: Reader): void {
+function readIdentity(reader: CborReader): void {
   reader.array(6);
   reader.bytes(32); // public key
   reader.text(); // member
@@ -190,7 +190,7 @@ function readIdentity(reader: Reader): void {
   reader.variant<unknown>([0, () => null]); // active
 }
 
-function readContract(reader: Reader): [name: string, id: number] {
+function readContract(reader: CborReader): [name: string, id: number] {
   reader.array(5);
   const id = reader.number();
   const name = reader.text();
@@ -203,7 +203,7 @@ function readContract(reader: Reader): [name: string, id: number] {
   return [name, id];
 }
 
-function readParameter(reader: Reader): [name: string, value: bigint] {
+function readParameter(reader: CborReader): [name: string, value: bigint] {
   reader.array(2);
   return [reader.text(), reader.u64()];
 }

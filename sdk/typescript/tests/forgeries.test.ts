@@ -6,11 +6,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ed25519 } from "@noble/curves/ed25519";
 import { concat } from "../src/bytes.js";
-import { encode, Reader } from "../src/cbor.js";
+import { encode, CborReader } from "../src/cbor.js";
 import { readHead } from "../src/head.js";
 import { verify } from "../src/index.js";
 import { readStatement } from "../src/statement.js";
-import { bodyOf, placeOf, replaced, withBody, withSignatures } from "./forging.js";
+import { bodyOf, offsetOf, replaced, withBody, withSignatures } from "./forging.js";
 import { bundle, hex } from "./vectors.js";
 
 const revoked = bundle("a revoked authorization");
@@ -40,7 +40,7 @@ test("a transaction at another time", () => {
 
 test("the head's block shown again with a transaction", () => {
   const body = bodyOf(transactions.bytes);
-  const head = readHead(new Reader(body.subarray(2), "the body", "malformed"));
+  const head = readHead(new CborReader(body.subarray(2), "the body", "malformed"));
   const block = concat([hex("83"), encode(head.size - 1n), encode(head.path), head.block.encoded]);
   const shown = replaced(body, hex("f65820"), concat([block, hex("5820")]));
   assert.throws(() => verify(withBody(shown), transactions.trust), /its block is included twice/);
@@ -51,7 +51,7 @@ test("listings out of order", () => {
   const body = bodyOf(bytes);
   const starts = verify(bytes, trust).claims.map((claim) => {
     assert.ok(claim.kind === "listing");
-    return placeOf(body, concat([hex("82018182"), encode(claim.prefix)]));
+    return offsetOf(body, concat([hex("82018182"), encode(claim.prefix)]));
   });
   const [first, second] = starts as [number, number];
   const swapped = concat([body.subarray(0, first), body.subarray(second), body.subarray(first, second)]);
@@ -60,10 +60,10 @@ test("listings out of order", () => {
 
 test("a transaction signed by somebody else as well", () => {
   const body = bodyOf(transactions.bytes);
-  const place = placeOf(body, hex("f65820")) + 3;
+  const place = offsetOf(body, hex("f65820")) + 3;
   const author = body.subarray(place, place + 32);
   const { signed, signature } = readStatement(
-    new Reader(body.subarray(place + 32), "", "malformed").bytes(),
+    new CborReader(body.subarray(place + 32), "", "malformed").bytes(),
   );
   const seed = new Uint8Array(32).fill(9);
   const resigned = replaced(body, signature, ed25519.sign(signed, seed));

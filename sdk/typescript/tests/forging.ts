@@ -28,12 +28,12 @@ export function changed(original: Uint8Array, at: number): Uint8Array {
 
 /** Returns a copy in which `to` replaces the only occurrence of `from`. */
 export function replaced(original: Uint8Array, from: Uint8Array, to: Uint8Array): Uint8Array {
-  const at = placeOf(original, from);
+  const at = offsetOf(original, from);
   return concat([original.subarray(0, at), to, original.subarray(at + from.length)]);
 }
 
 /** Returns the offset of `part`, which must occur exactly once. */
-export function placeOf(whole: Uint8Array, part: Uint8Array): number {
+export function offsetOf(whole: Uint8Array, part: Uint8Array): number {
   const places = [...whole.keys()].filter((at) => equal(whole.subarray(at, at + part.length), part));
   if (places.length !== 1) throw new Error(`${places.length} places instead of one`);
   return places[0] as number;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isListProof, type ProvenList, Refused, rowOutcome, verify, verifyList } from "../src/index.js";
-import { spells } from "../src/spelling.js";
+import { matchesIdentifier } from "../src/spelling.js";
 import { changed } from "./forging.js";
 import { fileOf, listBody, lists, repeated, trust, withListBody } from "./lists.js";
 import { bundle, hex, type Json } from "./vectors.js";
@@ -50,7 +50,11 @@ test("the refused vectors are refused", async () => {
 
 test("entries spell identifiers as in the vectors", () => {
   for (const { entry, scheme, identifier, spells: expected } of lists.spellings) {
-    assert.equal(spells(entry, scheme, identifier), expected, `${entry}: ${scheme} ${identifier}`);
+    assert.equal(
+      matchesIdentifier(entry, scheme, identifier),
+      expected,
+      `${entry}: ${scheme} ${identifier}`,
+    );
   }
 });
 

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { equal, toHex, utf8 } from "../src/bytes.js";
-import { decode, type Reader } from "../src/cbor.js";
+import { decode, type CborReader } from "../src/cbor.js";
 import { Refused } from "../src/index.js";
 import { rootOf } from "../src/log.js";
 import {
   isAbsent,
-  isAllOf,
+  isCompleteListing,
   isPathOf,
   isValue,
   parseKey,
@@ -24,13 +24,13 @@ const state = vectors("state");
 
 /** Whether a prefix proof holds. */
 function proves(proof: string, prefix: Uint8Array, root: Uint8Array): boolean {
-  return decode(hex(proof), "the proof", (reader: Reader) =>
+  return decode(hex(proof), "the proof", (reader: CborReader) =>
     reader.variant<boolean>(
       [1, () => isAbsent(readPath(reader), prefix, root)],
       [
         2,
         () =>
-          isAllOf(
+          isCompleteListing(
             reader.list(() => readLeaf(reader)),
             readSteps(reader),
             prefix,

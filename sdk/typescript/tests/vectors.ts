@@ -6,8 +6,7 @@ import { readTrust, type Trust } from "../src/index.js";
 const VECTORS = new URL("../../../../schemas/vectors/", import.meta.url);
 
 /** An untyped JSON document. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- A missing field fails the test that reads
-// it.
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- A missing field fails its test.
 export type Json = any;
 
 export function vectors(name: string): Json {

@@ -26,7 +26,7 @@ import * as records from "./records.js";
 import type { MessageKey, Words } from "./words.js";
 
 /** The maximum number of subjects and results that the summary of a description names. */
-const MOST_NAMED = 3;
+const MAX_NAMED = 3;
 
 const EMPTY = {
   subject: "",
@@ -48,8 +48,8 @@ const EMPTY = {
 export function describe(checked: Checked, trust: Trust, w: Words, asked: Asked = {}): Description {
   if (checked.result === "verified") {
     return checked.list
-      ? ofList(w, checked.list)
-      : ofProof(w, checked.proven, checked.exported, trust, asked);
+      ? describeList(w, checked.list)
+      : describeProof(w, checked.proven, checked.exported, trust, asked);
   }
   const problem = checked.error?.message ?? "";
   if (checked.result === "not-checked") {
@@ -76,7 +76,7 @@ export function describe(checked: Checked, trust: Trust, w: Words, asked: Asked 
 /**
  * Describes the parts that every verified file has: its signers, the warnings about them, and its limits.
  */
-function ofHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: MessageKey[]) {
+function describeHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: MessageKey[]) {
   const { epoch, signedBy, signersReplaced, removals, timeMs } = head;
   const notices = [...removals].map(([id, removal]) =>
     removal === "unproven"
@@ -103,9 +103,9 @@ function when(w: Words, { effectiveMs, knownMs }: operators.Times, provenMs: big
   return w.t(knownMs < provenMs ? "when.known" : "when", times);
 }
 
-function ofList(w: Words, list: ProvenList): Description {
+function describeList(w: Words, list: ProvenList): Description {
   const { party, type, role, rows } = list;
-  const head = ofHead(w, list, list.effectiveMs, [
+  const head = describeHead(w, list, list.effectiveMs, [
     "limit.question",
     "list.limit.reading",
     "list.limit.complete",
@@ -126,7 +126,7 @@ function ofList(w: Words, list: ProvenList): Description {
   };
 }
 
-function ofProof(
+function describeProof(
   w: Words,
   proven: Proven,
   exported: Exported | undefined,
@@ -138,10 +138,12 @@ function ofProof(
   const own = { effectiveMs: question?.effectiveMs ?? timeMs, knownMs: question?.knownMs ?? timeMs };
   const limits: MessageKey[] = question ? ["limit.question"] : [];
   if (listings.some((it) => it.authorizations)) limits.push("limit.tag");
-  const head = ofHead(w, proven, own.effectiveMs, limits);
+  const head = describeHead(w, proven, own.effectiveMs, limits);
   const sections = sectionsOf(w, proven, exported, trust, { ...question?.subject, ...own });
   const lead =
-    question && answer ? stored(w, proven, question, answer) : inferred(w, proven, sections.answers);
+    question && answer
+      ? summarizeQuestion(w, proven, question, answer)
+      : summarizeSections(w, proven, sections.answers);
   const hasTimes = listings.some(
     (it) => it.authorizations?.found.length || it.documents?.found.length || it.table,
   );
@@ -165,7 +167,9 @@ function ofProof(
   if (other.knownMs > timeMs) other.knownMs = timeMs;
   const { all, answers } = sectionsOf(w, proven, exported, trust, other);
   const again = question && { ...other, subject: { ...question.subject, ...other } };
-  const reply = again ? stored(w, proven, again, answerOf(proven, again)) : inferred(w, proven, answers);
+  const reply = again
+    ? summarizeQuestion(w, proven, again, answerOf(proven, again))
+    : summarizeSections(w, proven, answers);
   const texts = [again ? reply.question : when(w, other, timeMs)];
   if (other.effectiveMs > timeMs) texts.push(w.t("future"));
   return {
@@ -176,9 +180,9 @@ function ofProof(
 
 const withoutGreen = (cell: Cell): Cell => (cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell);
 
-type Lead = Pick<Description, "verdict" | "subject" | "question" | "notices">;
+type Summary = Pick<Description, "verdict" | "subject" | "question" | "notices">;
 
-function stored(w: Words, proven: Proven, question: Question, answer: Answer): Lead {
+function summarizeQuestion(w: Words, proven: Proven, question: Question, answer: Answer): Summary {
   const { subject } = question;
   const { authorization, tie } = answer;
   const named = subjectOf(w, subject);
@@ -267,9 +271,9 @@ function verdictOf(
 /**
  * Builds the summary of a file that stores no query, from its sections' results at the time of the proof.
  */
-function inferred(w: Words, proven: Proven, answers: Section[]): Lead {
+function summarizeSections(w: Words, proven: Proven, answers: Section[]): Summary {
   const brief = (all: string[]): string =>
-    joined([...all.slice(0, MOST_NAMED), all.length > MOST_NAMED && "…"], "; ");
+    joined([...all.slice(0, MAX_NAMED), all.length > MAX_NAMED && "…"], "; ");
   const verdicts = answers.flatMap((it) => it.verdict ?? []);
   const present = { effectiveMs: proven.timeMs, knownMs: proven.timeMs };
   const names = authorizationsOf(proven).map((it) => operators.operatorName(w, proven, it, present));
@@ -295,29 +299,30 @@ export function sectionsOf(
 ): { all: Section[]; answers: Section[] } {
   // A proof with a query lists records only to prove the holders' details, so they get no section.
   const shown = proven.question ? [] : records.recordsOf(proven, exported, trust);
-  const claims = proven.claims.flatMap((it): Section | Section[] => {
-    if (it.kind === "transaction") return records.transaction(w, it);
-    if (it.formerMember || it.versions?.length) return [];
-    if (it.arrangement) return operators.arrangement(w, it.arrangement, asked.knownMs);
-    if (it.aliases) return operators.aliases(w, it.aliases, asked.knownMs);
-    if (it.authorizations) {
+  const claims = proven.claims.flatMap((claim): Section | Section[] => {
+    if (claim.kind === "transaction") return records.transaction(w, claim);
+    if (claim.formerMember || claim.versions?.length) return [];
+    if (claim.arrangement) return operators.arrangement(w, claim.arrangement, asked.knownMs);
+    if (claim.aliases) return operators.aliases(w, claim.aliases, asked.knownMs);
+    if (claim.authorizations) {
       // Hide the empty listing of an alias. Its text "no authorization" would seem to contradict the
       // verdict.
-      if (it.authorizations.found.length === 0 && proven.answer?.authorization) return [];
-      const issued = operators.authorizations(w, proven, it.authorizations, asked);
-      return [...issued, ...operators.withholdings(w, it.authorizations, asked.knownMs)];
+      if (claim.authorizations.found.length === 0 && proven.answer?.authorization) return [];
+      const issued = operators.authorizations(w, proven, claim.authorizations, asked);
+      return [...issued, ...operators.withholdings(w, claim.authorizations, asked.knownMs)];
     }
     // The verdict already says all that is known of the requested document.
-    if (proven.question && isNeverIssued({ ...proven, claims: [it] }, proven.question.subject)) return [];
-    if (it.documents) return records.documents(w, it, asked, proven.timeMs);
-    if (it.movements) return records.movements(w, it.movements, asked.knownMs);
-    if (it.table) return records.table(w, it.table, asked);
-    const { contract, parts } = describeKey(it.prefix, trust);
+    if (proven.question && isNeverIssued({ ...proven, claims: [claim] }, proven.question.subject))
+      return [];
+    if (claim.documents) return records.documents(w, claim, asked, proven.timeMs);
+    if (claim.movements) return records.movements(w, claim.movements, asked.knownMs);
+    if (claim.table) return records.table(w, claim.table, asked);
+    const { contract, parts } = describeKey(claim.prefix, trust);
     const key = code(joined([contract, ...parts], " / "));
     return {
       title: w.t("otherRecords"),
       texts: contract ? [] : [w.t("unknownContract")],
-      facts: facts([w.t("key"), key], [w.t("recordCount"), w.count(it.records.length)]),
+      facts: facts([w.t("key"), key], [w.t("recordCount"), w.count(claim.records.length)]),
     };
   });
   const inputs = [...shown.flatMap((it) => records.record(w, it, exported !== undefined)), ...claims];

@@ -72,15 +72,15 @@ export interface Description {
   fingerprints: Fact[];
 }
 
-const LONGEST = 300;
+const MAX_TEXT_LENGTH = 300;
 
 /** Replaces the characters with which text from a file could reorder or break the text around it. */
-export const inert = (text: string): string =>
+export const sanitize = (text: string): string =>
   text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, "\ufffd");
 
 /** Truncates and sanitizes untrusted text from a file. */
 export const clip = (text: string): string =>
-  inert(text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
+  sanitize(text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text);
 
 export const code = (text: string): Cell => ({ text, isCode: true });
 

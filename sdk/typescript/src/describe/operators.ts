@@ -24,9 +24,9 @@ export function operatorName(w: Words, proven: Proven, of: Authorization, times:
   ]);
 }
 
-export function status(w: Words, stood: Standing | null): Cell {
-  if (!stood) return w.answer("noAuthorization", "ended", w.t("stood.unrecorded"));
-  const { standing, sinceMs } = stood;
+export function status(w: Words, current: Standing | null): Cell {
+  if (!current) return w.answer("noAuthorization", "ended", w.t("stood.unrecorded"));
+  const { standing, sinceMs } = current;
   const tone = standing === "valid" ? "valid" : standing === "issuer-unproven" ? "suspended" : "ended";
   const detail = standing === "not-yet-valid" ? "" : w.t(`stood.${standing}`, { time: w.time(sinceMs) });
   return w.answer(`standing.${standing}`, tone, detail);
@@ -49,11 +49,11 @@ const grounds = (w: Words, it: Withholding): string =>
     ? w.t("withholding.notPublished")
     : joined([w.t(`class.${it.reason}`), clip(it.reference)], ", ");
 
-export function withheldText(w: Words, it: Withholding): string {
+export function withheldText(w: Words, decision: Withholding): string {
   return w.t("withheld", {
-    party: w.member(it.party),
-    time: w.time(it.effectiveMs),
-    grounds: grounds(w, it),
+    party: w.member(decision.party),
+    time: w.time(decision.effectiveMs),
+    grounds: grounds(w, decision),
   });
 }
 
@@ -62,12 +62,12 @@ export function withholdings(w: Words, listed: Authorizations, knownMs: bigint):
   return [...new Set(known.map((it) => it.operator))].map((operator) => {
     const rows = known
       .filter((it) => it.operator === operator)
-      .map((it) =>
+      .map((decision) =>
         cells(
-          { text: w.t(`withholding.${it.action}`), detail: w.member(it.party) },
-          w.time(it.effectiveMs),
-          grounds(w, it),
-          w.time(it.recordedMs),
+          { text: w.t(`withholding.${decision.action}`), detail: w.member(decision.party) },
+          w.time(decision.effectiveMs),
+          grounds(w, decision),
+          w.time(decision.recordedMs),
         ),
       );
     return {
@@ -95,23 +95,23 @@ export function authorizations(w: Words, proven: Proven, listed: Authorizations,
 }
 
 function authorization(w: Words, proven: Proven, of: Authorization, times: Times): Section {
-  const stood = of.standing(times.effectiveMs, times.knownMs);
-  const { terms } = stood ?? (of.history[0] as Transition);
+  const current = of.standing(times.effectiveMs, times.knownMs);
+  const { terms } = current ?? (of.history[0] as Transition);
   const known = of.history.filter((it) => it.recordedMs <= times.knownMs);
-  const rows = known.map((it, at) => {
-    const mark = markOf(known, at) ?? (it.effectiveMs > proven.timeMs ? "scheduled" : null);
+  const rows = known.map((entry, at) => {
+    const mark = markOf(known, at) ?? (entry.effectiveMs > proven.timeMs ? "scheduled" : null);
     return cells(
-      { text: w.t(`action.${it.action}`), detail: mark ? w.t(mark) : "" },
-      w.time(it.effectiveMs),
-      joined([it.reason && w.t(`class.${it.reason}`), it.reference], ", "),
-      w.time(it.recordedMs),
+      { text: w.t(`action.${entry.action}`), detail: mark ? w.t(mark) : "" },
+      w.time(entry.effectiveMs),
+      joined([entry.reason && w.t(`class.${entry.reason}`), entry.reference], ", "),
+      w.time(entry.recordedMs),
     );
   });
   return {
     title: operatorName(w, proven, of, times),
-    verdict: status(w, stood),
+    verdict: status(w, current),
     facts: facts(
-      [w.t("validity"), w.period(stood?.validFrom ?? of.validFrom, terms.validUntil)],
+      [w.t("validity"), w.period(current?.validFrom ?? of.validFrom, terms.validUntil)],
       [w.t("scope"), w.scope(terms)],
       [w.t("consent"), w.t(terms.consent ? "yes" : "no")],
     ),
@@ -125,17 +125,19 @@ function authorization(w: Words, proven: Proven, of: Authorization, times: Times
  */
 function markOf(history: readonly Transition[], at: number): "overridden" | "repeats" | null {
   const entry = history[at] as Transition;
-  const gives = (it: Transition, terms: boolean): boolean =>
+  const setsTermsOrStatus = (it: Transition, terms: boolean): boolean =>
     it.action === "certify" || (it.action === "amend") === terms;
   const repeats = (later: Transition, earlier: Transition): boolean =>
     later.effectiveMs === earlier.effectiveMs &&
-    gives(earlier, later.action === "amend") &&
+    setsTermsOrStatus(earlier, later.action === "amend") &&
     (later.action === "amend"
       ? JSON.stringify([later.validFrom, later.terms]) ===
         JSON.stringify([earlier.validFrom, earlier.terms])
       : later.status === earlier.status);
   const replaces = (it: Transition): boolean =>
-    gives(it, entry.action === "amend") && it.effectiveMs <= entry.effectiveMs && !repeats(it, entry);
+    setsTermsOrStatus(it, entry.action === "amend") &&
+    it.effectiveMs <= entry.effectiveMs &&
+    !repeats(it, entry);
   if (at > 0 && history.slice(at + 1).some(replaces)) return "overridden";
   return history.slice(0, at).some((it) => repeats(entry, it)) ? "repeats" : null;
 }
@@ -143,10 +145,10 @@ function markOf(history: readonly Transition[], at: number): "overridden" | "rep
 export function benefit(w: Words, { mra, reason, complete, results }: Benefit): Section {
   const parties = new Set(results.filter((it) => it.reason === "due").map((it) => w.member(it.party)));
   const scope = w.t("eligibleAt", { members: w.list(parties) });
-  const rows = results.map((it) =>
-    cells(w.member(it.party), eligibility(w, it.reason, w.scope(it)), {
-      text: it.number ?? "",
-      detail: w.member(it.issuer),
+  const rows = results.map((result) =>
+    cells(w.member(result.party), eligibility(w, result.reason, w.scope(result)), {
+      text: result.number ?? "",
+      detail: w.member(result.issuer),
     }),
   );
   return {

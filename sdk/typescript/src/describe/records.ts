@@ -34,22 +34,24 @@ function numberOf({ contract, method, args }: ProvenTransaction): string | null 
   );
 }
 
-export function transaction(w: Words, it: ProvenTransaction): Section {
+export function transaction(w: Words, proven: ProvenTransaction): Section {
   const roles = w.list(
-    (it.onBehalf ? [it.onBehalf.role] : it.roles).map((role) => w.t(`accountRole.${role}`)),
+    (proven.onBehalf ? [proven.onBehalf.role] : proven.roles).map((role) => w.t(`accountRole.${role}`)),
   );
-  const member = w.member(it.member);
+  const member = w.member(proven.member);
   return {
     title: w.names.action
-      ? `${member} ${w.names.action(it)}`
-      : joined([`${member}: ${it.contract} / ${it.method}`, numberOf(it)]),
+      ? `${member} ${w.names.action(proven)}`
+      : joined([`${member}: ${proven.contract} / ${proven.method}`, numberOf(proven)]),
     verdict:
-      it.rejected === null ? w.answer("committed", "neutral") : w.answer("rejected", "ended", it.rejected),
+      proven.rejected === null
+        ? w.answer("committed", "neutral")
+        : w.answer("rejected", "ended", proven.rejected),
     facts: facts(
-      [w.t("recorded"), w.time(it.timeMs)],
-      [w.t("block"), w.count(it.height)],
-      [w.t("signer"), it.onBehalf ? w.t("onBehalf", { role: roles }) : roles],
-      [w.t("transaction"), code(it.transaction)],
+      [w.t("recorded"), w.time(proven.timeMs)],
+      [w.t("block"), w.count(proven.height)],
+      [w.t("signer"), proven.onBehalf ? w.t("onBehalf", { role: roles }) : roles],
+      [w.t("transaction"), code(proven.transaction)],
     ),
   };
 }
@@ -84,7 +86,10 @@ export function recordsOf(proven: Proven, exported: Exported | undefined, trust:
 }
 
 /** Returns whether the newest version withdrew or corrected an earlier version; null if it did neither. */
-export function fateOf(version: RecordVersion, newest: RecordVersion): "withdrawn" | "corrected" | null {
+export function laterChangeOf(
+  version: RecordVersion,
+  newest: RecordVersion,
+): "withdrawn" | "corrected" | null {
   if (newest.withdrawn) return "withdrawn";
   return equal(newest.commitment, version.commitment) ? null : "corrected";
 }
@@ -106,34 +111,39 @@ function scalar(w: Words, value: Scalar | undefined): string {
 export function record(
   w: Words,
   { type, version, versions, fields }: ShownRecord,
-  isWhole: boolean,
+  isComplete: boolean,
 ): Section[] {
-  const fate = fateOf(version, versions.at(-1) ?? version);
+  const laterChange = laterChangeOf(version, versions.at(-1) ?? version);
   const reference = fields?.get("/reference") ?? fields?.get("/number") ?? version.facts["number"];
   const name = `${w.t(`record.${type}`)} ${typeof reference === "string" ? clip(reference) : version.id}`;
-  const publicFacts = (it: RecordVersion): string =>
+  const publicFacts = (version: RecordVersion): string =>
     joined(
-      Object.entries(it.facts).map(([name, value]) => `${value}` && `${name}: ${value}`),
+      Object.entries(version.facts).map(([name, value]) => `${value}` && `${name}: ${value}`),
       "; ",
     );
   const history = {
     columns: [w.t("version"), w.t("recorded"), w.t("publicFacts")],
-    rows: versions.map((it) =>
+    rows: versions.map((version) =>
       cells(
-        { text: `${it.number}`, detail: it.withdrawn ? `${w.t("withdrawn")} (${it.withdrawn})` : "" },
-        w.time(it.recordedMs),
-        publicFacts(it),
+        {
+          text: `${version.number}`,
+          detail: version.withdrawn ? `${w.t("withdrawn")} (${version.withdrawn})` : "",
+        },
+        w.time(version.recordedMs),
+        publicFacts(version),
       ),
     ),
   };
   const main = {
     title: joined([name, w.t("recordOf", { member: w.member(version.member), number: version.number })]),
-    verdict: fate ? w.answer(fate, "ended", w.t(`fate.${fate}`)) : w.answer("notarized", "neutral"),
+    verdict: laterChange
+      ? w.answer(laterChange, "ended", w.t(`fate.${laterChange}`))
+      : w.answer("notarized", "neutral"),
     facts: facts([w.t("recorded"), w.time(version.recordedMs)], [w.t("record"), code(version.id)]),
   };
   if (!fields) return [{ ...main, table: history }];
   const rows = [...fields].map(([pointer, value]) => cells(fieldPath(pointer), scalar(w, value)));
-  const texts = [w.t(isWhole ? "wholeRecord" : "someFields", { version: version.number })];
+  const texts = [w.t(isComplete ? "wholeRecord" : "someFields", { version: version.number })];
   return [
     { ...main, texts, table: { columns: [w.t("field"), w.t("value")], rows } },
     ...(versions.length > 0 ? [{ title: w.t("versions"), table: history }] : []),
@@ -164,22 +174,22 @@ export function documents(w: Words, listing: ProvenListing, times: Times, proven
   }
   return found.map((last, index) => {
     const history = listing.records[index]?.entries;
-    const it = history ? documentAt(history, times.effectiveMs, times.knownMs) : last;
+    const document = history ? documentAt(history, times.effectiveMs, times.knownMs) : last;
     const title = w.t("document", { kind: w.t(`kind.${last.kind}`), member: w.member(last.issuer) });
-    if (it === null) return { title, verdict: documentStatus(w, "no-document") };
+    if (document === null) return { title, verdict: documentStatus(w, "no-document") };
     const reason = last.reason && `(${w.t(`revocation.${last.reason}`)})`;
     const later = joined([w.t(`document.${last.status}`), reason], " ");
     return {
       title,
-      verdict: documentStatus(w, documentStanding(it, history ? times.effectiveMs : provenMs)),
-      texts: last.status === it.status ? [] : [w.t("later", { status: later })],
+      verdict: documentStatus(w, documentStanding(document, history ? times.effectiveMs : provenMs)),
+      texts: last.status === document.status ? [] : [w.t("later", { status: later })],
       facts: facts(
-        [w.t("digest"), code(it.digest)],
-        [w.t("issuedAt"), w.time(it.issuedMs)],
-        [w.t("validity"), w.period(it.validFrom, it.validUntil)],
-        [w.t("holder"), it.title?.holder && code(it.title.holder)],
-        [w.t("revocation"), it.reason && w.t(`revocation.${it.reason}`)],
-        [w.t("replacedBy"), it.replacedBy && code(it.replacedBy)],
+        [w.t("digest"), code(document.digest)],
+        [w.t("issuedAt"), w.time(document.issuedMs)],
+        [w.t("validity"), w.period(document.validFrom, document.validUntil)],
+        [w.t("holder"), document.title?.holder && code(document.title.holder)],
+        [w.t("revocation"), document.reason && w.t(`revocation.${document.reason}`)],
+        [w.t("replacedBy"), document.replacedBy && code(document.replacedBy)],
       ),
     };
   });
