@@ -45,12 +45,11 @@ use delivery::{Delivery, Progress};
 pub(crate) use store::{FeedOptions, Webhook};
 use store::{Store, StoreError};
 
-/// Problem of a webhook whose receiver has asked for no more deliveries.
+/// The problem that is reported for a webhook after its receiver has returned 410 Gone.
 const GONE: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
                     or add it again from its next event";
 
-/// Time for which a receiver may fail before the node lists a problem: enough for the receiver to
-/// restart.
+/// The node reports a failing receiver only after this time, which allows the receiver to restart.
 const FAILURE_GRACE_PERIOD: Duration = Duration::from_secs(3 * 60);
 
 /// The reason why the webhooks cannot be started.
@@ -97,8 +96,8 @@ impl WebhookView {
         let WebhookView { webhook, state } = self;
         let is_failing = state.refused_since.is_some_and(|it| now >= it + FAILURE_GRACE_PERIOD);
         let cause = state.problem.as_ref().filter(|_| is_failing || webhook.gone_ms.is_some())?;
-        // Every account reads the problems, and the rest of the URL may hold a secret of the
-        // receiver.
+        // Show only the URL's origin: every account can read the problems, and the rest of the URL
+        // may contain a secret.
         let receiver =
             reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
         Some(format!("webhook {} to {}: {cause}", webhook.id, receiver.unwrap_or_default()))
@@ -134,7 +133,7 @@ impl Webhooks {
         let running = Mutex::default();
         let webhooks = Webhooks { node, records, client, store, running, state: OnceLock::new() };
         for mut webhook in webhooks.store.all().into_iter().filter(|it| it.feed.is_none()) {
-            // Without a stored end position, an interrupted delivery had a single event.
+            // No end position is stored for a delivery of a single event, so default to the cursor.
             webhook.sending_until.get_or_insert(webhook.cursor);
             webhooks.start(&webhook);
         }
@@ -167,7 +166,7 @@ impl Webhooks {
             sending_until: None,
             gone_ms: None,
         };
-        if !self.store.add(&webhook, MAX_WEBHOOKS).map_err(failed)? {
+        if !self.store.add(&webhook, MAX_WEBHOOKS).map_err(storage_error)? {
             let detail = format!("this node already has the maximum of {MAX_WEBHOOKS} webhooks");
             return Err(ApiError::new(codes::TOO_MANY_WEBHOOKS, detail));
         }
@@ -178,21 +177,21 @@ impl Webhooks {
     /// Removes a webhook, and aborts a delivery in progress.
     pub(crate) fn remove(&self, id: &str) -> Result<(), ApiError> {
         self.running.lock().remove(id);
-        if self.store.remove(id).map_err(failed)? {
+        if self.store.remove(id).map_err(storage_error)? {
             return Ok(());
         }
-        Err(unknown(id))
+        Err(unknown_webhook(id))
     }
 
     /// Returns a new secret for a webhook. Until `until_ms`, deliveries are also signed with the
     /// old secret.
     pub(crate) fn rotate(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
         let secret = signature::new_secret();
-        let exists = self.store.rotate(id, &secret, until_ms).map_err(failed)?;
-        if exists { Ok(secret) } else { Err(unknown(id)) }
+        let exists = self.store.rotate(id, &secret, until_ms).map_err(storage_error)?;
+        if exists { Ok(secret) } else { Err(unknown_webhook(id)) }
     }
 
-    /// All webhooks by id.
+    /// Returns all webhooks, sorted by id.
     pub(crate) fn all(&self) -> Vec<WebhookView> {
         let running = self.running.lock();
         let view = |webhook: Webhook| {
@@ -209,9 +208,9 @@ impl Webhooks {
 
     /// Describes the webhooks that are disabled, or whose receiver has failed for some minutes.
     pub(crate) fn problem(&self) -> Option<String> {
-        let described =
+        let problems =
             Vec::from_iter(self.all().iter().filter_map(|it| it.problem(Instant::now())));
-        (!described.is_empty()).then(|| described.join(". "))
+        (!problems.is_empty()).then(|| problems.join(". "))
     }
 
     fn start(&self, webhook: &Webhook) {
@@ -241,11 +240,11 @@ impl Webhooks {
     }
 }
 
-fn unknown(id: &str) -> ApiError {
+fn unknown_webhook(id: &str) -> ApiError {
     ApiError::new(codes::UNKNOWN_WEBHOOK, format!("no webhook has the id {id:?}"))
 }
 
-fn failed(error: StoreError) -> ApiError {
+fn storage_error(error: StoreError) -> ApiError {
     tracing::error!(%error, "failed to store the webhooks");
     ApiError::new(codes::INTERNAL, "the node failed to store its webhooks")
 }
@@ -268,15 +267,15 @@ mod tests {
         let problem =
             |now| WebhookView { webhook: webhook(), state: progress.state() }.problem(now);
         progress.refused("first".into());
-        let due = Instant::now() + FAILURE_GRACE_PERIOD;
+        let after_grace_period = Instant::now() + FAILURE_GRACE_PERIOD;
         progress.refused("the receiver returned 401".into());
         assert_eq!(problem(Instant::now()), None);
         assert_eq!(
-            problem(due).unwrap(),
+            problem(after_grace_period).unwrap(),
             "webhook 1 to https://risk.example: the receiver returned 401"
         );
         progress.record_success();
-        assert_eq!(problem(due), None);
+        assert_eq!(problem(after_grace_period), None);
     }
 
     #[test]

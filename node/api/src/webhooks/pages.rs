@@ -26,8 +26,8 @@ const DELIVERY_ITEMS: usize = 500;
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 
 impl Delivery {
-    /// Posts each page, and an empty one after [`MAX_WAIT`] without a change. `heights` ends when
-    /// the node stops.
+    /// Posts each page of the feed. If nothing changes for [`MAX_WAIT`], posts an empty page.
+    /// Returns when `heights` closes, which means that the node has stopped.
     pub(super) async fn post_pages(
         &self,
         feed: &StateFeed,
@@ -51,7 +51,8 @@ impl Delivery {
         Ok(())
     }
 
-    /// Reads a page, and records the read under the role that added the webhook.
+    /// Reads a page. Unless the page is empty, records the read in the audit trail with the admin
+    /// role, which is the role that adds webhooks.
     async fn read(
         &self,
         feed: &StateFeed,
@@ -62,11 +63,11 @@ impl Delivery {
         let types = &self.webhook.topics;
         let options = self.webhook.feed.as_ref();
         let purpose = options.and_then(|it| it.purpose.as_deref());
-        let parsed = purpose.map(str::parse).transpose();
-        let parsed = parsed.map_err(|error| ApiError::field("purpose", error))?;
-        let wanted = Selection::new(types, parsed, vec![Role::Admin]);
-        let wanted = wanted.map_err(|rule| ApiError::field("topics", rule))?;
-        let page = feed.page(&wanted, after, DELIVERY_ITEMS, MAX_WAIT).await?;
+        let parsed_purpose = purpose.map(str::parse).transpose();
+        let parsed_purpose = parsed_purpose.map_err(|error| ApiError::field("purpose", error))?;
+        let selection = Selection::new(types, parsed_purpose, vec![Role::Admin]);
+        let selection = selection.map_err(|rule| ApiError::field("topics", rule))?;
+        let page = feed.page(&selection, after, DELIVERY_ITEMS, MAX_WAIT).await?;
         if !page.items.is_empty() {
             trail.record(Act {
                 time_ms: now_ms(),

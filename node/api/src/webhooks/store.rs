@@ -34,7 +34,8 @@ pub(crate) struct Webhook {
     pub(crate) feed: Option<FeedOptions>,
     /// The secret that signs deliveries. The API shows it only once, when it is generated.
     pub(crate) secret: String,
-    /// The secret before the last rotation, which also signs until the overlap ends.
+    /// The secret from before the last rotation. Deliveries are signed with both secrets until this
+    /// one expires.
     #[serde(default)]
     pub(super) previous: Option<PreviousSecret>,
     /// Time of creation, Unix time in milliseconds.
@@ -42,7 +43,7 @@ pub(crate) struct Webhook {
     /// The first event that is not delivered yet.
     #[serde(with = "cursor_text")]
     pub(crate) cursor: Cursor,
-    /// Last event of the delivery that is being sent, if that has more than one event.
+    /// The last event of the delivery in progress. Stored only if the delivery has several events.
     #[serde(default, with = "cursor_text::optional")]
     pub(crate) sending_until: Option<Cursor>,
     /// When the receiver answered 410 Gone, which disables the webhook; Unix time in milliseconds.
@@ -62,12 +63,12 @@ pub(crate) struct FeedOptions {
 #[serde(deny_unknown_fields)]
 pub(super) struct PreviousSecret {
     secret: String,
-    /// End of the overlap, Unix time in milliseconds.
+    /// When the secret expires, as Unix time in milliseconds.
     until_ms: u64,
 }
 
 impl Webhook {
-    /// Returns the secrets that sign at a time, newest first.
+    /// Returns the signing secrets that are valid at `at_ms`, newest first.
     fn secrets(&self, at_ms: u64) -> impl Iterator<Item = &String> {
         let previous = self.previous.as_ref().filter(|it| at_ms < it.until_ms);
         std::iter::once(&self.secret).chain(previous.map(|it| &it.secret))
@@ -141,10 +142,15 @@ impl Store {
 
     /// Replaces a webhook's secret. The old secret also signs until `until_ms`. Returns `false` if
     /// no webhook has this id.
-    pub(super) fn rotate(&self, id: &str, new: &str, until_ms: u64) -> Result<bool, StoreError> {
+    pub(super) fn rotate(
+        &self,
+        id: &str,
+        new_secret: &str,
+        until_ms: u64,
+    ) -> Result<bool, StoreError> {
         let mut webhooks = self.webhooks.lock();
         let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };
-        let secret = std::mem::replace(&mut webhook.secret, new.to_owned());
+        let secret = std::mem::replace(&mut webhook.secret, new_secret.to_owned());
         webhook.previous = Some(PreviousSecret { secret, until_ms });
         self.replace(&mut webhooks, |all| {
             all.insert(id.to_owned(), webhook);
@@ -196,16 +202,16 @@ impl Store {
 }
 
 fn read(path: &Path, key: Option<&FileKey>) -> Result<BTreeMap<String, Webhook>, StoreError> {
-    let failed = |error| StoreError::Io { path: path.into(), error };
+    let io_error = |error| StoreError::Io { path: path.into(), error };
     let metadata = match fs::metadata(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
-        metadata => metadata.map_err(failed)?,
+        metadata => metadata.map_err(io_error)?,
     };
     if metadata.permissions().mode() & 0o077 != 0 {
         return Err(StoreError::ReadableByOthers(path.into()));
     }
     let damaged = |problem: String| StoreError::Damaged { path: path.into(), problem };
-    let stored = fs::read_to_string(path).map_err(failed)?;
+    let stored = fs::read_to_string(path).map_err(io_error)?;
     let text = FileKey::read(key, &stored).map_err(|it| damaged(it.into()))?;
     let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
     if let Some(bad) = webhooks.iter().find(|it| !it.secrets(0).all(|it| signature::is_secret(it)))
@@ -220,12 +226,17 @@ mod cursor_text {
 
     use crate::ports::port::Cursor;
 
-    pub(super) fn serialize<S: Serializer>(cursor: &Cursor, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(cursor)
+    pub(super) fn serialize<S: Serializer>(
+        cursor: &Cursor,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(cursor)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Cursor, D::Error> {
-        String::deserialize(from)?.parse().map_err(D::Error::custom)
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Cursor, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(D::Error::custom)
     }
 
     pub(super) mod optional {
@@ -233,15 +244,15 @@ mod cursor_text {
 
         pub(in crate::webhooks) fn serialize<S: Serializer>(
             cursor: &Option<Cursor>,
-            to: S,
+            serializer: S,
         ) -> Result<S::Ok, S::Error> {
-            serde::Serialize::serialize(&cursor.map(|it| it.to_string()), to)
+            serde::Serialize::serialize(&cursor.map(|it| it.to_string()), serializer)
         }
 
         pub(in crate::webhooks) fn deserialize<'de, D: Deserializer<'de>>(
-            from: D,
+            deserializer: D,
         ) -> Result<Option<Cursor>, D::Error> {
-            super::deserialize(from).map(Some)
+            super::deserialize(deserializer).map(Some)
         }
     }
 }

@@ -152,20 +152,20 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
             return check(&client, &owner, receiver.as_deref(), json).await;
         }
     };
-    let done = client.change_agreement(&id, change, Some(WAIT)).received().await?;
-    report_change(&client, &id, &done, json).await
+    let outcome = client.change_agreement(&id, change, Some(WAIT)).received().await?;
+    report_change(&client, &id, &outcome, json).await
 }
 
 impl Propose {
     async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        self.check_limits()?;
+        self.check_filters()?;
         for party in &self.parties {
             present_member(client, party).await?;
         }
         let id = self.id.clone();
         let shares_photos = self.photos;
-        // Add `photos` to the JSON, because the Rust client's type is frozen and cannot gain that
-        // field.
+        // Add `photos` directly to the JSON, because a new field in the Rust client's type would be
+        // a breaking change.
         let mut body = serde_json::to_value(self.agreement())?;
         for share in body["terms"]["shares"].as_array_mut().into_iter().flatten() {
             if shares_photos && share["type"] == RecordType::ControlResult.name() {
@@ -173,14 +173,14 @@ impl Propose {
             }
         }
         let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
-        let done =
+        let outcome =
             client.call(Request::Signed(&body), &["v1", "agreements"], &wait).received().await?;
-        report_change(client, &id, &done, json).await
+        report_change(client, &id, &outcome, json).await
     }
 
     /// Refuses a filter option that applies to none of the shared record types. The agreement would
     /// otherwise share more records than the user intended.
-    fn check_limits(&self) -> Result<(), Failure> {
+    fn check_filters(&self) -> Result<(), Failure> {
         use RecordType::{Aeo, ControlResult, ReferenceData};
         let limits: [(_, _, &[RecordType]); 5] = [
             ("--photos", usize::from(self.photos), &[ControlResult]),
@@ -189,10 +189,12 @@ impl Propose {
             ("--types", self.types.len(), &[Aeo]),
             ("--roles", self.roles.len(), &[Aeo]),
         ];
-        for (option, values, limited) in limits {
-            if values > 0 && !limited.iter().any(|it| self.shared.contains(it)) {
-                let hint =
-                    format!("this option applies only to --share {}", names(limited).join(" or "));
+        for (option, value_count, applicable_types) in limits {
+            if value_count > 0 && !applicable_types.iter().any(|it| self.shared.contains(it)) {
+                let hint = format!(
+                    "this option applies only to --share {}",
+                    names(applicable_types).join(" or ")
+                );
                 return Err(Failure::usage(
                     "idle-limit",
                     format!("{option} does not apply to any of the shared record types"),
@@ -205,7 +207,7 @@ impl Propose {
 
     fn agreement(self) -> NewAgreement {
         // Each filter is set only for the record types to which it applies.
-        let of = |has: bool, limit: Vec<String>| if has { limit } else { Vec::new() };
+        let only_if = |applies: bool, limit: Vec<String>| if applies { limit } else { Vec::new() };
         let is_aeo = |it: &RecordType| *it == RecordType::Aeo;
         let share = |record_type: &RecordType| Share {
             record_type: record_type.to_string(),
@@ -218,8 +220,8 @@ impl Propose {
                 RecordType::ControlResult | RecordType::ReferenceData => names(&self.categories),
                 _ => Vec::new(),
             },
-            aeo_types: of(is_aeo(record_type), names(&self.types)),
-            aeo_roles: of(is_aeo(record_type), names(&self.roles)),
+            aeo_types: only_if(is_aeo(record_type), names(&self.types)),
+            aeo_roles: only_if(is_aeo(record_type), names(&self.roles)),
         };
         let shares = self.shared.iter().map(share).collect();
         NewAgreement {
@@ -240,25 +242,25 @@ impl Propose {
     }
 }
 
-/// Returns the `fields` to withhold from records of the type `of`. These are the fields that this
-/// type has. Fields that no shared type has are included too, so that the node refuses them.
-fn withheld(fields: &[String], shared: &[RecordType], of: RecordType) -> Vec<String> {
-    let has = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
-    let known = |field: &str| shared.iter().any(|it| has(*it, field));
-    fields.iter().filter(|it| has(of, it) || !known(it)).cloned().collect()
+/// Selects the `fields` that exist in the record type `target_type`. Fields that exist in none of
+/// the `shared` types are selected too, so that the node refuses them.
+fn withheld(fields: &[String], shared: &[RecordType], target_type: RecordType) -> Vec<String> {
+    let has_field = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
+    let is_known = |field: &str| shared.iter().any(|it| has_field(*it, field));
+    fields.iter().filter(|it| has_field(target_type, it) || !is_known(it)).cloned().collect()
 }
 
 /// Reports the result of a change: the transaction as JSON, or the updated agreement as text.
 async fn report_change(
     client: &Client,
     id: &str,
-    done: &Received<TransactionAnswer>,
+    outcome: &Received<TransactionAnswer>,
     json: bool,
 ) -> anyhow::Result<()> {
     if json {
-        return tx::report(done, json);
+        return tx::report(outcome, json);
     }
-    tx::check_final(done)?;
+    tx::check_final(outcome)?;
     show(client, id, false).await
 }
 
@@ -320,15 +322,15 @@ fn status(agreement: &additions::Agreement) -> &str {
 /// Describes a party's status in an agreement.
 fn party_status(party: &Party) -> String {
     match party {
-        Party { left_ms: Some(at), .. } => format!("left {} UTC", output::time(*at)),
-        Party { suspended_ms: Some(at), .. } => {
-            format!("suspended since {} UTC", output::time(*at))
+        Party { left_ms: Some(time_ms), .. } => format!("left {} UTC", output::time(*time_ms)),
+        Party { suspended_ms: Some(time_ms), .. } => {
+            format!("suspended since {} UTC", output::time(*time_ms))
         }
-        Party { signed_ms: Some(at), .. } => format!("signed {} UTC", output::time(*at)),
-        Party { initialled_ms: Some(at), .. } => {
+        Party { signed_ms: Some(time_ms), .. } => format!("signed {} UTC", output::time(*time_ms)),
+        Party { initialled_ms: Some(time_ms), .. } => {
             format!(
                 "initialled {} UTC; another supervisor must sign within seven days",
-                output::time(*at)
+                output::time(*time_ms)
             )
         }
         _ => "has not signed".into(),
@@ -337,56 +339,57 @@ fn party_status(party: &Party) -> String {
 
 fn describe_change(change: &TermChange) -> String {
     let TermChange { term, record_type, values, staying, except, before, after, .. } = change;
-    let mut words = term.replace('_', " ");
-    words.extend(record_type.as_ref().map(|it| format!(" of {it}")));
+    let mut text = term.replace('_', " ");
+    text.extend(record_type.as_ref().map(|it| format!(" of {it}")));
     if change.effect == "changes" {
         let [before, after] = [before, after].map(|it| it.as_deref().unwrap_or("not set"));
-        return format!("{words}: from {before} to {after}");
+        return format!("{text}: from {before} to {after}");
     }
-    words += if *except { ": all except " } else { ": " };
-    words += &values.join(" ");
-    words.extend((!staying.is_empty()).then(|| format!(", still without {}", staying.join(" "))));
+    text += if *except { ": all except " } else { ": " };
+    text += &values.join(" ");
+    text.extend((!staying.is_empty()).then(|| format!(", still without {}", staying.join(" "))));
     if change.effect == "omits" {
-        words += ". Only leaving the replaced agreement ends the sharing with them";
+        text += ". Only leaving the replaced agreement ends the sharing with them";
     }
-    words
+    text
 }
 
-/// Describes the terms for one record type. `added` has the newer fields of `share`.
+/// Describes the terms for one record type. `added` holds the response fields that newer releases
+/// add to `share`.
 fn describe_share(share: &Share, added: &additions::Share) -> String {
-    let mut words = share.record_type.clone();
+    let mut text = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
-        words += &format!(", in HS chapter {}", chapters.join(" or "));
+        text += &format!(", in HS chapter {}", chapters.join(" or "));
     }
     if !share.categories.is_empty() {
-        words += &format!(", with category {}", share.categories.join(" or "));
+        text += &format!(", with category {}", share.categories.join(" or "));
     }
     if !share.aeo_types.is_empty() {
-        words += &format!(", with authorization type {}", share.aeo_types.join(" or "));
+        text += &format!(", with authorization type {}", share.aeo_types.join(" or "));
     }
     if !share.aeo_roles.is_empty() {
-        words += &format!(", with role {}", share.aeo_roles.join(" or "));
+        text += &format!(", with role {}", share.aeo_roles.join(" or "));
     }
     if added.photos {
-        words += ", with photos";
+        text += ", with photos";
     }
     if !share.withheld.is_empty() {
-        words += &format!(", without {}", share.withheld.join(" "));
+        text += &format!(", without {}", share.withheld.join(" "));
     }
-    words
+    text
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let answer = client.agreements().received().await?;
+    let response = client.agreements().received().await?;
     if json {
-        output::json(&answer);
+        output::json(&response);
         return Ok(());
     }
     let mut table =
         Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES", "STATUS"]);
-    let added: additions::Agreements = answer.decode()?;
-    let agreements = answer.value.agreements.into_iter().zip(&added.agreements);
+    let added: additions::Agreements = response.decode()?;
+    let agreements = response.value.agreements.into_iter().zip(&added.agreements);
     for (Agreement { id, terms, parties }, added) in agreements {
         let party = |it: &Party| match it {
             Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
@@ -414,14 +417,14 @@ async fn check(
     receiver: Option<&str>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let answer = client.grants(owner, receiver).received().await?;
+    let response = client.grants(owner, receiver).received().await?;
     if json {
-        output::json(&answer);
+        output::json(&response);
         return Ok(());
     }
     let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
-    let added: additions::Grants = answer.decode()?;
-    let grants = answer.value.grants.into_iter().zip(added.grants);
+    let added: additions::Grants = response.decode()?;
+    let grants = response.value.grants.into_iter().zip(added.grants);
     for (Grant { record_type, reason, agreement, share }, added) in grants {
         let records =
             share.map_or(record_type, |it| describe_share(&it, &added.share.unwrap_or_default()));

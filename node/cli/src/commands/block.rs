@@ -37,13 +37,13 @@ pub async fn run(command: BlockCommand, target: &Target, json: bool) -> anyhow::
             if json { output::json(&detail) } else { print_block(&detail) }
         }
         BlockCommand::List { from, limit } => {
-            let answer = client.blocks(from, Some(limit)).received().await?;
+            let response = client.blocks(from, Some(limit)).received().await?;
             if json {
-                output::json(&answer);
+                output::json(&response);
                 return Ok(());
             }
-            print_list(&answer.blocks);
-            print_as_of(&answer.as_of);
+            print_list(&response.blocks);
+            print_as_of(&response.as_of);
         }
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! `precinto channel`: the channels of a node besides `main`.
+//! `precinto channel`: manages a node's additional channels (those other than `main`).
 
 pub(crate) mod reach;
 
@@ -23,7 +23,7 @@ use crate::{
 pub enum ChannelCommand {
     /// List the channels of the target node
     List,
-    /// Create the draft of a channel for some members, as a file to pass to each of them
+    /// Create a draft file for a new channel; pass the file to each of the channel's members
     Draft {
         /// Name of the channel: at most 16 lower-case letters, digits and hyphens
         name: String,
@@ -87,24 +87,24 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
         }
         ChannelCommand::Join { draft: file, node_dir, options } => {
             let mut draft = Draft::read(&file)?;
-            let joined = draft.join(&node_dir, &options, &file)?;
+            let join_status = draft.join(&node_dir, &options, &file)?;
             warn(&draft);
-            print_join_status(&joined, &draft, &file.display(), json);
+            print_join_status(&join_status, &draft, &file.display(), json);
             Ok(())
         }
         ChannelCommand::Leave { name, node_dir, delete } => {
             match leave(&node_dir, &name, delete).await? {
-                left if json => {
-                    let moved_to = left.map(|it| it.display().to_string());
+                moved_dir if json => {
+                    let moved_to = moved_dir.map(|it| it.display().to_string());
                     output::json(&json!({ "left": name, "moved_to": moved_to }));
                 }
                 None => output::line(format_args!(
                     "The node has left channel {name}, and has none of its data"
                 )),
-                Some(left) => output::line(format_args!(
+                Some(moved_dir) => output::line(format_args!(
                     "The node has left channel {name}. The channel's data was moved to {}.\n\
                      To rejoin the channel and resume, rename that directory back to {name}.",
-                    left.display()
+                    moved_dir.display()
                 )),
             }
             Ok(())
@@ -123,14 +123,19 @@ fn warn(draft: &Draft) {
     }
 }
 
-fn print_join_status(joined: &JoinStatus, draft: &Draft, file: &dyn std::fmt::Display, json: bool) {
+fn print_join_status(
+    join_status: &JoinStatus,
+    draft: &Draft,
+    file: &dyn std::fmt::Display,
+    json: bool,
+) {
     let genesis = draft.genesis();
     let caution = match draft.is_secret() {
         true => " securely: the file contains the channel's secret lookup key",
         false => "",
     };
     let name = &genesis.name;
-    match joined {
+    match join_status {
         JoinStatus::Awaiting(members) if json => {
             output::json(&json!({ "name": name, "awaiting": members }))
         }

@@ -33,18 +33,18 @@ pub enum EventsCommand {
     },
 }
 
-/// Follows events.
+/// Prints events as they arrive.
 pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let EventsCommand::Follow { from, contract, topic, received } = command;
     let client = target.client()?;
     if let Some(contract) = &contract {
-        known_contract(&client, contract).await?;
+        ensure_contract_exists(&client, contract).await?;
     }
     let mut events = client.events(EventFilter { from, contract, topic, received });
     loop {
         let next = async { events.next().await.transpose() }.received();
-        // The node ends the stream during an outage, and each new connection reports that the node
-        // is cut off.
+        // Warn during an outage: the node then ends the stream, and reports on each reconnection
+        // that it is cut off.
         let received = on_cut_off(warn_of_outage, next).await?;
         match &received.value {
             None => return Ok(()),
@@ -63,7 +63,7 @@ fn warn_of_outage(mark: CutOff) {
 }
 
 /// Refuses an unknown contract name, because the command would otherwise wait forever for events.
-async fn known_contract(client: &Client, contract: &str) -> anyhow::Result<()> {
+async fn ensure_contract_exists(client: &Client, contract: &str) -> anyhow::Result<()> {
     let contracts = client.contracts().await?.contracts;
     let known: Vec<&str> = contracts.iter().map(|known| known.name.as_str()).collect();
     if known.contains(&contract) {

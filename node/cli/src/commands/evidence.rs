@@ -38,18 +38,18 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
         }
         return Ok(());
     }
-    let answer = client.evidence().received().await?;
+    let response = client.evidence().received().await?;
     if json {
-        output::json(&answer);
+        output::json(&response);
         return Ok(());
     }
-    if answer.evidence.is_empty() {
+    if response.evidence.is_empty() {
         output::line(format_args!("This node has no evidence against any node"));
         return Ok(());
     }
     let mut table =
         Table::new(["NUMBER", "MEMBER", "NODE", "MISCONDUCT", "DETECTED (UTC)", "ON THE LEDGER"]);
-    for it in &answer.evidence {
+    for it in &response.evidence {
         let misconduct = it.misconduct.as_deref();
         let height = it.notarized_height.map(|height| format!("at height {height}"));
         table.row([
@@ -62,7 +62,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
         ]);
     }
     output::table(&table);
-    if answer.evidence.iter().any(|it| it.misconduct.as_deref() == Some("outvoted")) {
+    if response.evidence.iter().any(|it| it.misconduct.as_deref() == Some("outvoted")) {
         output::notice(format_args!(
             "note: `outvoted` proves that a majority signed a different history. Earlier releases also recorded it for a \
              node that holds blocks which the majority lost: see docs/operating/OPERATIONS.md, \"Lost blocks\""

@@ -16,27 +16,27 @@ pub(crate) const RECOVERING: &str = "This node is still looking for copies of it
 pub enum ExchangeCommand {
     /// Show the delivered, pending, received, missing and lost records, by partner and agreement
     Status,
-    /// Show the time up to which each partner has sent access reports, which list the reads of your
-    /// member's records
+    /// Show how recent each partner's access reports are; these reports list the partner's reads of
+    /// your member's records
     Reading,
 }
 
 /// Runs an `exchange` subcommand.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let answer = DELIVERIES.when_loaded(&client, || client.exchange_report().received()).await?;
+    let report = DELIVERIES.when_loaded(&client, || client.exchange_report().received()).await?;
     match command {
-        _ if json => output::json(&answer),
+        _ if json => output::json(&report),
         ExchangeCommand::Status => {
-            print_status(&answer.status.partners);
-            for it in &answer.status.erasures {
+            print_status(&report.status.partners);
+            for it in &report.status.erasures {
                 let member = &it.member;
                 let count = it.count;
                 output::line(format_args!("Records that {member} has yet to erase: {count}"));
             }
-            print_losses(&answer);
+            print_losses(&report);
         }
-        ExchangeCommand::Reading => print_access_reports(&answer.status.partners),
+        ExchangeCommand::Reading => print_access_reports(&report.status.partners),
     }
     Ok(())
 }
@@ -108,8 +108,8 @@ fn print_status(partners: &[Partner]) {
 
 fn print_access_reports(partners: &[Partner]) {
     let mut table = Table::new(["MEMBER", "REPORTED UNTIL (UTC)", "MISSING REPORTS"]);
-    for it in partners {
-        table.row([it.member.clone(), time(it.told_ms), it.untold.to_string()]);
+    for partner in partners {
+        table.row([partner.member.clone(), time(partner.told_ms), partner.untold.to_string()]);
     }
     output::table(&table);
 }

@@ -46,7 +46,7 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
     if !(json && args.repair && worst.is_some()) {
         print(&report, None, json);
     }
-    let Some(worst) = worst else { return all_checked(&report) };
+    let Some(worst) = worst else { return ensure_vault_checked(&report) };
     if !args.repair {
         return Err(ProblemsFound.into());
     }
@@ -55,19 +55,19 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
             print(&report, None, true);
         }
     });
-    let aside = repaired?;
+    let damaged_ledger = repaired?;
     if !json {
         output::line(format_args!("The repair is complete. The result of a second check follows."));
     }
-    let after = node.examine(false).map_err(not_checked)?;
-    print(&after, aside, json);
-    match after.worst() {
-        None => all_checked(&after),
+    let report_after = node.examine(false).map_err(not_checked)?;
+    print(&report_after, damaged_ledger, json);
+    match report_after.worst() {
+        None => ensure_vault_checked(&report_after),
         Some(_) => Err(ProblemsFound.into()),
     }
 }
 
-fn all_checked(report: &Report) -> anyhow::Result<()> {
+fn ensure_vault_checked(report: &Report) -> anyhow::Result<()> {
     let Some(reason) = &report.vault_unchecked else { return Ok(()) };
     let hint = "run fsck with the vault key that the node uses (`vault.key` in node.toml)";
     Err(Failure::usage("not-checked", format!("failed to check the vault: {reason}"), hint).into())
@@ -86,8 +86,8 @@ fn repair(args: &FsckArgs, node: &StoppedNode, worst: Severity) -> anyhow::Resul
     if worst == Severity::Vault {
         let hint = "no record was changed. Restore the vault from a backup. If the vault still opens, you can instead file \
                     the missing records and attach the missing files again";
-        let failed = |error| Failure::failed("not-repairable", format!("{error:#}"), hint);
-        return Ok(node.repair_vault().map(|()| None).map_err(failed)?);
+        let to_failure = |error| Failure::failed("not-repairable", format!("{error:#}"), hint);
+        return Ok(node.repair_vault().map(|()| None).map_err(to_failure)?);
     }
     let repaired = match worst {
         Severity::Derived => node.reindex().map(|()| None),
@@ -124,7 +124,7 @@ fn confirm(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
     if args.yes {
         return Ok(());
     }
-    let what = match worst {
+    let consequences = match worst {
         Severity::Vault => {
             "If the vault's write-ahead log is damaged, all writes from the damaged point onward will be permanently \
              discarded. Copy the vault first. If you have a backup, restore the backup instead."
@@ -135,7 +135,7 @@ fn confirm(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
              The Raft log and the record of what this node signed will not change."
         }
     };
-    output::notice(format_args!("{what} Type yes to repair {}:", args.node_dir.display()));
+    output::notice(format_args!("{consequences} Type yes to repair {}:", args.node_dir.display()));
     let mut answer = String::new();
     if io::stdin().is_terminal() {
         io::stdin().read_line(&mut answer)?;
@@ -232,10 +232,10 @@ fn print(report: &Report, set_aside: Option<PathBuf>, json: bool) {
 }
 
 fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
-    if let Some(aside) = set_aside {
-        let aside = aside.display();
+    if let Some(damaged_ledger) = set_aside {
+        let damaged_ledger = damaged_ledger.display();
         output::line(format_args!(
-            "The ledger was rebuilt. The damaged ledger is in {aside}; delete it when it is no longer needed.\n"
+            "The ledger was rebuilt. The damaged ledger is in {damaged_ledger}; delete it when it is no longer needed.\n"
         ));
     }
     let mut table = Table::new(["CHECK", "ROWS", "ROWS/S", "FINDINGS", ""]);
@@ -279,9 +279,9 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
         (None, None) => "intact",
     };
     output::line(format_args!("\nNode {node}{height}: {verdict}"));
-    if let Some(begin) = report.first_height.filter(|begin| *begin > 0) {
+    if let Some(first_height) = report.first_height.filter(|first_height| *first_height > 0) {
         output::line(format_args!(
-            "The ledger starts from a snapshot at block {begin}; this node has not fetched the earlier history yet"
+            "The ledger starts from a snapshot at block {first_height}; this node has not fetched the earlier history yet"
         ));
     }
     if let Some(reason) = &report.halted {

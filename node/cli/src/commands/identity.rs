@@ -70,8 +70,8 @@ pub enum IdentityCommand {
         /// Key file or PKCS#11 URI
         key: PathBuf,
     },
-    /// Replace a key with a new key that has the same roles, in all channels of the node that
-    /// accept the old key; both keys are valid during an overlap period
+    /// Replace a key with a new key that has the same roles. Applies to each of the node's channels
+    /// that accepts the old key; both keys are valid during an overlap period
     Rotate {
         /// Id of the old key, or at least its first 8 characters
         old: String,
@@ -85,8 +85,8 @@ pub enum IdentityCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         admin: Admin,
     },
-    /// Revoke a key immediately and permanently, in all channels of the node. If --channel names a
-    /// channel other than `main`, revoke the key only in that channel
+    /// Revoke a key immediately and permanently, in all channels of the node. If --channel selects
+    /// a channel other than `main`, revoke the key only in that channel
     Revoke {
         /// Id of the key, or at least its first 8 characters
         key: String,
@@ -113,8 +113,8 @@ const ASSIGNABLE_ROLES: [Role; 7] = [
 /// Options that specify the key to enrol.
 #[derive(Debug, Args)]
 pub struct NewKey {
-    /// Generate the new key, in this file or under this PKCS#11 URI; an admin's file gets a
-    /// passphrase if --admin-key is protected
+    /// Generate the new key in this file or under this PKCS#11 URI; a new admin key file is
+    /// encrypted with a passphrase if --admin-key is itself protected
     #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
     new_key: Option<PathBuf>,
     /// Use this existing key file or PKCS#11 URI, such as a key that another channel already has
@@ -170,7 +170,7 @@ pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyho
         IdentityCommand::Prove { key } => {
             let status = client.status().await?;
             let proven = ProvenKey::of(&MemberKey::open(&key)?, &status)?;
-            prove(&proven, json);
+            print_proof(&proven, json);
             Ok(())
         }
         change => self::change(&client, change, target, json).await,
@@ -185,7 +185,7 @@ async fn change(
 ) -> anyhow::Result<()> {
     let status = client.status().await?;
     let now_ms = status.as_of.time_ms;
-    let own = status.member.clone();
+    let own_member = status.member.clone();
     let until_ms = |days: u32| now_ms + u64::from(days) * DAY_MS;
     match command {
         IdentityCommand::Enrol { key, mut roles, admin } => {
@@ -193,7 +193,7 @@ async fn change(
             roles.dedup();
             let valid_from_ms = now_ms;
             let valid_until_ms = until_ms(admin.valid_days);
-            let admin = admin.key(target, &own)?;
+            let admin = admin.key(target, &own_member)?;
             let with_passphrase = admin.is_protected() && roles.contains(&Role::Admin);
             let ProvenKey { public_key, possession } =
                 key.source(with_passphrase)?.proven(&status)?;
@@ -208,9 +208,9 @@ async fn change(
             .await
         }
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
-            let old = find(client, &own, &old).await?;
+            let old = find(client, &own_member, &old).await?;
             let valid_days = admin.valid_days;
-            let admin = admin.key(target, &own)?;
+            let admin = admin.key(target, &own_member)?;
             let new = key.source(admin.is_protected() && old.roles.contains(&Role::Admin))?;
             let rotation = rotate::Rotation {
                 old: KeyId::of(&old.public_key),
@@ -219,11 +219,11 @@ async fn change(
                 valid_days,
                 admin,
             };
-            rotation.run(target, &own, json).await
+            rotation.run(target, &own_member, json).await
         }
         IdentityCommand::Revoke { key, reason, admin } => {
-            let admin = admin.key(target, &own)?;
-            revoke::revoke(target, &own, (&key, reason), &admin, json).await
+            let admin = admin.key(target, &own_member)?;
+            revoke::revoke(target, &own_member, (&key, reason), &admin, json).await
         }
         IdentityCommand::List { .. }
         | IdentityCommand::Show { .. }
@@ -231,13 +231,13 @@ async fn change(
     }
 }
 
-fn report(answer: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
-    tx::committed(answer)?;
+fn report(response: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
+    tx::committed(response)?;
     if json {
-        output::json(answer);
+        output::json(response);
     } else {
-        let id = answer.id;
-        let height = answer.height.unwrap_or_default();
+        let id = response.id;
+        let height = response.height.unwrap_or_default();
         output::line(format_args!("committed at height {height}: transaction {id}"));
     }
     Ok(())
@@ -293,18 +293,18 @@ impl NewKey {
     }
 }
 
-fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; N]> {
+fn bytes<const N: usize>(text: Option<&str>, label: &str) -> anyhow::Result<[u8; N]> {
     let text = text.unwrap_or_default();
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {
         let hint =
             format!("expected {N} bytes in hexadecimal, as printed by `precinto identity prove`");
-        Failure::usage("invalid-key", format!("{text:?} is not a valid {what}"), hint)
+        Failure::usage("invalid-key", format!("{text:?} is not a valid {label}"), hint)
     })?;
     Ok(bytes)
 }
 
-fn prove(proven: &ProvenKey, json: bool) {
+fn print_proof(proven: &ProvenKey, json: bool) {
     let key = hex::encode(proven.public_key);
     let proof = hex::encode(proven.possession);
     if json {
@@ -336,35 +336,35 @@ async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Resul
 
 /// Returns all keys of a member, sorted by id.
 pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identity>> {
-    let mut all = Vec::new();
+    let mut keys = Vec::new();
     let mut after = None;
     loop {
         let query = IdentitiesQuery { member: member.to_owned(), after, limit: PAGE_SIZE };
         let args = cbor::encode(&query);
         let local = Consistency::Local;
-        let answer = client.query(governance::CONTRACT, "identities", &args, local).await?;
-        let page: IdentityPage = cbor::decode(&answer.result)?;
-        all.extend(page.items);
+        let response = client.query(governance::CONTRACT, "identities", &args, local).await?;
+        let page: IdentityPage = cbor::decode(&response.result)?;
+        keys.extend(page.items);
         after = page.next;
         if after.is_none() {
-            return Ok(all);
+            return Ok(keys);
         }
     }
 }
 
 /// Finds a member's key by its id, or by a unique prefix of its id.
 async fn find(client: &Client, member: &str, key: &str) -> anyhow::Result<Identity> {
-    let failure = |what: &str| {
+    let failure = |problem: &str| {
         let hint = format!("run `precinto identity list --member {member}` to see all keys");
-        Failure::failed("unknown-identity", format!("key id {key:?} of {member} {what}"), hint)
+        Failure::failed("unknown-identity", format!("key id {key:?} of {member} {problem}"), hint)
     };
     if key.len() < MIN_PREFIX {
         return Err(failure("is too short").into());
     }
-    let mut found = identities(client, member).await?;
-    found.retain(|it| KeyId::of(&it.public_key).to_string().starts_with(&key.to_lowercase()));
-    match found.len() {
-        1 => Ok(found.remove(0)),
+    let mut matches = identities(client, member).await?;
+    matches.retain(|it| KeyId::of(&it.public_key).to_string().starts_with(&key.to_lowercase()));
+    match matches.len() {
+        1 => Ok(matches.remove(0)),
         0 => Err(failure("was not found").into()),
         _ => Err(failure("matches more than one key").into()),
     }

@@ -1,4 +1,4 @@
-//! `precinto key`: root and admin keys, on the machine that holds them.
+//! `precinto key`: creates and shows root and admin keys. It runs on the machine that holds them.
 
 use std::path::PathBuf;
 
@@ -16,7 +16,8 @@ use crate::output;
 /// The subcommands of `precinto key`.
 #[derive(Debug, Subcommand)]
 pub enum KeyCommand {
-    /// Create a root or admin key in a file or in a hardware token, and print its public file
+    /// Create a root or admin key in a file or in a hardware token, and print the content of its
+    /// public key file
     Create {
         /// Key file to create, or a PKCS#11 URI such as 'pkcs11:token=customs;object=root'
         key: PathBuf,
@@ -27,7 +28,7 @@ pub enum KeyCommand {
         #[arg(long, value_name = "FILE", requires = "passphrase")]
         from: Option<PathBuf>,
     },
-    /// Print the public file of a key
+    /// Print the content of a key's public key file
     Show {
         /// Key file or PKCS#11 URI
         key: PathBuf,
@@ -47,12 +48,15 @@ pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
                 None => MemberKey::generate(&name)?,
             };
             key.store(&name, passphrase)?;
-            let place = match (key.is_protected() && from.is_none(), passphrase) {
+            let location = match (key.is_protected() && from.is_none(), passphrase) {
                 (true, _) => "in the token",
                 (_, true) => "in a file with a passphrase",
                 _ => "in a PLAINTEXT file",
             };
-            output::notice(format_args!("The key is {place}: {}", member_key::display_name(&name)));
+            output::notice(format_args!(
+                "The key is {location}: {}",
+                member_key::display_name(&name)
+            ));
             if let Some(from) = from {
                 output::notice(format_args!("Delete {}, which is unchanged", from.display()));
             }

@@ -32,7 +32,7 @@ pub struct LoginArgs {
 /// Returns the file with the session token for the node at `url`. It is in
 /// `$XDG_STATE_HOME/precinto/sessions`, where `XDG_STATE_HOME` defaults to `~/.local/state`.
 pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
-    let state = match std::env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty()) {
+    let state_dir = match std::env::var_os("XDG_STATE_HOME").filter(|path| !path.is_empty()) {
         Some(path) => PathBuf::from(path),
         None => {
             let home =
@@ -41,7 +41,7 @@ pub fn session_file(url: &str) -> anyhow::Result<PathBuf> {
         }
     };
     let name = sha256(&[url.trim_end_matches('/').as_bytes()]).to_hex();
-    Ok(state.join("precinto/sessions").join(&name[..32]))
+    Ok(state_dir.join("precinto/sessions").join(&name[..32]))
 }
 
 /// Logs in, and stores the session token.
@@ -76,9 +76,10 @@ pub async fn log_out(target: &Target, json: bool) -> anyhow::Result<()> {
         bail!("not logged in at {}", target.url());
     }
     let token = keyfile::read(&file)?;
-    let ended = target.trusting(Client::new(target.url(), &hex::encode(*token))?)?.log_out().await;
+    let logout_result =
+        target.trusting(Client::new(target.url(), &hex::encode(*token))?)?.log_out().await;
     fs::remove_file(&file)?;
-    match ended {
+    match logout_result {
         // The session has already expired.
         Err(error) if error.code() == Some("unauthorized") => {}
         other => other?,

@@ -1,4 +1,5 @@
-//! `precinto network`, and the views of a node: `precinto node show` and `precinto status`.
+//! `precinto network`, and the two commands that show a node's state: `precinto node show` and
+//! `precinto status`.
 
 pub mod devnet;
 pub mod founding;
@@ -39,7 +40,7 @@ pub enum NetworkCommand {
         #[arg(value_parser = PossibleValuesParser::new(embedded::TEMPLATES.map(|it| it.name)))]
         name: Option<String>,
     },
-    /// Create the draft of a network that its members found together, each with its own keys
+    /// Create a draft file for a new network; each founding member then adds its own keys
     Draft {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -48,8 +49,8 @@ pub enum NetworkCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Add a member's public keys to a draft, or create its nodes in --dir from a complete draft or
-    /// a welcome
+    /// Add a member's public keys to a draft, or create the member's nodes in --dir from a complete
+    /// draft or a welcome file
     Join {
         /// Draft or welcome file; a draft is updated in place
         file: PathBuf,
@@ -57,8 +58,8 @@ pub enum NetworkCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         options: JoinOptions,
     },
-    /// Create keys in --dir, and a request to join a running network as a new member or with
-    /// another node
+    /// Create a request to add a member or a node to a running network, and generate its keys in
+    /// --dir
     Request {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -79,8 +80,8 @@ pub enum NetworkCommand {
         #[arg(long, value_name = "KEY")]
         admin_key: PathBuf,
     },
-    /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract
-    /// modules
+    /// Create the welcome file for a join request whose proposal was enacted. The file contains the
+    /// encrypted lookup key, the list of nodes and the contract modules
     Welcome {
         /// Request file created by `network request`
         request: PathBuf,
@@ -150,8 +151,8 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
 pub fn print_as_of(as_of: &AsOf) {
     let height = as_of.height;
     let time = output::time(as_of.time_ms);
-    let age = as_of.age_ms as f64;
-    output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age / 1000.0));
+    let age_ms = as_of.age_ms as f64;
+    output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age_ms / 1000.0));
     crate::cut_off::print();
 }
 
@@ -284,7 +285,7 @@ fn print_seal(seal: &PendingSeal) {
     output::line(format_args!("  {remedy}"));
 }
 
-/// The document of `precinto status --json`.
+/// The output of `precinto status --json`.
 #[derive(Serialize)]
 struct Overview {
     node: Received<NodeState>,
@@ -302,12 +303,17 @@ fn print_problems(problems: &[NodeProblem]) {
     if problems.is_empty() {
         output::line(format_args!("No problems"));
     }
-    for it in problems {
-        let place =
-            it.channel.as_ref().map(|name| format!(" in channel {name}")).unwrap_or_default();
-        let head = format!("{}{place}: {} [{}]", it.severity.to_uppercase(), it.detail, it.code);
-        output::line(format_args!("{}", output::plain(&head)));
-        for line in [&it.action].into_iter().chain(&it.commands) {
+    for problem in problems {
+        let channel_note =
+            problem.channel.as_ref().map(|name| format!(" in channel {name}")).unwrap_or_default();
+        let headline = format!(
+            "{}{channel_note}: {} [{}]",
+            problem.severity.to_uppercase(),
+            problem.detail,
+            problem.code
+        );
+        output::line(format_args!("{}", output::plain(&headline)));
+        for line in [&problem.action].into_iter().chain(&problem.commands) {
             output::line(format_args!("  {}", output::plain(line)));
         }
     }
@@ -327,9 +333,9 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
             .into());
         }
         Err(error) if error.code() == Some("unknown-path") => None,
-        listed => Some(listed?),
+        response => Some(response?),
     };
-    let end = if check && problems.iter().flatten().next().is_some() {
+    let check_result = if check && problems.iter().flatten().next().is_some() {
         Err(ConditionNotMet.into())
     } else {
         Ok(())
@@ -350,7 +356,7 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
             channel_differences,
             problems,
         });
-        return end;
+        return check_result;
     }
     let mut table = Table::new([
         "MEMBER",
@@ -406,5 +412,5 @@ pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<
         }
     }
     print_as_of(&node.as_of);
-    end
+    check_result
 }

@@ -72,7 +72,7 @@ pub enum NodeCommand {
     ProtectKeys {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
-        /// New source of that key, for a stopped node: "variable NAME" or "program PATH
+        /// New source of the encryption key, for a stopped node: "variable NAME" or "program PATH
         /// ARGUMENT..."; "file" decrypts the keys. Default: the node's key_source, which also works
         /// while the node runs
         #[arg(long, value_name = "SOURCE")]
@@ -111,12 +111,13 @@ pub enum NodeCommand {
         /// Key of the member's admin: a file or a PKCS#11 URI
         #[arg(long)]
         admin_key: PathBuf,
-        /// Replace the node although new proofs would stop until a seal is completed, no other node
-        /// holds the whole history, or an additional channel would stop permanently
+        /// Replace the node even if this stops new proofs until a seal is completed, leaves no node
+        /// with the whole history, or stops an additional channel permanently
         #[arg(long)]
         force: bool,
     },
-    /// Promote the replacement of a voter to voter. The member's admin can do this through any node
+    /// Promote a node that replaced a voter, so that it becomes a voter. The member's admin can do
+    /// this through any node
     Promote {
         /// Number of the node
         node: NodeId,
@@ -259,29 +260,29 @@ async fn replace(
     let args: ReplaceNode = cbor::decode(&bytes).with_context(|| {
         format!("{} is not a valid node replacement request", request.display())
     })?;
-    // If an interrupted run has already registered the successor, only its list of peers is still
-    // written.
+    // An interrupted run may already have registered the successor. In that case, skip the
+    // registration and only write the successor's list of peers.
     let new = args.successor.id;
     let old = args.successor.replaces;
     let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let before = nodes(client).await?;
-    if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
-        check_addresses(&args.successor.addresses, before.iter().filter(|it| it.id != old))?;
+    let nodes_before = nodes(client).await?;
+    if !nodes_before.iter().any(|node| node.storage_id == args.successor.storage_id) {
+        check_addresses(&args.successor.addresses, nodes_before.iter().filter(|it| it.id != old))?;
         preflight(client, dir, old, force).await?;
         submit_as_admin(client, "replace-node", bytes, admin_key).await?;
     }
-    let after = nodes(client).await?;
+    let nodes_after = nodes(client).await?;
     let epoch = client.status().await?.epoch;
-    write_contacts(dir, &after, epoch)?;
-    let place = dir.display();
+    write_contacts(dir, &nodes_after, epoch)?;
+    let dir_name = dir.display();
     if !dir.join(NODE_FILE).exists() {
-        let also = if epoch > 0 { format!(" and {EPOCH_FILE}") } else { String::new() };
+        let epoch_note = if epoch > 0 { format!(" and {EPOCH_FILE}") } else { String::new() };
         output::notice(format_args!(
-            "note: before node {new} starts, copy {CONTACTS_FILE}{also} from {place} to the node's directory"
+            "note: before node {new} starts, copy {CONTACTS_FILE}{epoch_note} from {dir_name} to the node's directory"
         ));
     }
     let (start, option) = match channel {
-        MAIN_CHANNEL => (format!("precinto node run {place}"), String::new()),
+        MAIN_CHANNEL => (format!("precinto node run {dir_name}"), String::new()),
         _ => (format!("start node {new}, or restart it"), format!(" --channel {channel}")),
     };
     output::result(
@@ -296,8 +297,8 @@ async fn replace(
     Ok(())
 }
 
-/// Refuses the replacement of a node if the target node warns of it. With `force`, prints the
-/// warnings instead.
+/// Fails if there are warnings about replacing node `old`. With `force`, prints the warnings
+/// instead.
 async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> anyhow::Result<()> {
     let mut warnings = match client.preview_replacement(old).await {
         // No warning is needed, because the contract will refuse the call.
@@ -325,11 +326,11 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
 /// still be electing a leader after the loss of a voter.
 pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
     let args = cbor::encode(&());
-    let fresh = Consistency::Linearizable;
+    let consistency = Consistency::Linearizable;
     let deadline = Instant::now() + ELECTION_TIMEOUT;
     loop {
-        match client.query(CONTRACT, "nodes", &args, fresh).await {
-            Ok(answer) => return Ok(cbor::decode(&answer.result)?),
+        match client.query(CONTRACT, "nodes", &args, consistency).await {
+            Ok(response) => return Ok(cbor::decode(&response.result)?),
             Err(error) if error.retryable() && Instant::now() < deadline => {
                 sleep(RETRY_INTERVAL).await
             }
@@ -338,7 +339,7 @@ pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
     }
 }
 
-/// Submits a call of the governance contract that the admin signs.
+/// Signs a call to the governance contract with the admin key, and submits it.
 async fn submit_as_admin(
     client: &Client,
     method: &str,
@@ -346,10 +347,14 @@ async fn submit_as_admin(
     admin_key: &Path,
 ) -> anyhow::Result<()> {
     let key = MemberKey::open(admin_key)?;
-    let answer = statement::submit(client, &key, (CONTRACT, method), args).await?.value;
-    if answer.status == Status::Committed {
+    let response = statement::submit(client, &key, (CONTRACT, method), args).await?.value;
+    if response.status == Status::Committed {
         return Ok(());
     }
-    let code = answer.code.unwrap_or_else(|| answer.status.to_string());
-    bail!("{method}: {} [{code}] (transaction {})", answer.message.unwrap_or_default(), answer.id)
+    let code = response.code.unwrap_or_else(|| response.status.to_string());
+    bail!(
+        "{method}: {} [{code}] (transaction {})",
+        response.message.unwrap_or_default(),
+        response.id
+    )
 }

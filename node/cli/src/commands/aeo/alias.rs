@@ -74,7 +74,7 @@ impl OperatorAndAlias {
 
 /// Runs a subcommand of `aeo alias`.
 pub async fn run(command: AliasCommand, client: &Client, json: bool) -> anyhow::Result<()> {
-    let done = match command {
+    let outcome = match command {
         AliasCommand::Declare { pair, mode, publish } => {
             let alias = pair.alias();
             let operator = pair.operator.written();
@@ -90,7 +90,7 @@ pub async fn run(command: AliasCommand, client: &Client, json: bool) -> anyhow::
             return list(client, &operator, linearizable, json).await;
         }
     };
-    report(&done, json)
+    report(&outcome, json)
 }
 
 async fn list(
@@ -101,14 +101,14 @@ async fn list(
 ) -> anyhow::Result<()> {
     let scheme = operator.scheme.name();
     let identifier = &operator.identifier;
-    let answer =
+    let response =
         client.aeo_aliases(scheme, identifier, consistency(linearizable)).received().await?;
     if json {
-        output::json(&answer);
+        output::json(&response);
         return Ok(());
     }
     let mut table = Table::new(["MEMBER", "MODE", "ALIAS", "FROM (UTC)", "UNTIL (UTC)"]);
-    for alias in &answer.aliases {
+    for alias in &response.aliases {
         let name = alias.identifier.as_ref().map_or_else(
             || short(&alias.alias).to_owned(),
             |identifier| format!("{} {}", identifier.scheme, identifier.value),
@@ -124,6 +124,6 @@ async fn list(
         }
     }
     output::table(&table);
-    print_as_of(&answer.as_of);
+    print_as_of(&response.as_of);
     Ok(())
 }

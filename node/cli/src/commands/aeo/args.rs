@@ -31,13 +31,13 @@ impl Operator {
     }
 }
 
-/// An authorization of the target node's member.
+/// An authorization that the target node's member issues.
 #[derive(Debug, Args)]
 pub struct Authorization {
     /// The operator.
     #[command(flatten)]
     pub operator: Operator,
-    /// Authorization number; stored in upper case, with hyphens for spaces and slashes
+    /// Authorization number; it is stored in upper case, and spaces and slashes become hyphens
     pub number: String,
 }
 
@@ -50,7 +50,8 @@ pub enum SchemeOrNumber {
     Number(String),
 }
 
-/// Parses a [`SchemeOrNumber`]. The names of schemes are in lower case and have no digits.
+/// Parses a [`SchemeOrNumber`]. A value with a digit, or without lower-case letters, is an
+/// authorization number. Any other value must be a scheme.
 #[derive(Clone)]
 pub struct SchemeOrNumberParser;
 

@@ -97,7 +97,7 @@ pub struct Amend {
     #[arg(long, value_delimiter = '+', value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
     /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old
-    /// last day. Days over 366 days ago keep their status
+    /// last day. The status of days more than 366 days ago does not change
     #[arg(long, value_name = "DATE", group = "last_day")]
     until: Option<String>,
     /// Remove the end date
@@ -107,8 +107,8 @@ pub struct Amend {
     /// Earlier days keep their status
     #[arg(long, value_name = "DATE", requires = "last_day", conflicts_with_all = ["correct_from", "effective"])]
     renew_from: Option<String>,
-    /// Correct a mistyped first day (UTC). The days between the wrong and the right one change
-    /// their status
+    /// Correct a mistyped first day (UTC). This changes the status of the days between the wrong
+    /// date and the right date
     #[arg(long, value_name = "DATE", conflicts_with = "effective")]
     correct_from: Option<String>,
     /// Whether the holder consents to benefits abroad; can be withdrawn in every status
@@ -133,15 +133,15 @@ pub struct Amend {
 const AMEND_ATTEMPTS: u32 = 8;
 
 impl Amend {
-    /// Amends the authorization. Terms that no option specifies keep the values that they have at
+    /// Amends the authorization. A term that is not set by an option keeps the value that it has at
     /// the effective time.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (_, _, number) = &self.authorization.parts()?;
         write_and_report(client, number, self.write(client, number), json).await.map(drop)
     }
 
-    /// Reads the terms and writes them back as the next version, so that a colleague's change is
-    /// never undone.
+    /// Reads the terms, applies the options and writes the result. The write succeeds only if the
+    /// version is still the expected one, so it never undoes a concurrent change.
     async fn write(
         &self,
         client: &Client,
@@ -154,12 +154,12 @@ impl Amend {
         guard.correct_from = self.correct_from.clone();
         let mut attempts = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
         loop {
-            let read =
+            let history =
                 client.aeo_versions(&member, number, None, Consistency::Linearizable).await?;
-            guard.follows = self.follows.or(Some(read.version));
+            guard.follows = self.follows.or(Some(history.version));
             // By default, an authorization that is not yet valid is amended from its first day.
-            let first_ms = read.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
-            let begins = match &self.effective {
+            let first_ms = history.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
+            let effective = match &self.effective {
                 // Convert a date to the start of its day, because a query would read it as the end
                 // of the day.
                 Some(text) => {
@@ -170,15 +170,15 @@ impl Amend {
                 None if self.renew_from.is_some() || self.correct_from.is_some() => {
                     Date::LAST.start_ms().to_string()
                 }
-                None => first_ms.max(read.as_of.time_ms).to_string(),
+                None => first_ms.max(history.as_of.time_ms).to_string(),
             };
-            let asked = Asked { effective: Some(begins), ..Asked::default() };
-            let then = client.aeo_number(&member, number, asked).await?.authorization;
-            let change = BatchRow::Amend(self.amended(then.authorization.terms)?);
+            let query_options = Asked { effective: Some(effective), ..Asked::default() };
+            let existing = client.aeo_number(&member, number, query_options).await?.authorization;
+            let change = BatchRow::Amend(self.amended(existing.authorization.terms)?);
             attempts -= 1;
             match client.aeo_change(&change, &guard, Some(WAIT)).received().await {
                 Err(error) if attempts > 0 && error.code() == Some("not-newest") => {}
-                done => return Ok(done?),
+                outcome => return Ok(outcome?),
             }
         }
     }
@@ -186,7 +186,7 @@ impl Amend {
     /// Returns the names of the terms that the options specify. The new values also overwrite these
     /// terms in later amendments.
     fn named_terms(&self) -> Vec<String> {
-        let named = [
+        let terms = [
             (Term::Types, !self.types.is_empty()),
             (Term::Roles, !self.roles.is_empty()),
             (Term::ValidUntil, self.until.is_some() || self.no_until),
@@ -194,19 +194,21 @@ impl Amend {
             (Term::Publish, self.publish.is_some()),
             (Term::Record, self.record.is_some()),
         ];
-        named.iter().filter(|it| it.1).map(|it| it.0.to_string()).collect()
+        terms.iter().filter(|it| it.1).map(|it| it.0.to_string()).collect()
     }
 
     /// Builds the request from the existing `terms` and the options that override them.
     fn amended(&self, terms: Terms) -> Result<AmendRequest, Failure> {
         let (scheme, identifier, number) = self.authorization.parts()?;
-        let named = |named: Vec<String>, present| if named.is_empty() { present } else { named };
+        let specified_or = |specified: Vec<String>, existing| {
+            if specified.is_empty() { existing } else { specified }
+        };
         Ok(AmendRequest {
             scheme,
             identifier,
             number,
-            types: named(names(&self.types), terms.types),
-            roles: named(names(&self.roles), terms.roles),
+            types: specified_or(names(&self.types), terms.types),
+            roles: specified_or(names(&self.roles), terms.roles),
             valid_until: self.until.clone().or(terms.valid_until).filter(|_| !self.no_until),
             consent: self.consent.unwrap_or(terms.consent),
             publish: self.publish.unwrap_or(terms.identifier.is_some()),
@@ -273,9 +275,9 @@ impl Change {
         let mut guard = ChangeGuard::default();
         guard.follows = self.follows;
         let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).received().await?) };
-        let done = write_and_report(client, &request.number, write, json).await?;
+        let outcome = write_and_report(client, &request.number, write, json).await?;
         if matches!(kind, Kind::Revoke | Kind::Annul) && !json {
-            explain_proposal(&request, &done);
+            explain_proposal(&request, &outcome);
         }
         Ok(())
     }
@@ -304,29 +306,29 @@ impl Decide {
     /// Approves or declines the proposal.
     pub async fn run(self, client: &Client, approve: bool, json: bool) -> anyhow::Result<()> {
         let request = DecideRequest { number: self.number, proposal: self.proposal };
-        let done = if approve {
+        let outcome = if approve {
             client.aeo_approve(&request, Some(WAIT)).received().await?
         } else {
             client.aeo_decline(&request, Some(WAIT)).received().await?
         };
-        report(&done, json)
+        report(&outcome, json)
     }
 }
 
 /// Lists the member's proposals that await four-eyes approval.
 pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut all = Received::list();
+    let mut proposals = Received::list();
     let mut cursor = None::<String>;
     let as_of = loop {
         let page = client.aeo_pending_with_names(cursor.as_deref(), None).received().await?;
-        let page = all.gather(page, "pending", |it| &mut it.pending);
+        let page = proposals.gather(page, "pending", |it| &mut it.pending);
         match page.next {
             Some(next) => cursor = Some(next),
             None => break page.as_of,
         }
     };
     if json {
-        output::json(&serde_json::json!({ "pending": all, "as_of": as_of }));
+        output::json(&serde_json::json!({ "pending": proposals, "as_of": as_of }));
         return Ok(());
     }
     let headings = [
@@ -339,7 +341,7 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
         "PROPOSAL",
     ];
     let mut table = Table::new(headings);
-    for Detailed { public: action, details } in all.value {
+    for Detailed { public: action, details } in proposals.value {
         let until = output::time(action.expires_ms);
         table.row([
             action.number,

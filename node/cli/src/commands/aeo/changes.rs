@@ -21,8 +21,8 @@ use crate::{
 /// The arguments of `aeo changes`.
 #[derive(Debug, Args)]
 pub struct Changes {
-    /// Maximum number of changes, of withholdings and of partners' results to list; losses come
-    /// first, then the changes of watched operators
+    /// Maximum number of entries in each list (changes, withholdings and partners' results); losses
+    /// come first, then the changes of watched operators
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     limit: u32,
     /// Dismiss what is listed, so that it is not listed for your account again
@@ -35,34 +35,34 @@ impl Changes {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let request = || client.aeo_changes(self.limit).received();
         let mut response = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
-        let open: ChangesAnswer = response.decode()?;
+        let notices: ChangesAnswer = response.decode()?;
         if json {
             output::json(&response);
         } else {
-            print_changes(&open);
+            print_changes(&notices);
             print_as_of(&response.as_of);
         }
-        warn_of_unpermitted(&open.unpermitted);
-        if open.total_results.is_none() {
+        warn_of_unpermitted(&notices.unpermitted);
+        if notices.total_results.is_none() {
             output::notice(format_args!("warning: the node did not list partners' findings"));
         }
         if self.dismiss {
             if !json {
-                // The text output shows `results`, but not `findings`. Within the limit, `findings`
-                // may have entries that the user has not seen, so do not dismiss it.
+                // Do not dismiss `findings`. The text output shows only `results`, and `findings`
+                // may contain entries that the user has not seen.
                 response.value.findings.clear();
             }
             client.aeo_dismiss_listed(&response).await?;
-            dismiss_newer_notices(client, &open).await?;
-            let changes = open.changes.len()
-                + open.arrangements.len()
-                + open.withholdings.len()
-                + open.extensions.len()
-                + open.agreements.len();
+            dismiss_newer_notices(client, &notices).await?;
+            let changes = notices.changes.len()
+                + notices.arrangements.len()
+                + notices.withholdings.len()
+                + notices.extensions.len()
+                + notices.agreements.len();
             output::notice(format_args!(
                 "Dismissed {}{}",
                 output::counted(changes, "change"),
-                result_counts_suffix(open.results.len(), open.own_findings.len())
+                result_counts_suffix(notices.results.len(), notices.own_findings.len())
             ));
         }
         Ok(())
@@ -70,31 +70,31 @@ impl Changes {
 }
 
 /// Dismisses the kinds of notices that `Client::aeo_dismiss_listed` does not cover.
-async fn dismiss_newer_notices(client: &Client, open: &ChangesAnswer) -> anyhow::Result<()> {
-    let withholdings = open.withholdings.iter().chain(&open.extensions).map(|it| &it.last);
+async fn dismiss_newer_notices(client: &Client, notices: &ChangesAnswer) -> anyhow::Result<()> {
+    let withholdings = notices.withholdings.iter().chain(&notices.extensions).map(|it| &it.last);
     let withholdings = withholdings.map(
         |it| json!({ "party": it.party, "operator": it.operator, "recorded_ms": it.recorded_ms }),
     );
-    let agreements = open.agreements.iter();
+    let agreements = notices.agreements.iter();
     let agreements = agreements.map(|it| json!({ "agreement": it.agreement, "partner": it.partner, "changed_ms": it.changed_ms }));
-    let own = open.own_findings.iter().map(|it| &it.result);
-    let own =
-        own.map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
+    let own_findings = notices.own_findings.iter().map(|it| &it.result);
+    let own_findings = own_findings
+        .map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
     let lists = [
         ("withholdings", Vec::from_iter(withholdings)),
         ("agreements", agreements.collect()),
-        ("findings", open.results.iter().map(results::dismissal).chain(own).collect()),
+        ("findings", notices.results.iter().map(results::dismissal).chain(own_findings).collect()),
     ];
     // Omit empty lists, because an older node refuses fields that it does not know.
-    let form = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
-    if form.is_empty() {
+    let body = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
+    if body.is_empty() {
         return Ok(());
     }
-    Ok(client.call(Request::Post(&form), &["v1", "aeo", "changes", "dismiss"], &()).await?)
+    Ok(client.call(Request::Post(&body), &["v1", "aeo", "changes", "dismiss"], &()).await?)
 }
 
-/// Returns a comma-separated list of the partners whose findings are missing because no agreement
-/// permits alerts, or `None` if there are none.
+/// Returns the partners whose findings are missing because no agreement permits alerts. The result
+/// is a comma-separated list, or `None` if there are no such partners.
 pub(super) fn unpermitted_partners(unpermitted: &Unpermitted) -> Option<String> {
     let partners = &unpermitted.findings_not_permitted;
     (!partners.is_empty()).then(|| partners.join(", "))
@@ -110,13 +110,13 @@ pub(super) fn warn_of_unpermitted(unpermitted: &Unpermitted) {
     }
 }
 
-fn result_counts_suffix(of_partners: usize, own: usize) -> String {
-    let counts = [(of_partners, "partner result"), (own, "own finding")];
+fn result_counts_suffix(partner_results: usize, own_findings: usize) -> String {
+    let counts = [(partner_results, "partner result"), (own_findings, "own finding")];
     let counts = counts.into_iter().filter(|it| it.0 > 0);
     counts.map(|(count, noun)| format!("; {}", output::counted(count, noun))).collect()
 }
 
-/// Says what an authorization lost or gained, and why.
+/// Describes what an authorization lost or gained, and why.
 fn describe(change: &StatusChange) -> String {
     let word = if change.lost { "lost" } else { "gained" };
     let decision = &change.decision;
@@ -145,19 +145,23 @@ fn describe(change: &StatusChange) -> String {
     }
 }
 
-/// Returns the day of a finding's control, its severity with its categories, its owner and its id.
-pub(super) fn finding_cells(it: &FindingAnswer) -> [String; 4] {
-    let found =
-        format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
+/// Returns the table cells of a finding: the control date, the categories and severity, the owner,
+/// and the id.
+pub(super) fn finding_cells(finding: &FindingAnswer) -> [String; 4] {
+    let summary = format!(
+        "{}{}",
+        finding.categories.join("+"),
+        if finding.serious { " (serious)" } else { "" }
+    );
     [
-        results::control_date(&it.controlled_on, it.month_only),
-        found,
-        it.member.clone(),
-        it.id.clone(),
+        results::control_date(&finding.controlled_on, finding.month_only),
+        summary,
+        finding.member.clone(),
+        finding.id.clone(),
     ]
 }
 
-fn print_changes(open: &ChangesAnswer) {
+fn print_changes(notices: &ChangesAnswer) {
     let mut table = Table::new([
         "CHANGED (UTC)",
         "CHANGE",
@@ -167,20 +171,20 @@ fn print_changes(open: &ChangesAnswer) {
         "NAME",
         "WATCHED",
     ]);
-    for change in &open.changes {
+    for change in &notices.changes {
         let backdated =
             change.backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
-        let described = describe(change) + &backdated.unwrap_or_default();
+        let description = describe(change) + &backdated.unwrap_or_default();
         let it = change.authorization.clone();
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
         let time = output::time(change.changed_ms);
         let watched = yes_or_no(change.watched);
-        table.row([time, described, it.standing, it.member, it.number, name, watched]);
+        table.row([time, description, it.standing, it.member, it.number, name, watched]);
     }
     if !table.is_empty() {
         output::table(&table);
     }
-    for change in &open.changes {
+    for change in &notices.changes {
         for period in &change.past_losses {
             let loss = if period.cause == "status" {
                 "no longer counts as valid"
@@ -196,7 +200,7 @@ fn print_changes(open: &ChangesAnswer) {
             ));
         }
     }
-    for it in &open.arrangements {
+    for it in &notices.arrangements {
         output::line(format_args!(
             "The arrangement {} with {} {} at {} UTC, for {} valid authorizations",
             it.mra,
@@ -206,49 +210,50 @@ fn print_changes(open: &ChangesAnswer) {
             it.authorizations
         ));
     }
-    withholding::print(&open.withholdings, false);
-    if !open.extensions.is_empty() {
+    withholding::print(&notices.withholdings, false);
+    if !notices.extensions.is_empty() {
         output::line(format_args!(
             "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`."
         ));
-        // The last entry alone would not show the days of an extension that has ended.
+        // If an extension has ended, print the history. The last entry alone would not show when
+        // the extension applied.
         let is_ended =
             |row: &WithholdingRow| row.last.action == "lift" || row.last.extends.is_none();
-        withholding::print(&open.extensions, open.extensions.iter().any(is_ended));
+        withholding::print(&notices.extensions, notices.extensions.iter().any(is_ended));
     }
-    for AgreementNotice { agreement, partner, change, changed_ms } in &open.agreements {
+    for AgreementNotice { agreement, partner, change, changed_ms } in &notices.agreements {
         output::line(format_args!(
             "{partner} {change} the sharing agreement {agreement} at {} UTC: no records are exchanged with {partner} under it",
             output::time(*changed_ms)
         ));
     }
-    own_findings::print(&open.own_findings);
-    results::print(&open.results);
-    let results = open.total_results.unwrap_or(0);
-    let rest = if open.changes.len() < open.total
-        || open.withholdings.len() < open.total_withholdings
-        || open.extensions.len() < open.total_extensions
-        || open.results.len() < results
-        || open.own_findings.len() < open.total_own_findings
+    own_findings::print(&notices.own_findings);
+    results::print(&notices.results);
+    let results = notices.total_results.unwrap_or(0);
+    let more_hint = if notices.changes.len() < notices.total
+        || notices.withholdings.len() < notices.total_withholdings
+        || notices.extensions.len() < notices.total_extensions
+        || notices.results.len() < results
+        || notices.own_findings.len() < notices.total_own_findings
     {
         "; more are available: use --limit or --dismiss"
     } else {
         ""
     };
     output::line(format_args!(
-        "{}, {} of them of watched operators{}{rest}",
+        "{}, {} of them of watched operators{}{more_hint}",
         output::counted(
-            open.total
-                + open.arrangements.len()
-                + open.total_withholdings
-                + open.total_extensions
-                + open.agreements.len(),
+            notices.total
+                + notices.arrangements.len()
+                + notices.total_withholdings
+                + notices.total_extensions
+                + notices.agreements.len(),
             "change"
         ),
-        open.watched,
-        result_counts_suffix(results, open.total_own_findings)
+        notices.watched,
+        result_counts_suffix(results, notices.total_own_findings)
     ));
-    if open.indexing {
+    if notices.indexing {
         output::notice(format_args!("The node is still indexing names, so they are missing"));
     }
 }

@@ -25,8 +25,7 @@ use crate::{
     },
 };
 
-/// Checks the declarations of a file. Invalid ones are reported, and make the command end with
-/// status 1.
+/// Checks the declarations in a file. If any are invalid, reports them and exits with code 1.
 pub(super) async fn run(
     file: &Path,
     findings: bool,
@@ -47,14 +46,14 @@ pub(super) async fn run(
             })
         };
         let texts = batch.iter().map(text).collect::<Result<Vec<_>, _>>()?;
-        let answer = OPERATORS
+        let response = OPERATORS
             .with_progress(client, client.aeo_check_declarations_with(&texts, findings).received())
             .await?;
-        let in_batch: Unpermitted = answer.decode()?;
-        if !in_batch.findings_not_permitted.is_empty() {
-            unpermitted = in_batch;
+        let batch_unpermitted: Unpermitted = response.decode()?;
+        if !batch_unpermitted.findings_not_permitted.is_empty() {
+            unpermitted = batch_unpermitted;
         }
-        checked.gather(answer, "declarations", |it| &mut it.declarations);
+        checked.gather(response, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in
         documents.iter().zip(&mut checked.value).filter(|it| !it.1.faults.is_empty())
@@ -83,9 +82,9 @@ pub(super) async fn run(
             output::notice(format_args!("warning: line {line}: {pointer:?} {hint} [{code}]"));
         }
     }
-    let is_unanswered = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
+    let lacks_findings = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
     anyhow::ensure!(
-        !(findings && checked.iter().any(is_unanswered)),
+        !(findings && checked.iter().any(lacks_findings)),
         "the node does not support --findings: upgrade it"
     );
     let refused = checked.iter().filter(|it| !it.faults.is_empty()).count();

@@ -115,10 +115,10 @@ impl Export {
         let holders = self.holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
         let has_left = former(client).await?.iter().any(|it| it.id == member);
-        let own = |it: &ExportRow| {
+        let own_status_cells = |it: &ExportRow| {
             has_left.then(|| own_status(&it.standing, &it.added.own)).into_iter().flatten()
         };
-        let is_partners = member != node.member;
+        let is_partner_export = member != node.member;
         let withheld = |it: &ExportRow| withheld_ms(&it.added, &node.member).map(time);
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
@@ -129,27 +129,27 @@ impl Export {
         } else if self.format == Some(Format::Jsonl) {
             let line = |it: &ExportRow| {
                 let mut line = object(it);
-                for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own(it)) {
+                for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own_status_cells(it)) {
                     line[name] = value.into();
                 }
-                if is_partners {
+                if is_partner_export {
                     line[WITHHELD_COLUMN] = withheld(it).into();
                 }
                 cut_off::marked(&line).unwrap_or(line)
             };
-            self.each(source, |it| Ok(writeln!(out, "{}", line(it))?)).await?;
+            self.for_each_row(source, |it| Ok(writeln!(out, "{}", line(it))?)).await?;
             out.flush().context("cannot write the export")?;
         } else {
             let headings =
                 COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS).chain(DETAIL_COLUMNS);
             let headings = headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| has_left));
-            let headings = headings.chain(is_partners.then_some(WITHHELD_COLUMN));
+            let headings = headings.chain(is_partner_export.then_some(WITHHELD_COLUMN));
             let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
             let row = |it: &ExportRow| {
-                let withheld = is_partners.then(|| withheld(it).unwrap_or_default());
-                table.row(columns(it).into_iter().chain(own(it)).chain(withheld))
+                let withheld = is_partner_export.then(|| withheld(it).unwrap_or_default());
+                table.row(columns(it).into_iter().chain(own_status_cells(it)).chain(withheld))
             };
-            self.each(source, row).await?;
+            self.for_each_row(source, row).await?;
             table.finish()?;
         }
         destination.publish()?;
@@ -161,7 +161,7 @@ impl Export {
     }
 
     /// Reads the holders' private details, if the member exports its own authorizations. If the
-    /// account may not read them, a table is exported without them, but an XML export fails.
+    /// account may not read the details, a table export omits them and an XML export fails.
     async fn holders(
         &self,
         client: &Client,
@@ -172,7 +172,8 @@ impl Export {
             return Ok(Holders::default());
         }
         match Holders::read(client, member).await {
-            // A node of the first release has no records.
+            // `UNKNOWN_PATH` comes from a node of the first release, which does not support
+            // records.
             Err(error)
                 if self.to.is_none()
                     && matches!(error.code(), Some(ROLE_REQUIRED | UNKNOWN_PATH)) =>
@@ -182,7 +183,7 @@ impl Export {
                 ));
                 Ok(Holders::default())
             }
-            read => read,
+            result => result,
         }
     }
 
@@ -198,8 +199,8 @@ impl Export {
             Failure::failed("failed", format!("cannot export {subject}: {error}"), error.hint)
         };
         let members = source.client.members().await?.members;
-        let own = members.iter().find(|it| it.id == source.member);
-        let from = &own.context("the node's member has left the network")?.country;
+        let own_member = members.iter().find(|it| it.id == source.member);
+        let from = &own_member.context("the node's member has left the network")?.country;
         let start =
             wco::Writer::start(from, to, time_ms).map_err(|it| failure("the header", it))?;
         let start =
@@ -209,7 +210,7 @@ impl Export {
         let mut written = 0_u64;
         let mut without_consent = 0_u64;
         let mut without_identifier = Vec::new();
-        self.each(source, |ExportRow { standing, identifier, holder, .. }| {
+        self.for_each_row(source, |ExportRow { standing, identifier, holder, .. }| {
             let number = &standing.authorization.number;
             match identifier {
                 _ if !standing.authorization.terms.consent => without_consent += 1,
@@ -251,7 +252,7 @@ impl Export {
         }))
     }
 
-    async fn each(
+    async fn for_each_row(
         &self,
         mut source: Source<'_>,
         mut write: impl FnMut(&ExportRow) -> anyhow::Result<()>,
@@ -315,13 +316,13 @@ fn columns(exported: &ExportRow) -> [String; WIDTH + STATUS_COLUMNS.len() + DETA
 
 /// Returns the status that an authorization would have if its issuer had not left, and the time
 /// since which that status applies.
-fn own_status(it: &StandingAuthorization, own: &OwnStanding) -> [String; 2] {
-    if it.standing != ISSUER_LEFT {
-        return [it.standing.clone(), time(it.since_ms)];
+fn own_status(standing: &StandingAuthorization, own_standing: &OwnStanding) -> [String; 2] {
+    if standing.standing != ISSUER_LEFT {
+        return [standing.standing.clone(), time(standing.since_ms)];
     }
     // A node of release 0.3 reports only the recorded status, without its time.
-    let status = own.own_standing.as_deref().unwrap_or(&it.authorization.status);
-    [status.to_owned(), own.own_since_ms.map(time).unwrap_or_default()]
+    let status = own_standing.own_standing.as_deref().unwrap_or(&standing.authorization.status);
+    [status.to_owned(), own_standing.own_since_ms.map(time).unwrap_or_default()]
 }
 
 /// Returns a time in RFC 3339.
@@ -335,7 +336,7 @@ fn object(ExportRow { standing, identifier, holder, .. }: &ExportRow) -> serde_j
     let terms = &authorization.terms;
     let identifier = identifier.as_ref();
     let holder = holder.as_ref();
-    let addressed = holder.filter(|it| !it.city.is_empty());
+    let holder_with_address = holder.filter(|it| !it.city.is_empty());
     serde_json::json!({
         "scheme": identifier.map(|it| &it.0),
         "identifier": identifier.map(|it| &it.1),
@@ -350,8 +351,8 @@ fn object(ExportRow { standing, identifier, holder, .. }: &ExportRow) -> serde_j
         "status": standing.standing,
         "status_since": time(standing.since_ms),
         "name": holder.map(|it| &it.name),
-        "city": addressed.map(|it| &it.city),
-        "country": addressed.map(|it| &it.country),
+        "city": holder_with_address.map(|it| &it.city),
+        "country": holder_with_address.map(|it| &it.country),
     })
 }
 

@@ -94,7 +94,8 @@ fn still_indexing() -> anyhow::Error {
     Failure::retry("indexing", message, hint).into()
 }
 
-/// Prints a table of matches. `added` has their newer fields, and may also cover other matches.
+/// Prints a table of matches. `added` holds the response fields of newer releases; its entries are
+/// looked up by member and authorization number.
 fn print_matches(text: &str, matches: &[OperatorHit], added: &[additions::OperatorHit]) {
     if matches.is_empty() {
         return output::line(format_args!("No authorization matches {text:?}"));
@@ -110,7 +111,7 @@ fn print_matches(text: &str, matches: &[OperatorHit], added: &[additions::Operat
     output::table(&table);
 }
 
-/// Prints the flaw of a mistyped identifier, and the similar names.
+/// Prints why the text looks like a mistyped identifier, if it does. Then prints any similar names.
 fn print_suggestions(search: &DetailedSearch, added: &additions::Search) {
     if let Some(flaw) = &search.flaw {
         output::line(format_args!(
@@ -146,8 +147,8 @@ pub struct Eligibility {
 struct EligibilityResult {
     found: Received<DetailedNumber>,
     answer: Received<EligibilityAnswer>,
-    /// This member's withholding. `--json` omits the field for the outer `None`, and prints null
-    /// for the inner one.
+    /// This member's withholding. `--json` omits the field if it is `None`, and prints null if the
+    /// received value is `None`.
     withheld: Option<Received<Option<WithholdingAnswer>>>,
 }
 
@@ -170,8 +171,8 @@ impl Eligibility {
             known_member(client, member).await?;
         }
         let text = self.text.join(" ");
-        let asked = Asked::from(self.times);
-        let own = client.status().await?.member;
+        let query_options = Asked::from(self.times);
+        let own_member = client.status().await?.member;
         let mut results = Vec::new();
         // A lookup by number does not need the name index, so it does not wait for that index to
         // load.
@@ -187,30 +188,35 @@ impl Eligibility {
             .similar
             .retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
         let is_number = search.matches.operators.iter().any(|it| it.number == number);
-        let row = if is_number { None } else { check_text(client, &text, &asked).await? };
+        let row = if is_number { None } else { check_text(client, &text, &query_options).await? };
         let mut hits = match &row {
             Some(row) => {
-                let all = row.result.authorization.iter().chain(&row.result.others);
-                Vec::from_iter(all.map(|it| (it.member.clone(), it.number.clone())))
+                let authorizations = row.result.authorization.iter().chain(&row.result.others);
+                Vec::from_iter(authorizations.map(|it| (it.member.clone(), it.number.clone())))
             }
             None => {
-                let hits = of_one_operator(client, (&text, &search), self.member.as_deref(), json);
+                let hits =
+                    single_operator_hits(client, (&text, &search), self.member.as_deref(), json);
                 Vec::from_iter(hits.await?.into_iter().map(|it| (it.member, it.number)))
             }
         };
         hits.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.0));
         for (member, number) in hits {
-            let found =
-                match client.aeo_number_with_names(&member, &number, &asked).received().await {
-                    // The authorization was recorded after the time that --known specifies.
-                    Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
-                    found => found?,
-                };
-            let mut answer = client.aeo_eligibility(&member, &number, &asked).received().await?;
+            let found = match client
+                .aeo_number_with_names(&member, &number, &query_options)
+                .received()
+                .await
+            {
+                // Skip an authorization that was recorded after the time in `--known`.
+                Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
+                found => found?,
+            };
+            let mut answer =
+                client.aeo_eligibility(&member, &number, &query_options).received().await?;
             let added: additions::Eligibility = answer.decode()?;
             let mut withheld = added.withheld.map(|it| answer.part("withheld", |_| Some(it)));
-            // The entered identifier may be withheld although it leads to an operator that a
-            // supervisor has released. The decision on the identifier then takes precedence.
+            // Benefits may be withheld for the entered identifier, even though a supervisor has
+            // released the operator that it resolves to. The withholding then takes precedence.
             if let Some(row) = row.as_ref().filter(|it| it.result.decision.reason == "withheld")
                 && answer.arrangements.iter().any(|it| it.due)
             {
@@ -220,19 +226,19 @@ impl Eligibility {
             }
             results.push(EligibilityResult { found, answer, withheld });
         }
-        let due = results.iter().flat_map(|it| &it.answer.arrangements).any(|it| it.due);
+        let is_eligible = results.iter().flat_map(|it| &it.answer.arrangements).any(|it| it.due);
         let as_of = results.last().map(|it| it.answer.as_of);
         if json {
             let results: Vec<_> = results.iter().map(EligibilityResult::to_json).collect();
             output::json(&json!({
-                "due": due, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
+                "due": is_eligible, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
             }));
         } else if let Some(as_of) = &as_of {
             for EligibilityResult { found, answer, withheld } in &results {
-                print_eligibility(&own, found, answer);
+                print_eligibility(&own_member, found, answer);
                 if let Some(withholding) = withheld.as_ref().and_then(|it| it.value.as_ref()) {
-                    let words = super::withholding::describe(withholding);
-                    output::line(format_args!("  {words}"));
+                    let description = super::withholding::describe(withholding);
+                    output::line(format_args!("  {description}"));
                 }
                 Schedule::read(client, &found.authorization.public.authorization, as_of)
                     .await?
@@ -246,7 +252,7 @@ impl Eligibility {
             print_matches(&text, &[], &[]);
             print_suggestions(&search, &search.decode::<additions::Search>()?);
         }
-        crate::cut_off::verdict(self.check, due)
+        crate::cut_off::verdict(self.check, is_eligible)
     }
 }
 
@@ -255,11 +261,11 @@ impl Eligibility {
 async fn check_text(
     client: &Client,
     text: &str,
-    asked: &Asked,
+    query_options: &Asked,
 ) -> anyhow::Result<Option<Received<CheckedRow>>> {
     let mut list = ListCheck::new([text]);
-    list.date = asked.effective.clone();
-    list.known = asked.known.clone();
+    list.date = query_options.effective.clone();
+    list.known = query_options.known.clone();
     let answer = OPERATORS.with_progress(client, client.aeo_check(&list).received()).await?;
     let row = answer.parts("rows", |list| list.rows.clone()).pop();
     Ok(row.filter(|row| row.result.authorization.is_some() || row.result.read_as.is_some()))
@@ -267,7 +273,7 @@ async fn check_text(
 
 /// Returns the matching authorizations, or lists them and fails if they belong to several
 /// operators.
-async fn of_one_operator(
+async fn single_operator_hits(
     client: &Client,
     (text, search): (&str, &Received<DetailedSearch>),
     member: Option<&str>,
@@ -305,28 +311,36 @@ async fn of_one_operator(
     Err(Failure::usage("ambiguous-operator", message, hint).into())
 }
 
-fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
+fn print_eligibility(own_member: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
     let standing = &found.authorization.public;
     let details = &found.authorization.details;
     let member = &standing.authorization.member;
     let number = &standing.authorization.number;
-    let name = details.as_ref().map(|it| format!(" ({})", it.name)).unwrap_or_default();
+    let name =
+        details.as_ref().map(|arrangement| format!(" ({})", arrangement.name)).unwrap_or_default();
     output::line(format_args!("{number} of {member}{name}: {}", standing.standing));
-    if member == own {
-        output::line(format_args!("  MRA benefits do not apply: {own} issued this authorization"));
+    if member == own_member {
+        output::line(format_args!(
+            "  MRA benefits do not apply: {own_member} issued this authorization"
+        ));
     } else if answer.arrangements.is_empty() {
-        output::line(format_args!("  Not eligible: {own} has no arrangement with {member}"));
+        output::line(format_args!("  Not eligible: {own_member} has no arrangement with {member}"));
     }
-    for it in &answer.arrangements {
-        let mra = &it.mra;
-        let since =
-            it.since_ms.map(|ms| format!(" since {} UTC", output::time(ms))).unwrap_or_default();
-        if it.due {
-            let types = it.types.join("+");
-            let roles = it.roles.join("+");
+    for arrangement in &answer.arrangements {
+        let mra = &arrangement.mra;
+        let since = arrangement
+            .since_ms
+            .map(|ms| format!(" since {} UTC", output::time(ms)))
+            .unwrap_or_default();
+        if arrangement.due {
+            let types = arrangement.types.join("+");
+            let roles = arrangement.roles.join("+");
             output::line(format_args!("  Eligible under {mra}{since}: {types} as {roles}"));
         } else {
-            output::line(format_args!("  Not eligible under {mra}{since} [{}]", it.reason));
+            output::line(format_args!(
+                "  Not eligible under {mra}{since} [{}]",
+                arrangement.reason
+            ));
         }
     }
 }

@@ -101,36 +101,40 @@ impl List {
             query.descending = self.descending;
             return print_register(client, query, limit, json.then(|| serde_json::json!({}))).await;
         }
-        let mut found = Received::list();
+        let mut authorizations = Received::list();
         let mut cursor = None::<String>;
-        let mut more = true;
+        let mut has_more = true;
         let mut as_of = None;
-        while more && found.len() < limit {
-            let size = PAGE.min(u32::try_from(limit - found.len()).unwrap_or(PAGE));
+        while has_more && authorizations.len() < limit {
+            let size = PAGE.min(u32::try_from(limit - authorizations.len()).unwrap_or(PAGE));
             let page = client
                 .aeo_list_with_names(&filter, cursor.as_deref(), Some(size))
                 .received()
                 .await?;
-            let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
-            more = page.next.is_some();
+            let page = authorizations.gather(page, "authorizations", |it| &mut it.authorizations);
+            has_more = page.next.is_some();
             cursor = page.next;
             as_of = Some(page.as_of);
         }
         if json {
             let list = serde_json::json!({
-                "authorizations": found, "complete": !more, "as_of": as_of,
+                "authorizations": authorizations, "complete": !has_more, "as_of": as_of,
             });
             output::json(&list);
             return Ok(());
         }
-        let own = client.status().await?.member;
-        let added: Vec<additions::Authorization> = found.decode()?;
-        let is_withheld = |at: usize| super::withholding::withheld_ms(&added[at], &own).is_some();
-        output::table(&authorization_table(found.iter(), is_withheld));
-        print_former(client, found.iter().map(|it| &it.public.authorization.member).collect())
-            .await?;
-        let rest = if more { "; more are available: use --limit or --all" } else { "" };
-        output::line(format_args!("{} authorizations{rest}", found.len()));
+        let own_member = client.status().await?.member;
+        let added: Vec<additions::Authorization> = authorizations.decode()?;
+        let is_withheld =
+            |index: usize| super::withholding::withheld_ms(&added[index], &own_member).is_some();
+        output::table(&authorization_table(authorizations.iter(), is_withheld));
+        print_former(
+            client,
+            authorizations.iter().map(|it| &it.public.authorization.member).collect(),
+        )
+        .await?;
+        let more_hint = if has_more { "; more are available: use --limit or --all" } else { "" };
+        output::line(format_args!("{} authorizations{more_hint}", authorizations.len()));
         if let Some(as_of) = &as_of {
             print_as_known(as_of);
         }
@@ -138,39 +142,40 @@ impl List {
     }
 }
 
-/// Prints up to `limit` rows of the register, with their total. If `json` is an object, adds the
-/// rows to it and prints it instead of a table.
+/// Prints up to `limit` rows of the register, and the total number of matches. If `json` is `Some`,
+/// adds the rows to that object and prints the object instead of a table.
 pub(super) async fn print_register(
     client: &Client,
     mut query: RegisterQuery,
     limit: usize,
     json: Option<serde_json::Value>,
 ) -> anyhow::Result<()> {
-    let mut found = Received::list();
-    let last = loop {
-        query.limit =
-            Some(u32::try_from(limit.saturating_sub(found.len()).clamp(1, REGISTER_PAGE))?);
+    let mut authorizations = Received::list();
+    let last_page = loop {
+        query.limit = Some(u32::try_from(
+            limit.saturating_sub(authorizations.len()).clamp(1, REGISTER_PAGE),
+        )?);
         let request = || client.aeo_register(&query).received();
         let page = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
-        let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
-        if page.next.is_none() || found.len() >= limit {
+        let page = authorizations.gather(page, "authorizations", |it| &mut it.authorizations);
+        if page.next.is_none() || authorizations.len() >= limit {
             break page;
         }
         query.cursor = page.next;
     };
-    found.value.truncate(limit);
-    let total = last.total;
-    let complete = found.len() >= last.total;
-    if last.indexing {
+    authorizations.value.truncate(limit);
+    let total = last_page.total;
+    let complete = authorizations.len() >= last_page.total;
+    if last_page.indexing {
         output::notice(format_args!(
             "The node is still indexing names: names are missing, and do not affect the order"
         ));
     }
     if let Some(mut list) = json {
-        list["authorizations"] = serde_json::to_value(&found)?;
+        list["authorizations"] = serde_json::to_value(&authorizations)?;
         list["total"] = total.into();
         list["complete"] = complete.into();
-        list["as_of"] = serde_json::to_value(last.as_of)?;
+        list["as_of"] = serde_json::to_value(last_page.as_of)?;
         output::json(&list);
         return Ok(());
     }
@@ -184,7 +189,7 @@ pub(super) async fn print_register(
         "ELIGIBLE",
         "REASON",
     ]);
-    for RegisterRow { authorization: it, decision, .. } in found.iter().cloned() {
+    for RegisterRow { authorization: it, decision, .. } in authorizations.iter().cloned() {
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
         let since = output::status_since(&it.standing, it.since_ms);
         let until = it.valid_until.unwrap_or_else(|| "-".into());
@@ -200,10 +205,11 @@ pub(super) async fn print_register(
         ]);
     }
     output::table(&table);
-    print_former(client, found.iter().map(|it| &it.authorization.member).collect()).await?;
-    let rest = if complete { "" } else { "; use --limit or --all for more" };
-    output::line(format_args!("{} of {total} authorizations{rest}", found.len()));
-    print_as_known(&last.as_of);
+    print_former(client, authorizations.iter().map(|it| &it.authorization.member).collect())
+        .await?;
+    let more_hint = if complete { "" } else { "; use --limit or --all for more" };
+    output::line(format_args!("{} of {total} authorizations{more_hint}", authorizations.len()));
+    print_as_known(&last_page.as_of);
     Ok(())
 }
 
@@ -226,7 +232,8 @@ impl<'a> Pages<'a> {
         !self.ended
     }
 
-    /// Returns up to `limit` further authorizations, each with its newer fields.
+    /// Returns the next page of up to `limit` authorizations. Each is paired with the response
+    /// fields that newer releases add.
     pub async fn next(
         &mut self,
         limit: u32,

@@ -32,21 +32,21 @@ pub enum AeoCommand {
     Show(show::Show),
     /// Find authorizations by part of a name, an identifier without its scheme, or a number
     Find(find::Find),
-    /// Check whether an operator is eligible for benefits under each arrangement with the member
-    /// that authorized it
+    /// Check whether an operator is eligible for benefits under each arrangement between your
+    /// member and the operator's issuer
     Eligibility(find::Eligibility),
     /// Check the status and the eligibility of a list of operators, or of the operators in
     /// declarations
     Check(check::Check),
-    /// Manage confirmed spellings: similar or ambiguous names that list checks match to one
-    /// operator
+    /// Manage confirmed spellings, which tell `aeo check` which operator a similar or ambiguous
+    /// name means
     #[command(subcommand)]
     Spelling(check::SpellingCommand),
     /// List the notifications that you have not dismissed: changes of status and eligibility,
     /// partners' seizures and other findings with their corrections, withholdings, and changes of
     /// agreements
     Changes(changes::Changes),
-    /// Manage your watch list: the firms whose changes and findings come first
+    /// Manage your watch list; changes and findings about watched firms are listed first
     #[command(subcommand)]
     Watch(watch::WatchCommand),
     /// Show the history of an operator: which member recorded each change, and when
@@ -74,17 +74,18 @@ pub enum AeoCommand {
     /// Propose to declare an authorization void from the start; another person must approve
     /// (four-eyes approval)
     Annul(change::Change),
-    /// Withhold the benefits of a partner's operator, and of the operators that your node knows to
-    /// be linked with it, at your own border; needs the role supervisor
+    /// Withhold benefits at your own border from a partner's operator. The withholding extends to
+    /// the operators that your node knows to be linked with that operator. Needs the role
+    /// supervisor
     #[command(after_help = withholding::DISCLOSURE)]
     Withhold(withholding::Decision),
-    /// Lift your member's withholding with its extensions, or release one operator from an
-    /// extension; needs the role supervisor
+    /// Lift your member's withholding, including its extensions to linked operators, or release one
+    /// linked operator; needs the role supervisor
     Lift(withholding::Decision),
     /// List the operators whose benefits a member withholds
     Withholdings(withholding::List),
-    /// Erase the reasons, references and results of your member's withholdings of an operator's
-    /// benefits, permanently. The decisions stay in force. Needs the role supervisor
+    /// Permanently erase the grounds (reason, reference and control result id) on which your member
+    /// withheld an operator's benefits. The decisions stay in force. Needs the role supervisor
     EraseGrounds(withholding::EraseGrounds),
     /// List your member's proposals that are waiting for approval by another person
     Pending,

@@ -95,26 +95,26 @@ impl FromStr for ActivationArg {
 
 /// Runs a subcommand of `aeo mra`.
 pub async fn run(command: MraCommand, client: &Client, json: bool) -> anyhow::Result<()> {
-    let done = match command {
+    let outcome = match command {
         MraCommand::Propose(propose) => propose.run(client).await?,
         MraCommand::Accept { id } => client.aeo_accept_mra(&id, Some(WAIT)).received().await?,
         MraCommand::Leave { id, effective } => {
             client.aeo_leave_mra(&id, effective.as_deref(), Some(WAIT)).received().await?
         }
         MraCommand::Show { id } => {
-            let answer = client.aeo_mra(&id).received().await?;
+            let response = client.aeo_mra(&id).received().await?;
             if json {
-                output::json(&answer);
+                output::json(&response);
             } else {
-                print_mra(&answer.mra);
-                print_former(client, answer.mra.proposal.parties.iter().collect()).await?;
-                print_as_of(&answer.as_of);
+                print_mra(&response.mra);
+                print_former(client, response.mra.proposal.parties.iter().collect()).await?;
+                print_as_of(&response.as_of);
             }
             return Ok(());
         }
         MraCommand::List => return list(client, json).await,
     };
-    report(&done, json)
+    report(&outcome, json)
 }
 
 impl Propose {
@@ -169,24 +169,26 @@ fn party_status(mra: &Mra, party: &str) -> String {
     let Some(accepted) = accepted else { return "has not accepted".to_owned() };
     let accepted = format!("accepted {} UTC", output::time(accepted.accepted_ms));
     match mra.departures.iter().find(|it| it.member == party) {
-        Some(left) => format!("{accepted}, leaves {} UTC", output::time(left.effective_ms)),
+        Some(departure) => {
+            format!("{accepted}, leaves {} UTC", output::time(departure.effective_ms))
+        }
         None => accepted,
     }
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut all = Received::list();
+    let mut mras = Received::list();
     let mut cursor = None::<String>;
     let as_of = loop {
         let page = client.aeo_mras(cursor.as_deref(), None).received().await?;
-        let page = all.gather(page, "mras", |it| &mut it.mras);
+        let page = mras.gather(page, "mras", |it| &mut it.mras);
         match page.next {
             Some(next) => cursor = Some(next),
             None => break page.as_of,
         }
     };
     if json {
-        output::json(&serde_json::json!({ "mras": all, "as_of": as_of }));
+        output::json(&serde_json::json!({ "mras": mras, "as_of": as_of }));
         return Ok(());
     }
     let mut table = Table::new([
@@ -198,7 +200,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         "FROM (UTC)",
         "UNTIL (UTC)",
     ]);
-    for mra in &all.value {
+    for mra in &mras.value {
         let terms = &mra.proposal;
         table.row([
             terms.id.clone(),
@@ -211,7 +213,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         ]);
     }
     output::table(&table);
-    print_former(client, all.iter().flat_map(|it| &it.proposal.parties).collect()).await?;
+    print_former(client, mras.iter().flat_map(|it| &it.proposal.parties).collect()).await?;
     print_as_of(&as_of);
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! The member's own serious findings on eligible partner operators, which `aeo changes` lists for a
-//! supervisor.
+//! Prints the member's own serious findings about partners' operators that are still eligible for
+//! benefits. `aeo changes` shows this list to supervisors.
 
 use precinto_wire::findings::FindingNotice;
 
@@ -16,17 +16,17 @@ pub(super) fn print(findings: &[FindingNotice]) {
     let mut table =
         Table::new(["CONTROLLED", "FINDING", "RESULT", "ROLE", "ISSUER", "NUMBER", "NAME"]);
     for finding in findings {
-        for named in &finding.operators {
-            let [controlled, found, _, id] = finding_cells(&finding.result);
-            let it = named.authorization.clone();
-            let name = output::plain(it.name.as_deref().unwrap_or("-"));
+        for operator in &finding.operators {
+            let [control_date, summary, _, id] = finding_cells(&finding.result);
+            let authorization = operator.authorization.clone();
+            let name = output::plain(authorization.name.as_deref().unwrap_or("-"));
             table.row([
-                controlled,
-                found,
+                control_date,
+                summary,
                 id,
-                output::plain(&named.role),
-                it.member,
-                it.number,
+                output::plain(&operator.role),
+                authorization.member,
+                authorization.number,
                 name,
             ]);
         }

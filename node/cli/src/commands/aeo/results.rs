@@ -17,9 +17,9 @@ pub(super) fn control_date(day: &str, is_month_only: bool) -> String {
 }
 
 fn describe_irregularities(finding: &NoticedFinding) -> String {
-    let found =
+    let description =
         finding.subject.as_ref().map(|it| outline::found(&it.outline)).filter(|it| !it.is_empty());
-    found.unwrap_or_else(|| {
+    description.unwrap_or_else(|| {
         format!("{} (details not available)", finding.result.categories.join("+"))
     })
 }
@@ -33,7 +33,7 @@ fn describe_firms(finding: &NoticedFinding) -> String {
     output::plain(&Vec::from_iter(firms).join(", "))
 }
 
-/// Returns the entry of a request that dismisses this notice.
+/// Builds the entry for this notice in a dismissal request.
 pub(super) fn dismissal(notice: &ResultNotice) -> Value {
     json!({ "member": notice.member, "id": notice.id, "recorded_ms": notice.recorded_ms, "awaited": notice.awaited })
 }
@@ -51,8 +51,9 @@ fn cells(notice: &ResultNotice) -> [String; 9] {
         Some(reason) => format!("{} ({reason})", notice.change),
         None => notice.change.clone(),
     };
-    let shown = versions(notice).find(|it| it.subject.is_some()).or(versions(notice).next());
-    let differing = |cell: fn(&NoticedFinding) -> String| {
+    let shown_version =
+        versions(notice).find(|it| it.subject.is_some()).or(versions(notice).next());
+    let cell_with_previous = |cell: fn(&NoticedFinding) -> String| {
         let [now, before] =
             [&notice.finding, &notice.before].map(|it| it.as_ref().map(cell).unwrap_or_default());
         match (now.is_empty(), before.is_empty() || before == now) {
@@ -65,21 +66,21 @@ fn cells(notice: &ResultNotice) -> [String; 9] {
         change,
         notice.member.clone(),
         name(notice),
-        shown
+        shown_version
             .map(|it| control_date(&it.result.controlled_on, it.result.month_only))
             .unwrap_or_default(),
-        differing(describe_irregularities),
-        shown
+        cell_with_previous(describe_irregularities),
+        shown_version
             .and_then(|it| it.subject.as_ref())
             .map(|it| outline::route(&it.outline))
             .unwrap_or_default(),
-        differing(describe_firms),
+        cell_with_previous(describe_firms),
         notice.concerns.join("+"),
         notice.id.clone(),
     ]
 }
 
-/// Returns the sentences below the table.
+/// Returns the remarks on a notice, which are printed below the table.
 fn notes(notice: &ResultNotice) -> Vec<String> {
     let result = format!("{} of {}", name(notice), notice.member);
     let mut notes = Vec::new();
@@ -115,8 +116,10 @@ fn notes(notice: &ResultNotice) -> Vec<String> {
     }
     if let Some(UnlinkedMeasures { total, authorizations }) = &notice.unlinked_measures {
         let listed = authorizations.iter().map(|it| format!("{} of {}", it.number, it.member));
-        let rest = total.saturating_sub(authorizations.len());
-        let listed = Vec::from_iter(listed.chain((rest > 0).then(|| format!("{rest} more"))));
+        let unlisted_count = total.saturating_sub(authorizations.len());
+        let listed = Vec::from_iter(
+            listed.chain((unlisted_count > 0).then(|| format!("{unlisted_count} more"))),
+        );
         notes.push(output::plain(&format!(
             "This node cannot read which firms {result} named. Since that result, you have suspended, ended or withheld \
              {}: review any decision that rested on it",

@@ -1,7 +1,7 @@
 //! Shows and cancels the scheduled changes of an authorization.
 //!
-//! This module also shows *kept statuses*: past periods that keep their status after a change of
-//! the last day, because an amendment can be backdated by at most 366 days.
+//! This module also shows *kept statuses*. An amendment can be backdated by at most 366 days. If it
+//! changes the last day of validity, any period further back keeps its old status.
 
 use clap::Args;
 use precinto_client::{
@@ -73,16 +73,16 @@ impl Schedule {
         number: &str,
         known: Option<&str>,
     ) -> Result<Schedule, ClientError> {
-        let answer = client.aeo_versions(member, number, known, Consistency::Local).await?;
-        let mut scheduled = answer.versions;
+        let response = client.aeo_versions(member, number, known, Consistency::Local).await?;
+        let mut scheduled = response.versions;
         scheduled.retain(|it| it.phase == Phase::Scheduled.name());
         scheduled.sort_by_key(|it| it.effective_ms);
         Ok(Schedule {
             member: member.into(),
             number: number.into(),
-            version: answer.version,
+            version: response.version,
             scheduled,
-            kept: answer.kept,
+            kept: response.kept,
         })
     }
 
@@ -112,11 +112,11 @@ pub fn describe(version: &AuthorizationVersion) -> String {
     if version.phase == Phase::Cancellation.name() {
         return "cancel scheduled change".into();
     }
-    let shown = |value: &str| if value.is_empty() { "none" } else { value }.to_owned();
+    let or_none = |value: &str| if value.is_empty() { "none" } else { value }.to_owned();
     let changes = version
         .changes
         .iter()
-        .map(|it| format!(" {} {} -> {}", it.term, shown(&it.from), shown(&it.to)));
+        .map(|it| format!(" {} {} -> {}", it.term, or_none(&it.from), or_none(&it.to)));
     format!("{}{}", version.action, changes.collect::<Vec<_>>().join(","))
 }
 
@@ -134,10 +134,9 @@ pub fn describe_kept(kept: &KeptStatus) -> String {
 /// Whether `new` schedules the same changes as `old`. Only the target values are compared: amending
 /// the present terms records a scheduled renewal again, but with different previous values.
 fn restates(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
-    let keeps_values = old
-        .changes
-        .iter()
-        .all(|was| new.changes.iter().any(|it| it.term == was.term && it.to == was.to));
+    let keeps_values = old.changes.iter().all(|old_change| {
+        new.changes.iter().any(|it| it.term == old_change.term && it.to == old_change.to)
+    });
     new.effective_ms == old.effective_ms && new.action == old.action && keeps_values
 }
 
@@ -162,20 +161,21 @@ pub async fn write_and_report(
     // Ignore errors of these reads. The write itself reports an invalid number, and a failed read
     // must not hide the write's result.
     let before = Schedule::fetch(client, &member, number, None).await;
-    let mut done = write.await?;
+    let mut outcome = write.await?;
     let after = Schedule::fetch(client, &member, number, None).await;
     if let Some(after) = after.as_ref().ok().filter(|it| !it.kept.is_empty()) {
-        done.json["kept"] = serde_json::json!(after.kept);
+        outcome.json["kept"] = serde_json::json!(after.kept);
     }
-    report(&done, json)?;
+    report(&outcome, json)?;
     if let (Ok(before), Ok(after)) = (before, after) {
-        let stays = |old: &AuthorizationVersion| after.scheduled.iter().any(|it| restates(it, old));
-        for change in before.scheduled.iter().filter(|it| !stays(it)) {
+        let is_still_scheduled =
+            |old: &AuthorizationVersion| after.scheduled.iter().any(|it| restates(it, old));
+        for change in before.scheduled.iter().filter(|it| !is_still_scheduled(it)) {
             output::notice(format_args!("No longer scheduled: {}", describe_with_time(change)));
         }
         if !json {
             after.print();
         }
     }
-    Ok(done)
+    Ok(outcome)
 }

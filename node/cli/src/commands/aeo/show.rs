@@ -56,7 +56,7 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows the authorizations of an operator, or those with a number.
+    /// Shows the authorizations that match an operator's identifier or an authorization number.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let number = self.number.map(|it| SchemeOrNumber::Number(normal_number(&it)));
         let lookup = Lookup { client, asked: self.times.into(), proof: self.proof, json };
@@ -73,8 +73,8 @@ impl Show {
     }
 }
 
-/// A lookup for `aeo show`, by identifier or by number. Both methods return whether an
-/// authorization is in force.
+/// The context of an `aeo show` lookup. The methods `operator` and `number` print the matches, and
+/// return whether any of them is in force.
 struct Lookup<'a> {
     client: &'a Client,
     asked: Asked,
@@ -84,42 +84,43 @@ struct Lookup<'a> {
 
 impl Lookup<'_> {
     async fn operator(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
-        let answer =
+        let response =
             self.client.aeo_find_with_names(scheme, identifier, &self.asked).received().await;
-        let is_miss = match &answer {
-            Ok(answer) => answer.operators.is_empty(),
+        let is_miss = match &response {
+            Ok(response) => response.operators.is_empty(),
             Err(ClientError::Problem(problem)) => problem.code == "invalid-parameter",
             Err(_) => false,
         };
         if is_miss && !self.json {
             self.suggest_number(&normal_number(identifier)).await;
         }
-        let answer = answer?;
-        let added: additions::FoundOperators = answer.decode()?;
+        let response = response?;
+        let added: additions::FoundOperators = response.decode()?;
         let mut schedules = Vec::new();
-        for it in authorizations(&answer) {
-            schedules
-                .push(Schedule::read(self.client, &it.public.authorization, &answer.as_of).await?);
+        for it in authorizations(&response) {
+            schedules.push(
+                Schedule::read(self.client, &it.public.authorization, &response.as_of).await?,
+            );
         }
         if self.json {
-            let mut answer = serde_json::json!(answer);
-            answer["schedules"] = serde_json::json!(schedules);
-            output::json(&answer);
+            let mut response = serde_json::json!(response);
+            response["schedules"] = serde_json::json!(schedules);
+            output::json(&response);
         } else {
-            print_found(&answer, &added, &schedules);
+            print_found(&response, &added, &schedules);
             added.operators.iter().for_each(|it| print_withholdings(&it.authorizations));
             print_former(
                 self.client,
-                authorizations(&answer).map(|it| &it.public.authorization.member).collect(),
+                authorizations(&response).map(|it| &it.public.authorization.member).collect(),
             )
             .await?;
         }
         note_head_office(added.head_office.as_deref(), self.json);
         let identifier = added.head_office.as_deref().unwrap_or(identifier);
         self.proof
-            .write_answer(self.client, ProofOf::Operator { scheme, identifier }, &answer.as_of)
+            .write_answer(self.client, ProofOf::Operator { scheme, identifier }, &response.as_of)
             .await?;
-        Ok(authorizations(&answer).any(|it| it.public.in_force))
+        Ok(authorizations(&response).any(|it| it.public.in_force))
     }
 
     /// Prints a hint if the text that was specified as an identifier is an authorization number.
@@ -149,13 +150,13 @@ impl Lookup<'_> {
         for member in &members {
             match self.client.aeo_number_with_names(member, number, &self.asked).received().await {
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
-                answer => {
-                    let answer = answer?;
-                    let authorization = &answer.authorization.public.authorization;
+                response => {
+                    let response = response?;
+                    let authorization = &response.authorization.public.authorization;
                     schedules
-                        .push(Schedule::read(self.client, authorization, &answer.as_of).await?);
-                    found.push(answer.part("authorization", |it| it.authorization.clone()));
-                    as_of = Some(answer.as_of);
+                        .push(Schedule::read(self.client, authorization, &response.as_of).await?);
+                    found.push(response.part("authorization", |it| it.authorization.clone()));
+                    as_of = Some(response.as_of);
                 }
             }
         }
@@ -195,11 +196,12 @@ impl Lookup<'_> {
     }
 }
 
-fn authorizations(answer: &DetailedFound) -> impl Iterator<Item = &Detailed> {
-    answer.operators.iter().flat_map(|it| &it.authorizations)
+fn authorizations(response: &DetailedFound) -> impl Iterator<Item = &Detailed> {
+    response.operators.iter().flat_map(|it| &it.authorizations)
 }
 
-/// Explains that the result for a branch is that of its head office, unless the output is JSON.
+/// Tells the user that the identifier belongs to a branch, and that the result describes its head
+/// office. Prints nothing with `--json`.
 fn note_head_office(head_office: Option<&str>, json: bool) {
     if !json && let Some(head_office) = head_office {
         output::line(format_args!(
@@ -208,27 +210,31 @@ fn note_head_office(head_office: Option<&str>, json: bool) {
     }
 }
 
-/// Returns the cell of the column NAME.
+/// Returns the operator's name for a table, or a dash if the name is unavailable.
 pub fn name(details: Option<&OperatorDetails>) -> String {
     details.map_or("-", |it| &it.name).to_owned()
 }
 
-fn print_found(answer: &DetailedFound, added: &additions::FoundOperators, schedules: &[Schedule]) {
-    let DetailedFound { scheme, identifier, .. } = answer;
+fn print_found(
+    response: &DetailedFound,
+    added: &additions::FoundOperators,
+    schedules: &[Schedule],
+) {
+    let DetailedFound { scheme, identifier, .. } = response;
     if added.matched.as_deref() == Some("ambiguous") {
         output::line(format_args!(
             "{scheme} {identifier} fits several operators; to list them, run: precinto aeo check --entry \"{scheme} {identifier}\""
         ));
-    } else if authorizations(answer).next().is_none() {
+    } else if authorizations(response).next().is_none() {
         output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
         output::line(format_args!(
             "Other schemes and authorization numbers were not searched; to search them, run: precinto aeo find TEXT"
         ));
     } else {
-        output::table(&authorization_table(authorizations(answer), |_| false));
+        output::table(&authorization_table(authorizations(response), |_| false));
         schedules.iter().for_each(Schedule::print);
     }
-    for operator in &answer.operators {
+    for operator in &response.operators {
         for via in &operator.via {
             let member = &via.member;
             let mode = &via.mode;
@@ -238,14 +244,14 @@ fn print_found(answer: &DetailedFound, added: &additions::FoundOperators, schedu
             ));
         }
     }
-    print_as_known(&answer.as_of);
+    print_as_known(&response.as_of);
 }
 
 fn print_withholdings(authorizations: &[additions::Authorization]) {
     for authorization in authorizations {
         let number = output::plain(&authorization.number);
-        for words in authorization.withheld_by.iter().map(withholding::describe) {
-            output::line(format_args!("{number}: {words}"));
+        for description in authorization.withheld_by.iter().map(withholding::describe) {
+            output::line(format_args!("{number}: {description}"));
         }
     }
 }
@@ -253,7 +259,7 @@ fn print_withholdings(authorizations: &[additions::Authorization]) {
 /// Returns a table of authorizations. `is_withheld` takes a row's index, and returns whether to
 /// mark the row as withheld.
 pub fn authorization_table<'a>(
-    all: impl Iterator<Item = &'a Detailed>,
+    rows: impl Iterator<Item = &'a Detailed>,
     is_withheld: impl Fn(usize) -> bool,
 ) -> Table {
     let headings = [
@@ -269,7 +275,7 @@ pub fn authorization_table<'a>(
         "UNTIL (UTC)",
     ];
     let mut table = Table::new(headings);
-    for (at, Detailed { public: standing, details }) in all.enumerate() {
+    for (index, Detailed { public: standing, details }) in rows.enumerate() {
         let authorization = &standing.authorization;
         let terms = &authorization.terms;
         let operator = terms.identifier.as_ref().map_or_else(
@@ -283,7 +289,7 @@ pub fn authorization_table<'a>(
             operator,
             terms.types.join("+"),
             terms.roles.join("+"),
-            withholding::marked_status(&standing.standing, is_withheld(at)),
+            withholding::marked_status(&standing.standing, is_withheld(index)),
             output::status_since(&standing.standing, standing.since_ms),
             authorization.valid_from.clone(),
             terms.valid_until.clone().unwrap_or_else(|| "-".to_owned()),
@@ -292,8 +298,8 @@ pub fn authorization_table<'a>(
     table
 }
 
-/// Prints the ledger state of a response, and its effective and recorded times unless both are the
-/// present.
+/// Prints the ledger state that a response reflects. Also prints the effective and recorded times,
+/// if either differs from the ledger's current time.
 pub fn print_as_known(as_of: &AsKnown) {
     let now_ms = as_of.state.time_ms;
     if as_of.effective_ms != now_ms || as_of.known_ms != now_ms {
@@ -335,16 +341,17 @@ impl History {
         let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
         let mut entries = Received::list();
         let mut versions = Vec::new();
-        let only = self.number.as_deref().map(normal_number);
+        let number_filter = self.number.as_deref().map(normal_number);
         for standing in found.authorizations() {
             let member = &standing.authorization.member;
             let number = &standing.authorization.number;
-            let wanted = |wanted: &Option<String>, has| wanted.as_ref().is_none_or(|it| it == has);
-            if wanted(&self.member, member) && wanted(&only, number) {
+            let accepts =
+                |filter: &Option<String>, value| filter.as_ref().is_none_or(|it| it == value);
+            if accepts(&self.member, member) && accepts(&number_filter, number) {
                 self.add_entries(client, member, number, &mut entries).await?;
-                let read =
+                let request =
                     client.aeo_versions(member, number, self.known.as_deref(), Consistency::Local);
-                versions.extend(read.await?.versions);
+                versions.extend(request.await?.versions);
                 versions.truncate(entries.len());
             }
         }
@@ -457,12 +464,12 @@ pub struct Benefit {
 }
 
 impl Benefit {
-    /// Checks whether the benefit is due, and prints the reason.
+    /// Checks whether the operator is eligible for the benefit, and prints the reason.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
             known_member(client, member).await?;
         }
-        let mut question = BenefitQuestion {
+        let mut query = BenefitQuestion {
             mra: self.mra,
             partner: self.partner,
             member: self.member,
@@ -474,30 +481,30 @@ impl Benefit {
             known: self.known,
             consistency: consistency(self.linearizable),
         };
-        let answer = client.aeo_benefit(&question).received().await?;
-        let added: additions::Benefit = answer.decode()?;
+        let response = client.aeo_benefit(&query).received().await?;
+        let added: additions::Benefit = response.decode()?;
         if json {
-            output::json(&answer);
+            output::json(&response);
         } else {
-            output::line(format_args!("{} [{}]", answer.explanation, answer.reason));
-            if let Some(since_ms) = answer.since_ms {
+            output::line(format_args!("{} [{}]", response.explanation, response.reason));
+            if let Some(since_ms) = response.since_ms {
                 output::line(format_args!("Since {} UTC", output::time(since_ms)));
             }
-            if let Some(words) = added.withheld.as_ref().map(withholding::describe) {
-                output::line(format_args!("{words}"));
+            if let Some(description) = added.withheld.as_ref().map(withholding::describe) {
+                output::line(format_args!("{description}"));
             }
-            if let Some(it) = &answer.authorization {
-                Schedule::read(client, &it.authorization, &answer.as_of).await?.print();
+            if let Some(it) = &response.authorization {
+                Schedule::read(client, &it.authorization, &response.as_of).await?.print();
             }
-            print_as_known(&answer.as_of);
+            print_as_known(&response.as_of);
         }
         note_head_office(added.head_office.as_deref(), json);
         if let Some(head_office) = added.head_office {
-            question.identifier = head_office;
+            query.identifier = head_office;
         }
-        question.date = None;
-        question.known = None;
-        self.proof.write_answer(client, ProofOf::Benefit(&question), &answer.as_of).await?;
-        crate::cut_off::verdict(self.check, answer.due)
+        query.date = None;
+        query.known = None;
+        self.proof.write_answer(client, ProofOf::Benefit(&query), &response.as_of).await?;
+        crate::cut_off::verdict(self.check, response.due)
     }
 }

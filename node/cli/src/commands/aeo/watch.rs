@@ -66,8 +66,8 @@ impl Operators {
         let checked: CheckAnswer = response.decode()?;
         let mut entries = WatchEntries::default();
         for CheckRow { entry, result, .. } in checked.rows {
-            if let Some(found) = &result.authorization {
-                entries.tags.push(found.operator.clone());
+            if let Some(authorization) = &result.authorization {
+                entries.tags.push(authorization.operator.clone());
             } else if let Some(firm) = identifier(&entry) {
                 entries.firms.push(firm);
             } else {
@@ -88,24 +88,25 @@ impl Operators {
 
 /// Changes or prints the watch list.
 pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::Result<()> {
-    let mut form = match command {
+    let mut body = match command {
         WatchCommand::Add(operators) => {
             let WatchEntries { tags, firms } = operators.read(client).await?;
             json!({ "add": tags, "add_firms": firms })
         }
         WatchCommand::Remove(operators) => {
-            // A firm that was added by its identifier may have an authorization by now.
+            // Remove each entry both by identifier and by lookup tag: a firm that was added by its
+            // identifier may since have been authorized.
             let firms = Vec::from_iter(operators.entries.iter().filter_map(|it| identifier(it)));
             json!({ "remove": operators.read(client).await?.tags, "remove_firms": firms })
         }
         WatchCommand::List => return list(client, json).await,
     };
     // Omit empty lists, because an older node refuses the fields `add_firms` and `remove_firms`.
-    if let Some(lists) = form.as_object_mut() {
+    if let Some(lists) = body.as_object_mut() {
         lists.retain(|_, list| *list != json!([]));
     }
     let list: Received<WatchList> =
-        client.call(Request::Post(&form), &["v1", "aeo", "watch"], &()).received().await?;
+        client.call(Request::Post(&body), &["v1", "aeo", "watch"], &()).received().await?;
     output::result(
         json,
         &list,

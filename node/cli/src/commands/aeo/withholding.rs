@@ -34,7 +34,8 @@ pub(super) const DISCLOSURE: &str = "Every member, auditor and recipient of the 
 /// The arguments of `aeo withhold` and `aeo lift`.
 #[derive(Debug, Args)]
 pub struct Decision {
-    /// Number of one of the operator's authorizations; the decision covers all of them
+    /// Authorization number that identifies the operator; the decision covers all of the operator's
+    /// authorizations
     number: String,
     /// Member that granted the authorization, if several partners have the number
     #[arg(long, value_name = "MEMBER")]
@@ -45,7 +46,8 @@ pub struct Decision {
     /// Your own reference for the decision
     #[arg(long, default_value = "", hide_default_value = true)]
     reference: String,
-    /// Id of your control result on which the decision rests; it must name the operator's firm
+    /// Id of your control result that justifies the decision; the result must mention the
+    /// operator's firm
     #[arg(long, value_name = "ID")]
     result: Option<String>,
     /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default:
@@ -63,25 +65,27 @@ impl Decision {
         let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
         let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
         let request = client.call(Request::Signed(&form), &path, &wait).received();
-        let answer: Received<TransactionAnswer> = OPERATORS.with_progress(client, request).await?;
-        tx::report(&answer, json)?;
-        let own = client.status().await?.member;
-        let rows = read(client, Some(&own), true).await?;
-        let is_own_decision =
-            |it: &WithholdingAnswer| Some(it.recorded_ms) == answer.time_ms && it.extends.is_none();
+        let response: Received<TransactionAnswer> =
+            OPERATORS.with_progress(client, request).await?;
+        tx::report(&response, json)?;
+        let own_member = client.status().await?.member;
+        let rows = read(client, Some(&own_member), true).await?;
+        let is_own_decision = |it: &WithholdingAnswer| {
+            Some(it.recorded_ms) == response.time_ms && it.extends.is_none()
+        };
         let number = normal_number(&form.number);
-        let decided = rows.iter().find(|row| {
+        let decided_row = rows.iter().find(|row| {
             row.authorizations.iter().any(|it| it.number == number)
                 && row.earlier.iter().chain([&row.last]).any(is_own_decision)
         });
-        decided.into_iter().for_each(|it| print_effects(it, &rows, answer.time_ms));
+        decided_row.into_iter().for_each(|it| print_effects(it, &rows, response.time_ms));
         Ok(())
     }
 }
 
 /// Prints how the decision recorded at `time_ms` affected the other operators of the same firm.
-fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Option<u64>) {
-    let source = Some(&decided.last.operator);
+fn print_effects(decided_row: &WithholdingRow, rows: &[WithholdingRow], time_ms: Option<u64>) {
+    let source = Some(&decided_row.last.operator);
     for row in rows {
         let is_open = row.last.action == "withhold";
         let is_lifted_too = |it: &WithholdingAnswer| {
@@ -94,7 +98,7 @@ fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Opt
         } else if was_lifted && !is_open {
             output::notice(format_args!("The extension to {operator} is lifted too"));
         } else if let Some(other) = row.source.as_ref().filter(|_| is_open)
-            && (was_lifted || row.last.operator == decided.last.operator)
+            && (was_lifted || row.last.operator == decided_row.last.operator)
         {
             output::notice(format_args!(
                 "warning: {operator} stays withheld, because it is linked with {}. Lift that withholding, or release this \
@@ -104,7 +108,7 @@ fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Opt
         }
     }
     warn_of_unrecorded(rows.iter().filter(|it| it.last.extends.as_ref() == source));
-    let Some(source) = released_from(decided) else { return };
+    let Some(source) = released_from(decided_row) else { return };
     let is_released = |it: &&WithholdingRow| {
         released_from(it) == Some(source) && Some(it.last.recorded_ms) >= time_ms
     };
@@ -115,15 +119,15 @@ fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Opt
             titles(&row.authorizations)
         ));
     }
-    let is_of_firm =
+    let is_same_firm =
         |it: &WithholdingAnswer| it.operator == *source || it.extends.as_ref() == Some(source);
-    for row in rows.iter().filter(|it| it.last.action == "withhold" && is_of_firm(&it.last)) {
+    for row in rows.iter().filter(|it| it.last.action == "withhold" && is_same_firm(&it.last)) {
         output::notice(format_args!("{} stays withheld", titles(&row.authorizations)));
     }
 }
 
-/// If a row's last decision released the operator from an extension, returns the lookup tag of the
-/// operator whose withholding had been extended.
+/// Returns the lookup tag of the operator whose withholding was extended to this row's operator.
+/// Returns `None` unless the row's last decision lifted that extension.
 fn released_from(row: &WithholdingRow) -> Option<&String> {
     let is_lifting = row.last.action == "lift" && row.last.extends.is_none();
     row.earlier.last().filter(|_| is_lifting)?.extends.as_ref()
@@ -132,7 +136,7 @@ fn released_from(row: &WithholdingRow) -> Option<&String> {
 /// The arguments of `aeo erase-grounds`.
 #[derive(Debug, Args)]
 pub struct EraseGrounds {
-    /// Number of one of the operator's authorizations
+    /// Authorization number that identifies the operator
     number: String,
     /// Member that granted the authorization, if several partners have the number
     #[arg(long, value_name = "MEMBER")]
@@ -145,13 +149,13 @@ impl EraseGrounds {
         let form = GroundsForm { number: self.number, member: self.issuer };
         let path = [&PATH[..], &["erase-grounds"]].concat();
         let request = client.call(Request::Post(&form), &path, &()).received();
-        let done: Received<GroundsErased> = OPERATORS.with_progress(client, request).await?;
-        let erased = output::counted(done.erased, "decision");
-        output::result(json, &done, format_args!("This node erased the grounds of {erased}"));
-        if done.permanent > 0 {
+        let response: Received<GroundsErased> = OPERATORS.with_progress(client, request).await?;
+        let erased = output::counted(response.erased, "decision");
+        output::result(json, &response, format_args!("This node erased the grounds of {erased}"));
+        if response.permanent > 0 {
             output::notice(format_args!(
                 "warning: the grounds of {} stay on the ledger, where release 0.5 recorded them",
-                output::counted(done.permanent, "decision")
+                output::counted(response.permanent, "decision")
             ));
         }
         Ok(())
@@ -177,8 +181,8 @@ impl List {
             output::json(&json!({ "withholdings": rows }));
         } else {
             print(&rows, self.all);
-            let open = rows.iter().filter(|it| it.last.action == "withhold").count();
-            output::line(format_args!("Open withholdings: {open}"));
+            let open_count = rows.iter().filter(|it| it.last.action == "withhold").count();
+            output::line(format_args!("Open withholdings: {open_count}"));
             crate::cut_off::print();
         }
         warn_of_unrecorded(rows.iter());
@@ -200,12 +204,13 @@ fn warn_of_unrecorded<'a>(rows: impl Iterator<Item = &'a WithholdingRow>) {
 async fn read(
     client: &Client,
     party: Option<&str>,
-    lifted: bool,
+    include_lifted: bool,
 ) -> anyhow::Result<Received<Vec<WithholdingRow>>> {
     let mut rows = Received::list();
     let mut after = None;
     loop {
-        let query = json!({ "party": party, "lifted": lifted, "limit": 1000, "after": after });
+        let query =
+            json!({ "party": party, "lifted": include_lifted, "limit": 1000, "after": after });
         let query: Vec<_> =
             query.as_object().into_iter().flatten().filter(|it| !it.1.is_null()).collect();
         let request = client.call(Request::<()>::Get, &PATH, &query).received();
@@ -217,8 +222,9 @@ async fn read(
     }
 }
 
-/// Prints the last decision of each row, after its `earlier` ones if requested.
-pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
+/// Prints the last decision of each row. With `include_earlier`, prints the row's earlier decisions
+/// first.
+pub(super) fn print(rows: &[WithholdingRow], include_earlier: bool) {
     let mut table = Table::new([
         "EFFECTIVE (UTC)",
         "DECISION",
@@ -232,10 +238,10 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
     for row in rows {
         let authorizations = titles(&row.authorizations);
         let name = row.authorizations.iter().find_map(|it| it.name.as_deref());
-        for it in row.earlier.iter().filter(|_| earlier).chain([&row.last]).cloned() {
+        for it in row.earlier.iter().filter(|_| include_earlier).chain([&row.last]).cloned() {
             let (mut class, reference) = shown_grounds(&it);
             if let Some(source) =
-                row.source.as_ref().filter(|of| it.extends.as_ref() == Some(&of.operator))
+                row.source.as_ref().filter(|linked| it.extends.as_ref() == Some(&linked.operator))
             {
                 class = format!("linked with {}", source.number);
             }
@@ -256,18 +262,20 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
     }
 }
 
-/// Returns the reason and the reference to print for a decision. If the decision has only
-/// placeholders, an explanation replaces them.
-fn shown_grounds(it: &WithholdingAnswer) -> (String, String) {
-    match it.grounds.as_deref() {
-        _ if it.extends.is_some() => ("together with a linked operator".into(), String::new()),
+/// Returns the reason and the reference to print for a decision. For an extension, or if the
+/// grounds are unavailable, returns an explanation instead.
+fn shown_grounds(decision: &WithholdingAnswer) -> (String, String) {
+    match decision.grounds.as_deref() {
+        _ if decision.extends.is_some() => {
+            ("together with a linked operator".into(), String::new())
+        }
         Some("unavailable") => ("grounds not published".into(), String::new()),
-        _ => (it.class.clone(), it.reference.clone()),
+        _ => (decision.class.clone(), decision.reference.clone()),
     }
 }
 
-fn title(it: &WithheldAuthorization) -> String {
-    format!("{} of {} ({})", it.number, it.member, it.standing)
+fn title(authorization: &WithheldAuthorization) -> String {
+    format!("{} of {} ({})", authorization.number, authorization.member, authorization.standing)
 }
 
 fn titles(authorizations: &[WithheldAuthorization]) -> String {
@@ -286,14 +294,15 @@ pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     format!("{} {verb} from {since} UTC ({grounds})", it.party)
 }
 
-/// Returns the time since which `party` withholds the benefits of an authorization's holder.
+/// Returns when `party` began to withhold benefits from an authorization's holder, or `None` if it
+/// does not withhold them.
 pub(super) fn withheld_ms(authorization: &additions::Authorization, party: &str) -> Option<u64> {
     let withholding = authorization.withheld_by.iter().find(|it| it.party == party)?;
     Some(withholding.effective_ms)
 }
 
-/// Returns the issuer's status for a list, with a mark if this node's member withholds the
-/// benefits.
+/// Formats an authorization's status for a table, and adds a mark if this node's member withholds
+/// the benefits.
 pub(super) fn marked_status(standing: &str, is_withheld: bool) -> String {
     if is_withheld { format!("{standing}, BENEFITS WITHHELD") } else { standing.into() }
 }

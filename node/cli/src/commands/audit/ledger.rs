@@ -26,9 +26,9 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// File with the signed summary in the audit's directory.
+/// Name of the signed summary in the audit's directory.
 const SUMMARY_FILE: &str = "summary.note";
-/// File with the summary of an audit without a key.
+/// Name of the unsigned summary, which is written if the auditor specifies no key.
 const UNSIGNED_FILE: &str = "summary.json";
 
 /// Options of a ledger audit.
@@ -52,8 +52,8 @@ pub struct LedgerArgs {
         required_unless_present = "check"
     )]
     to: Option<PathBuf>,
-    /// Auditor's key file, from `precinto identity enrol --new-key`, for signing the summary as
-    /// summary.note in the audit's directory; without a key, the audit writes summary.json
+    /// Auditor's key file, from `precinto identity enrol --new-key`. With a key, the audit writes a
+    /// signed summary.note to its directory; without one, it writes summary.json
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Verify the signature of an audit summary and show the summary, without running an audit
@@ -69,25 +69,25 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
         print(&summary, json);
         return Ok(());
     }
-    let missing = "clap asks for it unless a summary is to be checked";
-    let from = args.from.expect(missing);
-    let to = args.to.expect(missing);
-    let genesis = read_genesis(&args.genesis.expect(missing))?;
+    let required_by_clap = "clap asks for it unless a summary is to be checked";
+    let from = args.from.expect(required_by_clap);
+    let audit_dir = args.to.expect(required_by_clap);
+    let genesis = read_genesis(&args.genesis.expect(required_by_clap))?;
     // Read the key first, so that a bad key file is reported before an audit that may take hours.
     let key = args.key.as_deref().map(keyfile::read_signing_key).transpose()?;
     let source = source(&from, target, genesis.hash())?;
-    let directory = to.clone();
+    let directory = audit_dir.clone();
     let audit = move || {
         let mut progress = Progress::new("Auditing blocks", None, !json);
-        let mut begin = None;
+        let mut start_height = None;
         Auditor::open(&directory, &genesis, source)?.run(&mut |height, newest| {
-            let begin = *begin.get_or_insert(height - 1);
-            progress.expect((newest - begin) as usize);
+            let start_height = *start_height.get_or_insert(height - 1);
+            progress.expect((newest - start_height) as usize);
             progress.add(1);
         })
     };
     let summary = spawn_blocking(audit).await?.map_err(explain_error)?;
-    save(&summary, key.as_ref(), &to)?;
+    save(&summary, key.as_ref(), &audit_dir)?;
     print(&summary, json);
     match summary.verdict {
         Verdict::Clean => Ok(()),
@@ -103,7 +103,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
     }
 }
 
-/// Opens the source that `from` names: the URL of a running node, or the directory of a stopped
+/// Opens the ledger to audit. `from` is the URL of a running node, or the directory of a stopped
 /// node.
 fn source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<dyn Source>> {
     if !from.contains("://") {

@@ -24,7 +24,7 @@ const PAGE_SIZE: u32 = 100;
 pub enum TrailCommand {
     /// List the reads of records in the node's audit trail
     Reads(Filter),
-    /// List the logins and the changes of accounts and saved mappings in the node's audit trail
+    /// List the audit trail's entries for logins, account changes and changes to saved mappings
     Accounts(Filter),
     /// Verify that audit trail files are unchanged; needs no node
     Verify {
@@ -56,16 +56,15 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
         TrailCommand::Verify { files } => return verify(&files, json),
     };
     let client = target.client()?;
-    let Filter { of, from_ms, to_ms } = filter;
-    let mut filter =
-        AuditFilter { account: of, from_ms, to_ms, after: None, limit: Some(PAGE_SIZE) };
+    let Filter { of: account, from_ms, to_ms } = filter;
+    let mut filter = AuditFilter { account, from_ms, to_ms, after: None, limit: Some(PAGE_SIZE) };
     let mut entries = Received::list();
     let head = loop {
         let page = client.audit(kind, &filter).received().await?;
         let added: additions::AuditPage<Gap> = page.decode()?;
-        if let Some(first) = added.first_seq.filter(|it| *it > 1 && filter.after.is_none()) {
+        if let Some(first_seq) = added.first_seq.filter(|it| *it > 1 && filter.after.is_none()) {
             output::notice(format_args!(
-                "note: the lines before {first} were moved away from the node, and are not listed"
+                "note: the lines before {first_seq} were moved away from the node, and are not listed"
             ));
         }
         if filter.after.is_none() {
@@ -113,12 +112,14 @@ pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let Some(Head { seq, hash }) = head else {
         bail!("these files contain no audit trail entries")
     };
-    let first = seq + 1 - lines;
+    let first_seq = seq + 1 - lines;
     let hash = hash.to_string();
     output::result(
         json,
-        &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash, "gaps": gaps }),
-        format_args!("{lines} lines are intact, from {first} to {seq}; the last hash is {hash}"),
+        &serde_json::json!({ "lines": lines, "first_seq": first_seq, "head_seq": seq, "head_hash": hash, "gaps": gaps }),
+        format_args!(
+            "{lines} lines are intact, from {first_seq} to {seq}; the last hash is {hash}"
+        ),
     );
     for gap in gaps.iter().filter(|_| !json) {
         output::line(format_args!("GAP: {}", describe(gap)));

@@ -41,10 +41,10 @@ pub(crate) async fn print_other_channel_commands(
 /// Prints a note for each other node of `member`, because that node may serve channels that the
 /// change did not reach.
 pub(crate) async fn warn_of_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
-    let own = client.status().await?.node;
+    let own_node = client.status().await?.node;
     let nodes = client.nodes().await?.nodes;
     for it in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
-        if it.id != own {
+        if it.id != own_node {
             output::notice(format_args!(
                 "note: node {} of {member} may serve other channels. `precinto status` at that node lists those that \
                  still need this change",
@@ -55,7 +55,7 @@ pub(crate) async fn warn_of_other_nodes(client: &Client, member: &str) -> anyhow
     Ok(())
 }
 
-/// Returns the changes of `main` that the node's additional channels lack.
+/// Returns the changes that were made in `main`, but not yet in the node's additional channels.
 pub(crate) async fn differences(
     client: &Client,
     member: &str,
@@ -75,9 +75,13 @@ pub(crate) async fn differences(
 }
 
 pub(crate) fn print(differences: &[ChannelDifference]) {
-    for it in differences {
-        output::line(format_args!("CHANNEL {}: {}", it.channel, output::plain(&it.message)));
-        for command in &it.commands {
+    for difference in differences {
+        output::line(format_args!(
+            "CHANNEL {}: {}",
+            difference.channel,
+            output::plain(&difference.message)
+        ));
+        for command in &difference.commands {
             output::line(format_args!("  {}", output::plain(command)));
         }
     }
@@ -85,20 +89,22 @@ pub(crate) fn print(differences: &[ChannelDifference]) {
 
 /// Prints the failure of each channel, and returns the last one, which decides the exit code.
 pub(crate) fn all_succeeded(
-    mut failed: Vec<(String, anyhow::Error)>,
+    mut failures: Vec<(String, anyhow::Error)>,
     advice: &str,
 ) -> anyhow::Result<()> {
-    for (channel, error) in &failed {
+    for (channel, error) in &failures {
         output::notice(format_args!("NOT done in channel {channel}: {error:#}"));
     }
-    let Some((channel, last)) = failed.pop() else { return Ok(()) };
+    let Some((channel, last)) = failures.pop() else { return Ok(()) };
     output::notice(format_args!("{advice}"));
     Err(last.context(format!("channel {channel}")))
 }
 
-/// Returns warnings about channels that may stop permanently when node `old` is replaced, and that
-/// the target node cannot check. Looks for those channels in the successor's directory, and in the
-/// old node's directory next to it.
+/// Returns a warning for each channel that may stop permanently when node `old` is replaced. Covers
+/// only channels that the target node does not serve, and therefore cannot check.
+///
+/// The channels are read from the `successor` directory, and from the old node's directory beside
+/// it.
 pub(crate) async fn unchecked_channel_warnings(
     client: &Client,
     successor: &Path,

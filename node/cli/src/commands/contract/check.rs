@@ -1,4 +1,4 @@
-//! `precinto contract check`: whether a proposal installs the modules that were built here.
+//! `precinto contract check`: compares a proposal's modules with a local build.
 
 use std::path::Path;
 
@@ -23,16 +23,18 @@ struct ModuleComparison<'a> {
 pub(super) fn run(
     proposal: u64,
     modules: &[ProposalModule],
-    built: &Path,
+    build_dir: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let checked =
-        modules.iter().map(|module| compare(module, built)).collect::<anyhow::Result<Vec<_>>>()?;
-    let matches = checked.iter().all(|it| it.differences.is_empty());
+    let comparisons = modules
+        .iter()
+        .map(|module| compare(module, build_dir))
+        .collect::<anyhow::Result<Vec<_>>>()?;
+    let matches = comparisons.iter().all(|it| it.differences.is_empty());
     if json {
-        output::json(&json!({ "proposal": proposal, "matches": matches, "modules": checked }));
+        output::json(&json!({ "proposal": proposal, "matches": matches, "modules": comparisons }));
     } else {
-        for ModuleComparison { contract, code_hash, differences, .. } in &checked {
+        for ModuleComparison { contract, code_hash, differences, .. } in &comparisons {
             if differences.is_empty() {
                 output::line(format_args!(
                     "{contract}: the build matches proposal {proposal} ({code_hash})"
@@ -69,10 +71,10 @@ fn compare<'a>(
         ));
     }
     let methods: Vec<String> = built.policies.into_iter().map(|it| it.method).collect();
-    for (side, these, others) in
+    for (side, side_methods, other_methods) in
         [("manifest", &methods, &proposed.methods), ("proposal", &proposed.methods, &methods)]
     {
-        let extra = these.iter().filter(|method| !others.contains(method));
+        let extra = side_methods.iter().filter(|method| !other_methods.contains(method));
         differences
             .extend(extra.map(|method| format!("only the {side} has the method {method:?}")));
     }

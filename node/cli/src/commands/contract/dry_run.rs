@@ -1,4 +1,5 @@
-//! `precinto contract dry-run`: what a proposal's modules would have done in the last blocks.
+//! `precinto contract dry-run`: replays the most recent blocks with a proposal's modules, and shows
+//! which results would differ.
 
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
@@ -42,8 +43,8 @@ pub(super) async fn run(
     let is_new = |name: &&String| installed.iter().all(|it| it.name != **name);
     let new_contracts: Vec<String> = modules.keys().filter(is_new).cloned().collect();
     let mut report = Report { proposal, new_contracts, run: DryRun::default() };
-    let upgrades = report.new_contracts.len() < modules.len();
-    if upgrades {
+    let has_upgrades = report.new_contracts.len() < modules.len();
+    if has_upgrades {
         let source = Arc::new(RunningNode {
             url: target.url().to_owned(),
             client,
@@ -63,7 +64,7 @@ pub(super) async fn run(
     for contract in &report.new_contracts {
         output::line(format_args!("{contract} is a new contract, so there is nothing to compare"));
     }
-    if upgrades {
+    if has_upgrades {
         print(&report.run);
     }
     Ok(())
@@ -83,14 +84,14 @@ fn print(run: &DryRun) {
         };
         let mut table =
             Table::new(["BLOCK", "TRANSACTION", "METHOD", "DIFFERS", "BEFORE", "AFTER"]);
-        for it in differences {
+        for difference in differences {
             table.row([
-                it.height.to_string(),
-                it.transaction.as_deref().map_or("-", output::short).to_owned(),
-                it.method.as_deref().unwrap_or("-").to_owned(),
-                it.kind.to_owned(),
-                cell(&it.before),
-                cell(&it.after),
+                difference.height.to_string(),
+                difference.transaction.as_deref().map_or("-", output::short).to_owned(),
+                difference.method.as_deref().unwrap_or("-").to_owned(),
+                difference.kind.to_owned(),
+                cell(&difference.before),
+                cell(&difference.after),
             ]);
         }
         output::table(&table);

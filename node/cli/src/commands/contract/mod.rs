@@ -1,4 +1,5 @@
-//! `precinto contract`: the binary's own modules, and those of a proposal.
+//! `precinto contract`: checks the contract modules of a proposal, and exports the modules built
+//! into this binary.
 
 mod check;
 mod dry_run;
@@ -55,8 +56,7 @@ pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> 
     match command {
         ContractCommand::DryRun { proposal, audit, blocks } => {
             let mut target = Target::from_args(&args)?;
-            // Only auditors may read whole blocks, so the usual default account would always be
-            // refused.
+            // Default to the account `auditor`, because only auditors may read whole blocks.
             if args.account.is_none() && args.url.is_none() && !session_file(target.url())?.exists()
             {
                 args.account = Some("auditor".into());

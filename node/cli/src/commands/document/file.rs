@@ -7,8 +7,8 @@ use precinto_protocol::hash::{Hash, sha256};
 
 use crate::input;
 
-/// Maximum size of a document, which is read into memory. It allows more than a thousand scanned
-/// pages.
+/// Maximum size of a document, because the whole file is read into memory. The limit is enough for
+/// more than a thousand scanned pages.
 const MAX_FILE_BYTES: usize = 1024 * 1024 * 1024;
 
 /// The argument that identifies a document.

@@ -1,4 +1,4 @@
-//! `document move`, and the text of a recorded movement.
+//! `document move`: records and describes movements of goods under an ATA carnet.
 
 use clap::Args;
 use precinto_client::{
@@ -40,11 +40,11 @@ pub struct Move {
 }
 
 fn goods(text: &str) -> Result<Goods, String> {
-    let read = || {
+    let parse = || {
         let (item, pieces) = text.split_once(':')?;
         Some(Goods { item: item.trim().parse().ok()?, pieces: pieces.trim().parse().ok()? })
     };
-    read()
+    parse()
         .ok_or_else(|| "write the item number, a colon and the number of pieces, as in 1:3".into())
 }
 
@@ -56,8 +56,11 @@ impl Move {
         let request = MovementRequest { movement, day: self.day.to_string(), goods: self.goods };
         Ok(match self.voucher {
             None => client.move_goods(carnet, &request, Some(WAIT)).received().await?,
-            Some(it) => {
-                client.move_goods_with_voucher(carnet, &request, it, Some(WAIT)).received().await?
+            Some(voucher) => {
+                client
+                    .move_goods_with_voucher(carnet, &request, voucher, Some(WAIT))
+                    .received()
+                    .await?
             }
         })
     }

@@ -56,10 +56,11 @@ impl Issue {
             Some(file) => {
                 let key = keyfile::read_signing_key(&file)?;
                 let channel = client.status().await?.channel;
-                let to = key.public().to_bytes();
-                let first = HandOver { channel, document, from: ISSUER, to, number: 0 };
-                let acceptance = hex::encode(first.sign(&key));
-                Some(NewHolder { key: hex::encode(to), acceptance })
+                let holder_key = key.public().to_bytes();
+                let first_transfer =
+                    HandOver { channel, document, from: ISSUER, to: holder_key, number: 0 };
+                let acceptance = hex::encode(first_transfer.sign(&key));
+                Some(NewHolder { key: hex::encode(holder_key), acceptance })
             }
         };
         let request = IssueRequest {

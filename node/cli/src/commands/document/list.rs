@@ -21,8 +21,8 @@ use crate::{
 /// Arguments of `document list`. A document must match all specified filters.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Document number or words to search for; finds only documents whose record
-    /// (`record file document`) your node has
+    /// Document number or words to search for; a document is found only if your node holds its
+    /// record (see `record file document`)
     text: Vec<String>,
     /// Only documents issued by this member; default: your own member, unless you specify --holder
     /// or a search text
@@ -60,23 +60,23 @@ impl List {
             from: self.from,
             until: self.until,
         };
-        let mut found = Received::list();
+        let mut documents = Received::list();
         let mut cursor = None::<String>;
         let page = loop {
             let page = client.documents(&filter, cursor.as_deref()).received().await?;
-            let page = found.gather(page, "documents", |it| &mut it.documents);
+            let page = documents.gather(page, "documents", |it| &mut it.documents);
             cursor = page.next.clone();
-            if cursor.is_none() || found.len() >= self.limit {
+            if cursor.is_none() || documents.len() >= self.limit {
                 break page;
             }
         };
         if json {
             let complete = cursor.is_none();
-            output::json(&serde_json::json!({ "documents": found, "complete": complete }));
+            output::json(&serde_json::json!({ "documents": documents, "complete": complete }));
             return Ok(());
         }
-        output::table(&table(&found));
-        print_former(client, found.iter().map(|it| &it.issuer).collect()).await?;
+        output::table(&table(&documents));
+        print_former(client, documents.iter().map(|it| &it.issuer).collect()).await?;
         if page.next.is_some() {
             output::line(format_args!("Increase --limit to see more"));
         }
@@ -85,7 +85,7 @@ impl List {
     }
 }
 
-fn table(found: &[DocumentAnswer]) -> Table {
+fn table(documents: &[DocumentAnswer]) -> Table {
     let mut table = Table::new([
         "DOCUMENT",
         "KIND",
@@ -96,17 +96,17 @@ fn table(found: &[DocumentAnswer]) -> Table {
         "HOLDER",
         "ISSUED (UTC)",
     ]);
-    for it in found {
-        let holder = it.title.as_ref().and_then(|title| title.holder.as_deref());
+    for document in documents {
+        let holder = document.title.as_ref().and_then(|title| title.holder.as_deref());
         table.row([
-            it.document.to_string(),
-            it.kind.clone(),
-            it.issuer.clone(),
-            it.standing.clone(),
-            it.valid_from.clone(),
-            it.valid_until.clone().unwrap_or_else(|| "-".into()),
+            document.document.to_string(),
+            document.kind.clone(),
+            document.issuer.clone(),
+            document.standing.clone(),
+            document.valid_from.clone(),
+            document.valid_until.clone().unwrap_or_else(|| "-".into()),
             holder.map_or("-", short).into(),
-            output::time(it.issued_ms),
+            output::time(document.issued_ms),
         ]);
     }
     table

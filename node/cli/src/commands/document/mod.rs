@@ -20,8 +20,8 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// Documents that are shown at a border. The ledger knows a document by the SHA-256 of its file,
-/// which is computed here: the file never leaves this machine.
+/// Documents that are presented at a border. The ledger identifies a document by the SHA-256 of its
+/// file. The hash is computed locally, so the file never leaves this machine.
 #[derive(Debug, Subcommand)]
 pub enum DocumentCommand {
     /// Issue a document in the name of your member
@@ -66,8 +66,8 @@ pub enum DocumentCommand {
 /// Runs a `document` subcommand.
 pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     let client = || Target::from_args(target)?.client();
-    let done = match command {
-        // Needs neither a node nor a network.
+    let outcome = match command {
+        // Key commands work offline, so create no client.
         DocumentCommand::Key(command) => return title::key(&command, json),
         DocumentCommand::Verify(verify) => return verify.run(&client()?, json).await,
         DocumentCommand::List(list) => return list.run(&client()?, json).await,
@@ -87,5 +87,5 @@ pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> a
             client()?.cancel_movement(carnet.digest()?, number, Some(WAIT)).received().await?
         }
     };
-    report(&done, json)
+    report(&outcome, json)
 }

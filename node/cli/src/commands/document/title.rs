@@ -1,4 +1,5 @@
-//! Transfers of titles, which the holders sign with their own keys.
+//! Transfers of titles (transferable documents, such as bills of lading). Holders sign transfers
+//! with their own keys.
 
 use std::path::{Path, PathBuf};
 
@@ -97,7 +98,8 @@ impl SignedOffer {
         key: &SigningKey,
     ) -> anyhow::Result<Received<TransactionAnswer>> {
         let SignedOffer { to, number, signature, .. } = self;
-        // Sign with the offer's own number, so that the node reports an outdated offer as outdated.
+        // Sign the offer's sequence number instead of the ledger's, so that the node can report an
+        // outdated offer as outdated.
         let hand_over = HandOver { number, ..hand_over };
         let acceptance = Some(hex::encode(hand_over.sign(key)));
         let request = TransferRequest { to: Some(to), number, signature, acceptance };
@@ -108,8 +110,8 @@ impl SignedOffer {
 /// Builds the next transfer of a title from its current state on the ledger.
 async fn next_transfer(client: &Client, document: Hash, to: [u8; 32]) -> anyhow::Result<HandOver> {
     let channel = client.status().await?.channel;
-    let known = client.document(document, None, Consistency::Linearizable).await?;
-    let title = known.title.ok_or_else(|| {
+    let recorded = client.document(document, None, Consistency::Linearizable).await?;
+    let title = recorded.title.ok_or_else(|| {
         let hint = "only a document that was issued with --holder-key can be transferred";
         Failure::failed("no-title", "the document is not a title and has no holder", hint)
     })?;
@@ -252,8 +254,8 @@ mod tests {
         let mut signature = [0; 64];
         hex::decode_to_slice(read_back.signature, &mut signature).unwrap();
         assert!(hand_over.is_signed_by(&from, &signature));
-        let refused = |document, key| read(file.path(), document, key).unwrap_err().to_string();
-        assert!(refused(Hash([8; 32]), &to).ends_with("offers another document"));
-        assert!(refused(document, &from).ends_with("to another key"));
+        let error_text = |document, key| read(file.path(), document, key).unwrap_err().to_string();
+        assert!(error_text(Hash([8; 32]), &to).ends_with("offers another document"));
+        assert!(error_text(document, &from).ends_with("to another key"));
     }
 }

@@ -38,23 +38,26 @@ impl Verify {
     /// Prints the document's existence, integrity, issuer and holder.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let digest = self.document.digest()?;
-        let at = self.date.as_deref();
+        let effective = self.date.as_deref();
         let consistency = consistency(self.linearizable);
-        let found = match client.detailed_document(digest, at, consistency).received().await {
+        let found = match client.detailed_document(digest, effective, consistency).received().await
+        {
             // An unknown document is a valid result, which can be proven too.
             Err(error) if error.code() == Some("unknown-document") => None,
-            answer => Some(answer?),
+            response => Some(response?),
         };
         match &found {
             _ if json => output::json(&found),
-            Some(document) => print(document, at.is_some()),
+            Some(document) => print(document, effective.is_some()),
             None => print_unknown(digest),
         }
-        // Use time 0 for an unknown document, because any entry in the proof would contradict that
-        // result.
+        // The proof is checked against the result as of this time. An unknown document gets time 0,
+        // so that any entry in the proof counts as a contradiction.
         let answered_ms =
             found.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
-        self.proof.write_at(client, ProofOf::Document(digest), answered_ms, [at, None]).await?;
+        self.proof
+            .write_at(client, ProofOf::Document(digest), answered_ms, [effective, None])
+            .await?;
         let in_force =
             found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
         crate::cut_off::verdict(self.check, in_force)
@@ -72,9 +75,9 @@ fn print_unknown(digest: Hash) {
     ));
 }
 
-/// Prints a document. `dated` is true if the status refers to a specified time. The location of the
-/// goods is always the current one.
-fn print(found: &DetailedDocument, dated: bool) {
+/// Prints a document. `has_effective_time` is true if the user asked for the status at a specific
+/// time. The goods are always shown at their current location.
+fn print(found: &DetailedDocument, has_effective_time: bool) {
     let DetailedDocument { document, later_status, movements, .. } = found;
     let issued = output::time(document.issued_ms);
     let transaction = document.transaction;
@@ -91,7 +94,7 @@ fn print(found: &DetailedDocument, dated: bool) {
     }
     output::line(format_args!("ownership  {}", ownership(document)));
     for goods in &document.goods {
-        let when = if dated { "now " } else { "" };
+        let when = if has_effective_time { "now " } else { "" };
         output::line(format_args!("goods      {when}{}", describe_location(goods)));
     }
     for movement in movements {
@@ -103,12 +106,14 @@ fn print(found: &DetailedDocument, dated: bool) {
 fn origin(document: &DocumentAnswer) -> String {
     let DocumentAnswer { issuer, kind, valid_from, standing, .. } = document;
     let until = document.valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
-    let why = match (&document.reason, &document.replaced_by) {
-        (Some(reason), Some(by)) => format!(" ({reason}), replaced by {by}"),
+    let explanation = match (&document.reason, &document.replaced_by) {
+        (Some(reason), Some(replacement)) => format!(" ({reason}), replaced by {replacement}"),
         (Some(it), None) | (None, Some(it)) => format!(" ({it})"),
         (None, None) => String::new(),
     };
-    format!("{kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}{why}")
+    format!(
+        "{kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}{explanation}"
+    )
 }
 
 fn ownership(document: &DocumentAnswer) -> String {
@@ -126,7 +131,7 @@ fn describe_location(goods: &PlacedGoods) -> String {
     let place = goods.place.as_ref().map_or("in transit".into(), |place| format!("in {place}"));
     let items = goods.pieces.iter().enumerate().filter(|(_, pieces)| **pieces > 0);
     let items: Vec<String> =
-        items.map(|(at, pieces)| format!("{pieces} of item {}", at + 1)).collect();
+        items.map(|(index, pieces)| format!("{pieces} of item {}", index + 1)).collect();
     format!("{place}: {}", if items.is_empty() { "none".into() } else { items.join(", ") })
 }
 

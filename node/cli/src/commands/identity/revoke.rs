@@ -37,29 +37,29 @@ pub(super) async fn revoke(
     let key_id = KeyId::of(&find(&client, member, key).await?.public_key);
     let args = cbor::encode(&Revoke { key_id, reason });
     let mut revoked = BTreeMap::new();
-    let mut failed = Vec::new();
+    let mut failures = Vec::new();
     for channel in reach::channels(target).await? {
         match revoke_in(&target.in_channel(&channel), &args, admin).await {
-            Ok(Some(answer)) => drop(revoked.insert(channel, answer)),
+            Ok(Some(response)) => drop(revoked.insert(channel, response)),
             Ok(None) => {}
-            Err(error) => failed.push((channel, error)),
+            Err(error) => failures.push((channel, error)),
         }
     }
-    if revoked.is_empty() && failed.is_empty() {
+    if revoked.is_empty() && failures.is_empty() {
         let message = format!("key {key_id} is already revoked");
         return Err(Failure::failed("already-revoked", message, "nothing to do").into());
     }
     if json {
         output::json(&serde_json::json!({ "revoked": revoked }));
     }
-    for (channel, answer) in revoked.iter().filter(|_| !json) {
-        let id = answer.id;
-        let height = answer.height.unwrap_or_default();
+    for (channel, response) in revoked.iter().filter(|_| !json) {
+        let id = response.id;
+        let height = response.height.unwrap_or_default();
         output::line(format_args!("revoked in {channel} at height {height}: transaction {id}"));
     }
     reach::warn_of_other_nodes(&client, member).await?;
     reach::all_succeeded(
-        failed,
+        failures,
         "The key was NOT revoked in all channels; repeat the command until it succeeds",
     )
 }
@@ -72,11 +72,12 @@ async fn revoke_in(
 ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
     let client = target.client()?;
     let method = (CONTRACT, "revoke");
-    let answer = statement::submit(&client, admin, method, args.to_vec()).await?;
-    let nothing = answer.code.as_deref().is_some_and(|code| NOTHING_TO_DO.contains(&code));
-    if answer.status == Status::Rejected && nothing {
+    let response = statement::submit(&client, admin, method, args.to_vec()).await?;
+    let has_nothing_to_revoke =
+        response.code.as_deref().is_some_and(|code| NOTHING_TO_DO.contains(&code));
+    if response.status == Status::Rejected && has_nothing_to_revoke {
         return Ok(None);
     }
-    tx::committed(&answer).context("revoke")?;
-    Ok(Some(answer))
+    tx::committed(&response).context("revoke")?;
+    Ok(Some(response))
 }

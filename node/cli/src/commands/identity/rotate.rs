@@ -1,4 +1,4 @@
-//! `precinto identity rotate`: a key is replaced in every channel that accepts it.
+//! `precinto identity rotate`: replaces a key in every channel that accepts it.
 
 use precinto_admin::member_key::MemberKey;
 use precinto_client::types::TransactionAnswer;
@@ -37,15 +37,15 @@ impl Rotation {
         json: bool,
     ) -> anyhow::Result<()> {
         let channels = reach::channels(target).await?;
-        if let Some(answer) = self.rotate_in(target, true).await? {
-            report(&answer, json)?;
+        if let Some(response) = self.rotate_in(target, true).await? {
+            report(&response, json)?;
         }
-        let mut failed = Vec::new();
+        let mut failures = Vec::new();
         for name in &channels[1..] {
             match self.rotate_in(&target.in_channel(name), false).await {
                 Ok(Some(_)) if !json => output::line(format_args!("rotated in channel {name} too")),
                 Ok(_) => {}
-                Err(error) => failed.push((name.clone(), error)),
+                Err(error) => failures.push((name.clone(), error)),
             }
         }
         reach::warn_of_other_nodes(&target.client()?, own_member).await?;
@@ -60,16 +60,20 @@ impl Rotation {
                 "\n  {precinto} rotate {old} {key} --overlap-days {overlap_days} --valid-days {valid_days}"
             )
         };
-        let commands: String = failed.iter().map(command).collect();
-        reach::all_succeeded(failed, &format!("To finish, run with the same admin key:{commands}"))
+        let commands: String = failures.iter().map(command).collect();
+        reach::all_succeeded(
+            failures,
+            &format!("To finish, run with the same admin key:{commands}"),
+        )
     }
 
-    /// Rotates the key in one channel. `is_first` is true for the channel that the user selected.
-    /// Any other channel is skipped, with the result `None`, if it does not accept the old key.
+    /// Rotates the key in one channel. `is_selected` is true for the channel that the user
+    /// selected. In any other channel, returns `None` without a change if the old key is not valid
+    /// there.
     async fn rotate_in(
         &self,
         target: &Target,
-        is_first: bool,
+        is_selected: bool,
     ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
         let client = target.client()?;
         let status = client.status().await?;
@@ -77,11 +81,11 @@ impl Rotation {
         let keys = identities(&client, &status.member).await?;
         let old = keys.iter().find(|it| KeyId::of(&it.public_key) == self.old);
         let Some(old) = old.filter(|it| {
-            is_first || (it.status == IdentityStatus::Active && it.valid_until_ms > until_ms(0))
+            is_selected || (it.status == IdentityStatus::Active && it.valid_until_ms > until_ms(0))
         }) else {
             return Ok(None);
         };
-        if !is_first && matches!(self.new, Source::Remote(_)) {
+        if !is_selected && matches!(self.new, Source::Remote(_)) {
             let message = "a proof of possession is valid in one channel only";
             return Err(Failure::failed("channels-unfinished", message, "").into());
         }
@@ -93,8 +97,8 @@ impl Rotation {
             old_until_ms: until_ms(self.overlap_days).min(old.valid_until_ms),
             valid_until_ms: until_ms(self.valid_days),
         });
-        let answer = statement::submit(&client, &self.admin, (CONTRACT, "rotate"), args).await?;
-        tx::committed(&answer)?;
-        Ok(Some(answer))
+        let response = statement::submit(&client, &self.admin, (CONTRACT, "rotate"), args).await?;
+        tx::committed(&response)?;
+        Ok(Some(response))
     }
 }

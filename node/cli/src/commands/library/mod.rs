@@ -45,11 +45,11 @@ pub struct List {
     /// Only scans of this member
     #[arg(long)]
     member: Option<String>,
-    /// Only scans of this nature
+    /// Only real, staged or synthetic scans
     #[arg(long, value_parser = ["real", "staged", "synthetic"])]
     nature: Option<String>,
-    /// Only scans with a threat of this category, such as narcotics; none for clean scans, and
-    /// unknown for the other scans without a threat
+    /// Only scans with a threat of this category, such as narcotics; use `none` for scans known to
+    /// be clean, and `unknown` for other scans with no recorded threat
     #[arg(long, value_name = "CATEGORY")]
     threat: Option<String>,
     /// Only scans with an annotation of this label, named as in `library report`
@@ -121,16 +121,17 @@ async fn when_indexed<T, F: Future<Output = Result<T, ClientError>>>(
     request: impl Fn() -> F,
     is_indexing: impl Fn(&T) -> bool,
 ) -> anyhow::Result<Received<T>> {
-    let complete = || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
-    let mut response = complete().await?;
+    let fetch = || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
+    let mut response = fetch().await?;
     let start = Instant::now();
-    // The node reports no progress while it adds records that have just arrived.
+    // Poll until the timeout, because the node reports no progress while it indexes newly arrived
+    // records.
     while is_indexing(&response) {
         if start.elapsed() > INDEXING_TIMEOUT {
             let message = "the node is still indexing the library";
             return Err(Failure::retry("incomplete", message, "try again in a minute").into());
         }
-        response = complete().await?;
+        response = fetch().await?;
     }
     Ok(response)
 }
@@ -151,24 +152,32 @@ fn print_page(page: &ScanPage, added: &additions::ScanPage) {
         "SCANNER",
         "REVIEW",
     ]);
-    for (it, added) in page.scans.iter().zip(&added.scans) {
-        let mut reference = it.reference.as_deref().unwrap_or("-").to_owned();
+    for (scan, added) in page.scans.iter().zip(&added.scans) {
+        let mut reference = scan.reference.as_deref().unwrap_or("-").to_owned();
         if let Some(name) = &added.file_name {
             reference = format!("{reference} ({name})");
         }
-        let captured = it.captured.as_deref().unwrap_or("-");
-        let scanner = it.scanner.as_deref().unwrap_or("-");
+        let captured = scan.captured.as_deref().unwrap_or("-");
+        let scanner = scan.scanner.as_deref().unwrap_or("-");
         let day = captured.get(..10).unwrap_or(captured);
-        let images = it.images.to_string();
-        let labels = it.labels.join(", ");
+        let images = scan.images.to_string();
+        let labels = scan.labels.join(", ");
         let threats = match added.clean {
             Some(true) => "none".into(),
-            Some(false) if it.threats.is_empty() => "unknown".into(),
-            _ => it.threats.join(", "),
+            Some(false) if scan.threats.is_empty() => "unknown".into(),
+            _ => scan.threats.join(", "),
         };
         let cells: [&str; 10] = [
-            &it.id, &it.member, &reference, day, &it.nature, &images, &threats, &labels, scanner,
-            &it.review,
+            &scan.id,
+            &scan.member,
+            &reference,
+            day,
+            &scan.nature,
+            &images,
+            &threats,
+            &labels,
+            scanner,
+            &scan.review,
         ];
         table.row(cells.map(plain));
     }

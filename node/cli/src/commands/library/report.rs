@@ -12,31 +12,34 @@ pub(super) fn print(report: &LibraryReport, added: &additions::LibraryReport) {
     if *scans == 0 {
         output::line(format_args!("The library of {member} has no scans."));
     } else {
-        let own: u64 = report.natures.iter().map(|it| it.own).sum();
-        let real: u64 = report.natures.iter().map(|it| it.real).sum();
+        let own_images: u64 = report.natures.iter().map(|it| it.own).sum();
+        let real_images: u64 = report.natures.iter().map(|it| it.real).sum();
         output::line(format_args!(
-            "Images that {member} may use: {images} ({own} own, {real} real). Scans: {scans}."
+            "Images that {member} may use: {images} ({own_images} own, {real_images} real). Scans: {scans}."
         ));
-        for (by, counts) in [
+        for (grouping, counts) in [
             ("threat", &report.threats),
             ("member", &report.members),
             ("scanner", &report.scanners),
             ("nature", &report.natures),
             ("review state", &report.reviews),
         ] {
-            section(&format!("Images by {by}"), &count_table(by, counts));
+            print_section(&format!("Images by {grouping}"), &count_table(grouping, counts));
         }
-        section("Images by agreed label", &labels(report, added));
-        section("Annotator agreement (scans with two or more annotators)", &agreement(report));
+        print_section("Images by agreed label", &label_table(report, added));
+        print_section(
+            "Annotator agreement (scans with two or more annotators)",
+            &agreement_table(report),
+        );
     }
     let mut table = Table::new(["MEMBER", "THREAT", "IMAGES"]);
     for it in &report.unshared {
         table.row([plain(&it.member), plain(&it.threat), it.images.to_string()]);
     }
-    section("Images on the ledger that are not shared with you, or have not arrived", &table);
+    print_section("Images on the ledger that are not shared with you, or have not arrived", &table);
 }
 
-fn section(title: &str, table: &Table) {
+fn print_section(title: &str, table: &Table) {
     if table.is_empty() {
         return output::line(format_args!("\n{title}: none."));
     }
@@ -44,8 +47,8 @@ fn section(title: &str, table: &Table) {
     output::table(table);
 }
 
-fn count_table(by: &str, counts: &[LibraryCount]) -> Table {
-    let heading = by.to_uppercase();
+fn count_table(grouping: &str, counts: &[LibraryCount]) -> Table {
+    let heading = grouping.to_uppercase();
     let mut table =
         Table::new([heading.as_str(), "SCANS", "IMAGES", "OWN", "REAL", "STAGED", "SYNTHETIC"]);
     for it in counts {
@@ -58,7 +61,7 @@ fn count_table(by: &str, counts: &[LibraryCount]) -> Table {
     table
 }
 
-fn labels(report: &LibraryReport, added: &additions::LibraryReport) -> Table {
+fn label_table(report: &LibraryReport, added: &additions::LibraryReport) -> Table {
     let mut table = Table::new(["LABEL", "DESCRIPTION", "OWN", "OWN REAL", "AT PARTNERS"]);
     for (it, added) in report.labels.iter().zip(&added.labels) {
         let partners =
@@ -75,7 +78,7 @@ fn labels(report: &LibraryReport, added: &additions::LibraryReport) -> Table {
     table
 }
 
-fn agreement(report: &LibraryReport) -> Table {
+fn agreement_table(report: &LibraryReport) -> Table {
     let mut table = Table::new(["MEMBER", "SCANS", "OBJECTS", "UNANIMOUS", "MEAN IOU"]);
     for it in &report.agreement {
         let [scans, objects, unanimous] =

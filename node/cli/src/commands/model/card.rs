@@ -1,4 +1,4 @@
-//! A model card in words and tables, for the terminal and for the HTML report.
+//! Formats a model card as text and tables, for the terminal and for the HTML report.
 
 use precinto_analytics::card::{
     Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered, ThreatCard,
@@ -8,10 +8,11 @@ use precinto_analytics::card::{
 use super::registry::RegisteredModel;
 use crate::output::{self, Table};
 
-/// The inspection budget of the summary, in percent.
+/// The inspection budget (the percentage of cases inspected) at which the summary reports precision
+/// and recall.
 pub(super) const BUDGET: u8 = 5;
 
-/// The inspection budget of each threat, in percent.
+/// The inspection budget, in percent, at which each threat's recall is reported.
 const THREAT_BUDGET: u8 = 1;
 
 /// The introduction to the table of threats.
@@ -58,10 +59,10 @@ pub(super) fn print_warnings(warnings: &[Warning]) {
 }
 
 /// Formats a share as a percentage; a dash if there is nothing to divide by.
-pub(super) fn percent(part: u64, whole: u64) -> String {
-    match whole {
+pub(super) fn percent(part: u64, total: u64) -> String {
+    match total {
         0 => "-".into(),
-        _ => format!("{:.1} %", 100.0 * part as f64 / whole as f64),
+        _ => format!("{:.1} %", 100.0 * part as f64 / total as f64),
     }
 }
 
@@ -111,7 +112,8 @@ pub(super) fn meaning(card: &Card) -> String {
 
 /// Compares the rate of findings in the training data with that of unbiased controls.
 pub(super) fn selection_bias(data: &Data) -> String {
-    let sum = |of: fn(&precinto_analytics::card::Source) -> u64| data.sources.iter().map(of).sum();
+    let sum =
+        |field: fn(&precinto_analytics::card::Source) -> u64| data.sources.iter().map(field).sum();
     let unbiased = match data.unbiased_controls {
         0 => "The data has no random or campaign controls to compare with.".into(),
         controls => format!(
@@ -134,11 +136,11 @@ pub(super) fn random_control_summary(evaluation: &Evaluation) -> Option<String> 
     );
     Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at(BUDGET)?))) {
         None => format!("At the border: unknown. There are too few random controls: {tested}."),
-        Some((auc, at)) => format!(
+        Some((auc, at_budget)) => format!(
             "At the border, measured on {tested} (95 % intervals): AUC {auc}, precision at {BUDGET} % {}, recall {}. \
              The mean score is {:.3}, and the hit rate {:.3}.",
-            at.precision,
-            at.recall,
+            at_budget.precision,
+            at_budget.recall,
             mean_score.0,
             *findings as f64 / *cases as f64
         ),
@@ -150,18 +152,26 @@ pub(super) fn threats(threats: &[ThreatCard]) -> Table {
     let mut table =
         Table::new(["THREAT", "FINDINGS", "IN THE TEST", "AUC", &recall, "WITH THE OVERALL SCORE"]);
     for ThreatCard { threat, findings, evaluation, .. } in threats {
-        let figures = evaluation.as_ref().and_then(|it| {
-            let own = it.metrics.at(THREAT_BUDGET)?.recall;
-            let single = it.single.at(THREAT_BUDGET)?.recall;
+        let cells = evaluation.as_ref().and_then(|it| {
+            let threat_recall = it.metrics.at(THREAT_BUDGET)?.recall;
+            let overall_recall = it.single.at(THREAT_BUDGET)?.recall;
             Some([
                 it.findings.to_string(),
                 it.metrics.auc.to_string(),
-                own.to_string(),
-                single.to_string(),
+                threat_recall.to_string(),
+                overall_recall.to_string(),
             ])
         });
-        let [tested, auc, own, single] = figures.unwrap_or_else(|| ["-"; 4].map(String::from));
-        table.row([threat.to_string(), findings.to_string(), tested, auc, own, single]);
+        let [tested, auc, threat_recall, overall_recall] =
+            cells.unwrap_or_else(|| ["-"; 4].map(String::from));
+        table.row([
+            threat.to_string(),
+            findings.to_string(),
+            tested,
+            auc,
+            threat_recall,
+            overall_recall,
+        ]);
     }
     table
 }
@@ -186,13 +196,13 @@ pub(super) fn recovered_shares(money: &Recovered) -> Table {
 
 pub(super) fn test_cases(evaluation: &Evaluation) -> String {
     let Evaluation { cases, from, findings, .. } = evaluation;
-    let what = if evaluation.basis == "truth" {
+    let case_kind = if evaluation.basis == "truth" {
         "sample declarations"
     } else {
         "own controls, however selected,"
     };
     format!(
-        "Tested on {cases} {what} from {from} on, {findings} of them irregular (95 % intervals):"
+        "Tested on {cases} {case_kind} from {from} on, {findings} of them irregular (95 % intervals):"
     )
 }
 
@@ -200,16 +210,16 @@ pub(super) fn methods(evaluation: &Evaluation, budget: u8) -> Table {
     let [precision, recall] = ["PRECISION", "RECALL"].map(|it| format!("{it} AT {budget} %"));
     let mut table = Table::new(["METHOD", "AUC", &precision, &recall]);
     for it in &evaluation.methods {
-        let Some(at) = it.metrics.at(budget) else { continue };
+        let Some(at_budget) = it.metrics.at(budget) else { continue };
         let [auc, precision, recall] =
-            [it.metrics.auc, at.precision, at.recall].map(|it| it.to_string());
+            [it.metrics.auc, at_budget.precision, at_budget.recall].map(|it| it.to_string());
         table.row([it.method.to_string(), auc, precision, recall]);
     }
     table
 }
 
-/// Describes the change in recall from pooling partners' data; `None` if there is no local model to
-/// compare with.
+/// Describes how recall changes when partners' data is added to the training data. Returns `None`
+/// if there is no local model to compare with.
 pub(super) fn gain(evaluation: &Evaluation) -> Option<String> {
     let Estimate { value, low, high } = evaluation.gain.as_ref()?.at(BUDGET)?.recall;
     let recall = |method| Some(evaluation.of(method)?.metrics.at(BUDGET)?.recall.value.0);

@@ -10,7 +10,8 @@ use precinto_protocol::{hash::Hash, proof::trace::TrainingRecord, records::Recor
 use super::{card, data::Changes};
 use crate::output::{self, Table, plain, progress::Progress};
 
-/// Number and commitment of the newest version of each scan that training may use now.
+/// The scans that training may use now. Maps each scan's owner and id to its newest version number
+/// and that version's commitment.
 pub(super) struct UsableScans(BTreeMap<(String, RecordId), (u32, Hash)>);
 
 impl UsableScans {
@@ -34,7 +35,7 @@ impl UsableScans {
         }
     }
 
-    /// Returns the number and commitment of a record's newest version, if training may use it.
+    /// Returns a record's newest version number and its commitment, if training may use the record.
     pub(super) fn newest(&self, record: &TrainingRecord) -> Option<(u32, Hash)> {
         self.0.get(&(record.owner.clone(), record.id)).copied()
     }

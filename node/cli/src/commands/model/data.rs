@@ -33,7 +33,8 @@ use crate::{
     },
 };
 
-/// The results that training needs.
+/// Selects the records that training needs: all members' control results that may be used for risk
+/// models.
 pub(super) const TRAINING_RESULTS: RequiredRecords<'static> = RequiredRecords {
     record_type: "control-result",
     purpose: Some(Purpose::RiskModels),
@@ -52,10 +53,10 @@ async fn for_each_result(
         let query = ResultsQuery { cursor, ..query.clone() };
         tokio::spawn(cut_off::observed(async move { client.training_results(&query).await }))
     };
-    let mut next = Some(fetch(None));
-    while let Some(page) = next {
+    let mut next_page = Some(fetch(None));
+    while let Some(page) = next_page {
         let page = page.await??;
-        next = page.next.map(|cursor| fetch(Some(cursor)));
+        next_page = page.next.map(|cursor| fetch(Some(cursor)));
         progress.add(page.results.len());
         page.results.into_iter().try_for_each(&mut visit)?;
     }
@@ -92,13 +93,13 @@ pub(super) async fn read_with(
 ) -> anyhow::Result<Vec<Input>> {
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
-    let mut left_out = BTreeSet::new();
+    let mut excluded_members = BTreeSet::new();
     for_each_result(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
         let mut read = ControlResult::read(&document, &result.member, result.recorded_ms);
         amend(&result.member, &document, &mut read);
-        left_out.extend(result.findings_only.then(|| result.member.clone()));
+        excluded_members.extend(result.findings_only.then(|| result.member.clone()));
         inputs.push(Input {
             record: record(&result)?,
             result: read.pack(),
@@ -108,8 +109,8 @@ pub(super) async fn read_with(
         Ok(())
     })
     .await?;
-    if !left_out.is_empty() {
-        let partners = Vec::from_iter(left_out).join(", ");
+    if !excluded_members.is_empty() {
+        let partners = Vec::from_iter(excluded_members).join(", ");
         output::notice(format_args!(
             "note: results of {partners} are left out, because an agreement selects them by their findings"
         ));
@@ -121,13 +122,13 @@ pub(super) async fn read_with(
 /// Maximum number of identifiers in one request for aliases.
 const FIRMS_PER_REQUEST: usize = 1000;
 
-/// Returns the firm of each operator that has an alias. The result is empty for a node of an older
-/// release.
+/// Maps each operator that has an alias to the hash that identifies its firm. The map is empty if
+/// the node is too old to support this request.
 async fn aliases(
     client: &Client,
     operators: BTreeSet<(Scheme, Arc<str>)>,
 ) -> anyhow::Result<BTreeMap<Scheme, BTreeMap<String, Hash>>> {
-    let mut linked: BTreeMap<Scheme, BTreeMap<String, Hash>> = BTreeMap::new();
+    let mut firm_by_alias: BTreeMap<Scheme, BTreeMap<String, Hash>> = BTreeMap::new();
     for batch in Vec::from_iter(operators).chunks(FIRMS_PER_REQUEST) {
         let written = |(scheme, identifier): &(Scheme, Arc<str>)| WrittenIdentifier {
             scheme: scheme.name().into(),
@@ -139,10 +140,13 @@ async fn aliases(
             firms => firms?,
         };
         for ((scheme, identifier), firm) in batch.iter().zip(firms) {
-            linked.entry(*scheme).or_default().extend(firm.map(|it| (identifier.to_string(), it)));
+            firm_by_alias
+                .entry(*scheme)
+                .or_default()
+                .extend(firm.map(|it| (identifier.to_string(), it)));
         }
     }
-    Ok(linked)
+    Ok(firm_by_alias)
 }
 
 /// Fetches the node's exchange rates and HS correlations, and the aliases of the operators in
@@ -164,14 +168,16 @@ pub(super) async fn references(
         ));
     }
     let mut operators = BTreeSet::from_iter(declarations.iter().flat_map(|it| it.firms()));
-    // `extend` drops duplicates immediately, while `collect` would first buffer all of them.
+    // Use `extend` to save memory: it drops duplicates immediately, while `collect` would first
+    // buffer all of them.
     operators.extend(inputs.iter().flat_map(|it| it.result.unpack().consignment().firms()));
-    let linked = aliases(client, operators).await?;
-    let firm = move |scheme, identifier: &str| linked.get(&scheme)?.get(identifier).copied();
+    let firm_by_alias = aliases(client, operators).await?;
+    let firm = move |scheme, identifier: &str| firm_by_alias.get(&scheme)?.get(identifier).copied();
     Ok(Arc::new(References::new(&tables).with_aliases(firm)))
 }
 
-/// Returns the results and the tables with which a node would score these declarations now.
+/// Returns the control results and the reference tables that a node would now use to score
+/// `declarations`.
 pub(crate) async fn usable(
     client: &Client,
     declarations: &[&Consignment],
@@ -188,15 +194,15 @@ pub(crate) fn today() -> anyhow::Result<Date> {
     Ok(Date::of_ms(std::time::UNIX_EPOCH.elapsed()?.as_millis() as u64))
 }
 
-/// Builds the history of control results from which rates are computed.
+/// Builds the history of control results, which is used to compute hit rates.
 pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History {
     let mut history = History::new(references);
     inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
     history
 }
 
-/// Computes the rows of the training set of the node's member, which may be evaluated on
-/// `declarations`.
+/// Builds the training set for the node's member. `declarations` are extra cases for evaluation;
+/// the aliases of their operators are fetched too.
 pub(super) async fn training_set(
     client: &Client,
     inputs: Vec<Input>,
@@ -216,14 +222,15 @@ pub(super) async fn training_set(
     })
 }
 
-/// Fails if one of the `used` agreements no longer allows training on its member's results.
+/// Fails if an agreement no longer allows training. `used` lists each member whose results were
+/// read, with the agreement that covered them.
 pub(super) async fn check_agreements<'a>(
     client: &Client,
     used: impl Iterator<Item = (&'a str, &'a Option<String>)>,
 ) -> anyhow::Result<()> {
-    let now = TRAINING_RESULTS.coverage(client).await?.sources;
+    let current_sources = TRAINING_RESULTS.coverage(client).await?.sources;
     let is_covered = |member: &str, agreement: &Option<String>| {
-        now.iter().any(|it| it.member == member && it.agreement == *agreement)
+        current_sources.iter().any(|it| it.member == member && it.agreement == *agreement)
     };
     let ended = used.filter(|(member, agreement)| !is_covered(member, agreement));
     let ended = ended.filter_map(|(member, id)| Some(format!("{} with {member}", id.as_ref()?)));
@@ -240,7 +247,7 @@ pub(super) async fn check_agreements<'a>(
     Err(Failure::failed("agreement-ended", message, hint).into())
 }
 
-/// Returns the owner and agreement of each source of a card.
+/// Returns the member and the agreement for each data source on a model card.
 pub(super) fn agreements(sources: &[Source]) -> impl Iterator<Item = (&str, &Option<String>)> {
     sources.iter().map(|it| (it.member.as_str(), &it.agreement))
 }

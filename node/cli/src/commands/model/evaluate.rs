@@ -75,7 +75,7 @@ impl Evaluate {
     }
 }
 
-/// Returns the [`summary`] of two models on the same cases.
+/// Evaluates two models on the same cases, and returns the lines from [`summary`].
 pub(super) async fn comparison(
     client: &Client,
     model: &str,
@@ -119,12 +119,14 @@ pub(crate) fn summary(review: &Review) -> Vec<String> {
     for it in &review.models {
         let metrics = it.evaluation.as_ref().and_then(|it| Some(&it.of(Method::Pooled)?.metrics));
         let name = if it.model.is_empty() { "The model" } else { &it.model };
-        lines.extend(metrics.and_then(|it| Some((it.auc, it.at(BUDGET)?))).map(|(auc, at)| {
-            format!(
-                "{name}: AUC {auc}, precision at {BUDGET} % {}, recall {}.",
-                at.precision, at.recall
-            )
-        }));
+        lines.extend(metrics.and_then(|it| Some((it.auc, it.at(BUDGET)?))).map(
+            |(auc, at_budget)| {
+                format!(
+                    "{name}: AUC {auc}, precision at {BUDGET} % {}, recall {}.",
+                    at_budget.precision, at_budget.recall
+                )
+            },
+        ));
     }
     lines.extend(review.models.iter().filter_map(holdout_note));
     if let [first, second] = &review.models[..] {

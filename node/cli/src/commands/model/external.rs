@@ -1,4 +1,5 @@
-//! Registration and display of external models. The node checks the right to train on each record.
+//! Registers and prints external models. The node checks that the member may use each listed record
+//! for training.
 
 use std::{fs::File, io::Cursor, path::PathBuf};
 
@@ -47,7 +48,8 @@ pub(super) struct Options {
     /// Type of the records [default: reference-data for a training set, otherwise control-result]
     #[arg(long, value_name = "TYPE", value_parser = [RESULTS.record_type, SCANS.record_type])]
     trained_on: Option<String>,
-    /// A figure of your own for the card, which marks it as unverified; may be repeated
+    /// Add a metric that you measured to the model card, where it is marked as unverified; may be
+    /// repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = metric)]
     metric: Vec<Metric>,
 }
@@ -72,10 +74,10 @@ impl Options {
                 "docs/using/OWN-MODELS.md describes the files",
             )
         };
-        let listed = input::read_all(&self.records, MAX_RECORDS_BYTES)?;
-        let records = read_records(&listed).map_err(|it| invalid(&self.records, &it))?;
-        let header = listed.split(|it| *it == b'\n').next().unwrap_or_default();
-        let usual =
+        let records_file = input::read_all(&self.records, MAX_RECORDS_BYTES)?;
+        let records = read_records(&records_file).map_err(|it| invalid(&self.records, &it))?;
+        let header = records_file.split(|it| *it == b'\n').next().unwrap_or_default();
+        let default_kind =
             if String::from_utf8_lossy(header).contains(TRAINING_SET) { SCANS } else { RESULTS };
         let manifest = Manifest { seed: keyfile::random(), records };
         let root = manifest
@@ -101,7 +103,7 @@ impl Options {
             manifest: registry::file_entry(&encoded, "application/cbor"),
             manifest_root: root.to_hex(),
             external: Origin {
-                record_type: self.trained_on.clone().unwrap_or(usual.record_type.into()),
+                record_type: self.trained_on.clone().unwrap_or(default_kind.record_type.into()),
                 sources: OwnerRecordCount::count(&manifest.records),
                 metrics: self.metric.clone(),
             },
@@ -113,9 +115,9 @@ impl Options {
             upload(&mut open()?, client, json).await?;
             upload(&mut Cursor::new(&encoded), client, json).await.map(drop)
         };
-        let unnamed = serde_json::to_value(&card)?;
+        let unnamed_card = serde_json::to_value(&card)?;
         let Some(model) =
-            register_once(client, (family, &unnamed, &manifest), is_same, store, json).await?
+            register_once(client, (family, &unnamed_card, &manifest), is_same, store, json).await?
         else {
             return Ok(());
         };

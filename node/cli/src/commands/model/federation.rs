@@ -14,8 +14,8 @@ use crate::{
 
 const IN_FORCE: &str = "in-force";
 
-/// Returns the node's status of the run's agreement, or `no-agreement` if that agreement is about
-/// another run.
+/// Returns the status of the agreement that approves `run`, as the node reports it. Returns
+/// `no-agreement` if the agreement has a different plan or different parties.
 pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<String> {
     let agreement = client.agreement(&run.agreement).received().await?;
     let parties = agreement.value.parties.iter().map(|it| &it.member);
@@ -47,9 +47,13 @@ pub(super) fn check_manifest(
     if let Some(other) = records.iter().find(|it| it.owner != member) {
         bail!("has scans of {}; each participant registers its own directory", other.owner);
     }
-    let declared = run.participants.iter().find(|it| it.member == member).map_or(0, |it| it.scans);
-    let listed = records.len() as u64;
-    ensure!(listed == declared, "has {listed} scans, but {member} contributed {declared}");
+    let declared_count =
+        run.participants.iter().find(|it| it.member == member).map_or(0, |it| it.scans);
+    let listed_count = records.len() as u64;
+    ensure!(
+        listed_count == declared_count,
+        "has {listed_count} scans, but {member} contributed {declared_count}"
+    );
     Ok(())
 }
 
@@ -86,8 +90,8 @@ pub(super) fn print(run: &Federation) {
 
 /// Prints the changes to the member's own scans. The node does not know which scans the `partners`
 /// contributed.
-pub(super) fn print_changes(own: Option<Changes>, partners: &[String]) {
-    if let Some(Changes { unusable, corrected }) = own {
+pub(super) fn print_changes(own_changes: Option<Changes>, partners: &[String]) {
+    if let Some(Changes { unusable, corrected }) = own_changes {
         output::line(format_args!(
             "Own scans since then: {unusable} withdrawn, {corrected} corrected."
         ));

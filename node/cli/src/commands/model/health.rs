@@ -9,8 +9,8 @@ use precinto_client::{
 use super::registry::RegisteredModel;
 use crate::output::{self, loading::CONTROL_RESULTS};
 
-/// Returns the health of a risk model that is not withdrawn. If the node refuses, a notice says
-/// why.
+/// Fetches a model's health. Returns `None` for a withdrawn model or an image classifier. If the
+/// node refuses the request, prints the reason and returns `None`.
 pub(crate) async fn of(
     client: &Client,
     model: &RegisteredModel,

@@ -54,12 +54,13 @@ pub struct Import {
 impl Import {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (file, model) = read_model(&self.file)?;
-        let altered = format!("{} does not have the specified SHA-256", self.file.display());
+        let digest_mismatch =
+            format!("{} does not have the specified SHA-256", self.file.display());
         ensure!(
             self.sha256.is_none_or(|it| it == sha256(&[&file])),
             Failure::failed(
                 "invalid-model",
-                altered,
+                digest_mismatch,
                 "copy the file again from the machine that trained the model"
             )
         );
@@ -67,27 +68,30 @@ impl Import {
         let (lineage, manifest) = table::read(&self.table)?;
         let version = lineage.feature_version;
         let model = model.with_default_currency(lineage.currency).with_default_version(version);
-        let unfit = format!(
+        let feature_mismatch = format!(
             "{} does not have the features of the table, which are of version {version}",
             self.file.display()
         );
         let hint = "train the model on all columns after `label`";
-        ensure!(model.feature_version() == version, Failure::failed("invalid-model", unfit, hint));
+        ensure!(
+            model.feature_version() == version,
+            Failure::failed("invalid-model", feature_mismatch, hint)
+        );
         let hint = "check the labels and the settings of the training";
-        let constant = "the model has no split, so it would give every declaration the same score";
-        ensure!(model.overall().depth() > 0, Failure::failed("no-splits", constant, hint));
+        let no_splits = "the model has no split, so it would give every declaration the same score";
+        ensure!(model.overall().depth() > 0, Failure::failed("no-splits", no_splits, hint));
         if let Some(predictions) = &self.predictions {
             check_predictions(&model, predictions, &self.table)?;
         }
         registry::check_can_register(client).await?;
         let member = client.status().await?.member;
-        let mut own = lineage.data.sources.iter().filter(|it| it.agreement.is_none());
-        let foreign = format!("the table was written by a member other than {member}");
+        let mut own_sources = lineage.data.sources.iter().filter(|it| it.agreement.is_none());
+        let wrong_member = format!("the table was written by a member other than {member}");
         ensure!(
-            own.all(|it| it.member == member),
+            own_sources.all(|it| it.member == member),
             Failure::failed(
                 "invalid-table",
-                foreign,
+                wrong_member,
                 "import the model at the member that wrote the table"
             )
         );
@@ -110,13 +114,13 @@ impl Import {
             it.with_default_currency(lineage.currency).with_default_version(version)
         });
         let unverified = holdout.as_ref().map(|it| check_holdout(&set, &model, it)).transpose()?;
-        let has_period = set.test_from_ms() == lineage.test_from_ms;
+        let same_test_period = set.test_from_ms() == lineage.test_from_ms;
         let TrainingOutput { file, calibration, evaluation, .. } =
-            set.adopt((&file, model), holdout.filter(|_| has_period))?;
-        let unevaluated = |why| Warning::new("no-evaluation", why);
+            set.adopt((&file, model), holdout.filter(|_| same_test_period))?;
+        let unevaluated = |reason| Warning::new("no-evaluation", reason);
         warnings.push(match unverified {
             Some(unverified) if evaluation.is_some() => unverified,
-            Some(_) if has_period => unevaluated(UNEVALUATED),
+            Some(_) if same_test_period => unevaluated(UNEVALUATED),
             Some(_) => unevaluated(
                 "The model was not evaluated: changed results have moved the test period.",
             ),
@@ -154,22 +158,22 @@ fn check_predictions(model: &Model, file: &Path, table: &Path) -> anyhow::Result
     ensure!(!text.trim().is_empty(), refuse("the file is empty".into()));
     let mut rows = table::features(table)?;
     for (number, line) in (1..).zip(text.trim_end().lines()) {
-        let stated: f64 =
+        let predicted: f64 =
             line.trim().parse().map_err(|_| refuse(format!("line {number} is not a number")))?;
         let row = rows.next().ok_or_else(|| refuse(format!("the table has no row {number}")))??;
         let score = model.overall().predict(&row);
         ensure!(
-            (score - stated).abs() <= TOLERANCE,
+            (score - predicted).abs() <= TOLERANCE,
             refuse(format!(
-                "the trainer scores row {number} with {stated:.6}, but the node with {score:.6}"
+                "the trainer scores row {number} with {predicted:.6}, but the node with {score:.6}"
             ))
         );
     }
     Ok(())
 }
 
-/// Refuses an implausible holdout model. For a plausible one, returns the warning that its metrics
-/// are unverified.
+/// Checks the holdout model, which is trained without the test period, and fails if it is
+/// implausible. Otherwise returns a warning that its metrics are unverified.
 fn check_holdout(set: &TrainingSet, model: &Model, holdout: &Model) -> anyhow::Result<Warning> {
     let correlation = set.check_holdout(model, holdout).map_err(|error| {
         let hint = "train the holdout model with the model's settings on the rows with holdout 0, or leave out --holdout-model";

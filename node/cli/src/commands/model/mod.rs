@@ -40,8 +40,8 @@ pub enum ModelCommand {
     List,
     /// Show a model's card and status history
     Show(show::Show),
-    /// Test a risk model on your control results since its training, or compare two models on the
-    /// same cases
+    /// Test a risk model on your control results from after its training, or compare two models on
+    /// the same cases
     Evaluate(evaluate::Evaluate),
     /// Write the feature table, to train a model with other software
     Table {
@@ -70,8 +70,8 @@ pub enum ModelCommand {
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
     },
-    /// Approve an external model; the active model stays. Needs the role `supervisor`; the approver
-    /// must not be the model's author
+    /// Approve an external model, without changing which model is active. Needs the role
+    /// `supervisor`; the approver must not be the model's author
     Approve {
         /// Name of the model, such as lgbm/1
         model: String,

@@ -19,8 +19,8 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     rates.retain(|it| model.is_none() || it.model.is_none() || it.model.as_deref() == model);
     match registry::find(client, model).await {
         Ok(model) => health::report(health::of(client, &model).await?.as_ref()),
-        // A `Failure` means that the registry has no such model. That is allowed, because control
-        // results may name unregistered models.
+        // A `Failure` means that the registry has no such model. Ignore it, because control results
+        // may refer to unregistered models.
         Err(error) if error.is::<Failure>() => {}
         Err(error) => return Err(error),
     }

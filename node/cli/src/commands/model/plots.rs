@@ -22,7 +22,7 @@ const CURVES: [(Method, &str, &str); 4] = [
 pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
     let x = |share: f64| (60.0 + 640.0 * share).round();
     let y = |share: f64| (330.0 - 315.0 * share).round();
-    let drawn = CURVES.iter().filter_map(|it| Some((evaluation.of(it.0)?, it.1, it.2)));
+    let curves = CURVES.iter().filter_map(|it| Some((evaluation.of(it.0)?, it.1, it.2)));
     html! {
         svg viewBox=(format!("0 0 {WIDTH} 380")) role="img" aria-label="Gain curves: recall by share of cases inspected" {
             @for percent in (0..=100).step_by(20) {
@@ -33,12 +33,12 @@ pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
             }
             text x=(x(0.5)) y="372" text-anchor="middle" { "Cases inspected, highest score first" }
             text transform="translate(12 172) rotate(-90)" text-anchor="middle" { "Irregular cases found" }
-            @for (at, (performance, colour, dashes)) in drawn.enumerate() {
+            @for (index, (performance, colour, dashes)) in curves.enumerate() {
                 @let steps = performance.curve.len() as f64;
                 @let points = performance.curve.iter().zip(1..).map(|(recall, step)| {
                     format!("L{} {}", x(f64::from(step) / steps), y(recall.0))
                 });
-                @let legend = 250.0 + 20.0 * at as f64;
+                @let legend = 250.0 + 20.0 * index as f64;
                 path fill="none" stroke=(colour) stroke-width="2.5" stroke-dasharray=(dashes)
                     d=(format!("M{} {}{}M460 {legend}h34", x(0.0), y(0.0), points.collect::<String>())) {}
                 text x="502" y=(legend + 4.0) { (performance.method) }
@@ -47,7 +47,7 @@ pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
     }
 }
 
-/// Plots each feature's share of the gain.
+/// Plots feature importance: each feature's share of the total gain of all splits.
 pub(super) fn importance(features: &[Importance]) -> Markup {
     let rows = features.iter().map(|it| (it.feature.as_str(), vec![it.share.0]));
     bars("Feature importance", &[("Share of the gain", BLUE)], &rows.collect::<Vec<_>>(), |it| {
@@ -55,16 +55,16 @@ pub(super) fn importance(features: &[Importance]) -> Markup {
     })
 }
 
-/// Plots how often the cases of each origin are irregular, and how often they are selected, as
-/// multiples of the averages.
+/// Plots two rates for each origin: how often its cases are irregular, and how often they are
+/// selected. Each rate is shown as a multiple of the average over all cases.
 pub(super) fn origins(
     origins: &[&Segment],
     Evaluation { cases, findings, .. }: &Evaluation,
 ) -> Markup {
     let rows = origins.iter().map(|it| {
-        let part = it.cases.max(1) as f64 / (*cases).max(1) as f64;
+        let case_share = it.cases.max(1) as f64 / (*cases).max(1) as f64;
         let counts = [(it.findings, *findings), (it.selected, cases.div_ceil(20))];
-        let ratios = counts.map(|(count, all)| count as f64 / all.max(1) as f64 / part);
+        let ratios = counts.map(|(count, total)| count as f64 / total.max(1) as f64 / case_share);
         (it.origin.as_deref().unwrap_or_default(), ratios.into())
     });
     let series = [("Irregular", ORANGE), ("In the top 5 % of scores", BLUE)];
@@ -84,14 +84,14 @@ fn bars(
     let top = |row: usize| 28.0 + row as f64 * (BAR * series.len() as f64 + 8.0);
     html! {
         svg viewBox=(format!("0 0 {WIDTH} {}", top(rows.len()))) role="img" aria-label=(title) {
-            @for (at, (name, colour)) in series.iter().enumerate() {
-                rect x=(left + 130.0 * at as f64) y="3" width="12" height="12" fill=(colour) {}
-                text x=(left + 130.0 * at as f64 + 18.0) y="14" { (name) }
+            @for (index, (name, colour)) in series.iter().enumerate() {
+                rect x=(left + 130.0 * index as f64) y="3" width="12" height="12" fill=(colour) {}
+                text x=(left + 130.0 * index as f64 + 18.0) y="14" { (name) }
             }
             @for (row, (name, shares)) in rows.iter().enumerate() {
                 text x=(left - 8.0) y=(top(row) + BAR * series.len() as f64 / 2.0 + 4.0) text-anchor="end" { (name) }
-                @for (at, (share, (_, colour))) in shares.iter().zip(series).enumerate() {
-                    @let y = top(row) + BAR * at as f64;
+                @for (index, (share, (_, colour))) in shares.iter().zip(series).enumerate() {
+                    @let y = top(row) + BAR * index as f64;
                     @let width = ((WIDTH - left - 60.0) * share / largest).round().max(0.0);
                     rect x=(left) y=(y) width=(width) height=(BAR - 1.0) fill=(colour) {}
                     text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (label(*share)) }

@@ -31,7 +31,7 @@ const CARD: &str = "card.json";
 const WEIGHTS: &str = "model.safetensors";
 const RECORDS: &str = "records.jsonl";
 
-/// The format in the header of a training set's `manifest.jsonl`.
+/// The prefix of the format name in the header line of a training set's `manifest.jsonl`.
 pub(super) const TRAINING_SET: &str = "precinto/training-set/";
 
 /// Size limit of the weights and of the list of records.
@@ -81,7 +81,7 @@ struct TrainerCard {
 
 impl Classifier {
     async fn register(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let written: TrainerCard =
+        let trainer_card: TrainerCard =
             self.read(CARD, MAX_RECORD_BYTES, |file| Ok(serde_json::from_slice(&file)?))?;
         let weights =
             self.read(WEIGHTS, MAX_FILE_BYTES, |file| check_weights(&file).map(|()| file))?;
@@ -90,20 +90,20 @@ impl Classifier {
         let root = manifest.root().ok_or_else(|| {
             invalid(&self.directory.join(RECORDS), "the name of a member is not valid")
         })?;
-        let unnamed = json!({
-            "trained": written.trained,
-            "engine": written.engine,
+        let unnamed_card = json!({
+            "trained": trainer_card.trained,
+            "engine": trainer_card.engine,
             "file": registry::file_entry(&weights, "application/octet-stream"),
             "manifest": registry::file_entry(&cbor::encode(&manifest), "application/cbor"),
             "manifest_root": root.to_hex(),
-            "classifier": written.classifier,
-            "warnings": written.warnings,
+            "classifier": trainer_card.classifier,
+            "warnings": trainer_card.warnings,
         });
-        let mut named = unnamed.clone();
-        named["reference"] = format!("{}/0", self.name).into();
+        let mut named_card = unnamed_card.clone();
+        named_card["reference"] = format!("{}/0", self.name).into();
 
         registry::check_can_register(client).await?;
-        let card = self.check_card(client, named).await?;
+        let card = self.check_card(client, named_card).await?;
         let is_same = |other: &AnyCard| matches!(other, AnyCard::Classifier(it) if it.file == card.file && it.trained == card.trained && it.classifier == card.classifier);
         let store = async || {
             if let Some(run) = &card.classifier.federation {
@@ -115,7 +115,8 @@ impl Classifier {
             registry::store(client, &weights, &manifest, json).await
         };
         let model =
-            register_once(client, (&self.name, &unnamed, &manifest), is_same, store, json).await?;
+            register_once(client, (&self.name, &unnamed_card, &manifest), is_same, store, json)
+                .await?;
         model.map_or(Ok(()), |it| print(it, json))
     }
 
@@ -141,8 +142,9 @@ impl Classifier {
             Some(_) => ("federated classifiers", "model/4"),
             None => ("classifiers", "model/2"),
         };
-        let is_newer = |pointer: &str| matches!(pointer, "/classifier" | "/classifier/federation");
-        if faults.iter().any(|it| is_newer(&it.pointer) && it.code == "unknown-field") {
+        let is_newer_field =
+            |pointer: &str| matches!(pointer, "/classifier" | "/classifier/federation");
+        if faults.iter().any(|it| is_newer_field(&it.pointer) && it.code == "unknown-field") {
             let message = format!("the node files model cards under a schema that has no {kind}");
             let hint = format!(
                 "upgrade the node; if a table schema-model is in force, publish {schema} in it"
@@ -185,13 +187,16 @@ fn check_weights(file: &[u8]) -> anyhow::Result<()> {
         serde_json::from_slice(header).context("not a safetensors file")?;
     let end = tensors.values().filter_map(|it| it["data_offsets"][1].as_u64()).max();
     let end = end.context("the file has no tensors")?;
-    let found = data.len() as u64;
-    ensure!(end == found, "the header lists {end} bytes of weights, but the file has {found}");
+    let data_bytes = data.len() as u64;
+    ensure!(
+        end == data_bytes,
+        "the header lists {end} bytes of weights, but the file has {data_bytes}"
+    );
     Ok(())
 }
 
-/// Returns the listed records in the order of a manifest. The header of a training set, and a
-/// repeated line, are skipped.
+/// Parses a list of records, and sorts them as a manifest requires. Skips duplicates, and the
+/// header line of a training set.
 pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     #[derive(Deserialize)]
     struct Line {
@@ -226,20 +231,20 @@ pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     Ok(records)
 }
 
-/// Calls `store` to upload the model's files, then files its card under the family's next free
-/// name.
+/// Calls `store` to upload the model's files, then registers its card under the first free name of
+/// the form `<family>/<number>`.
 ///
 /// If the model is already registered, prints that registration and returns `None`. A registration
 /// matches if it satisfies `is_same`, has the same training records, and is not withdrawn.
 pub(super) async fn register_once(
     client: &Client,
-    (family, unnamed, manifest): (&str, &Value, &Manifest),
+    (family, unnamed_card, manifest): (&str, &Value, &Manifest),
     is_same: impl Fn(&AnyCard) -> bool,
     store: impl AsyncFn() -> anyhow::Result<()>,
     json: bool,
 ) -> anyhow::Result<Option<RegisteredModel<Value>>> {
-    // A concurrent registration of the same model takes one of these names, and the next attempt
-    // finds that model.
+    // Look for an existing registration before every attempt: the previous name may have been taken
+    // by a concurrent registration of the same model.
     for (attempt, name) in registry::next_names(client, family).await?.into_iter().enumerate() {
         for model in registry::all(client).await? {
             // Compare the records instead of the manifests' digests, which always differ because of
@@ -261,7 +266,7 @@ pub(super) async fn register_once(
         if attempt == 0 {
             store().await?;
         }
-        let mut card = unnamed.clone();
+        let mut card = unnamed_card.clone();
         card["reference"] = name.into();
         if let Some(model) = registry::file_card(client, card).await? {
             return Ok(Some(model));

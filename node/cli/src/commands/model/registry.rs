@@ -42,8 +42,8 @@ use crate::{
 /// Name of the record type.
 pub(super) const MODEL: &str = "model";
 
-/// Number of names to try for a new model. The next name may belong to an erased model, or to a
-/// concurrent registration.
+/// Number of names to try for a new model. Several attempts may be needed, because an erased model
+/// or a concurrent registration may hold a name.
 const NAME_ATTEMPTS: u64 = 100;
 
 /// A registered model.
@@ -88,7 +88,8 @@ pub(super) fn family(name: &str) -> Result<String, &'static str> {
 /// work.
 pub(super) async fn check_can_register(client: &Client) -> anyhow::Result<()> {
     check_contract(client).await?;
-    // Only an analyst may check a card, so this request fails exactly when filing would.
+    // Test the account's role by validating an empty card. Validation needs the role `analyst`, as
+    // registration does.
     let empty = serde_json::value::to_raw_value(&serde_json::json!({}))?;
     client.file_records(MODEL, &[empty], BatchMode::Check, None).await?;
     Ok(())
@@ -107,10 +108,10 @@ async fn check_contract(client: &Client) -> anyhow::Result<()> {
 }
 
 impl UnregisteredModel {
-    /// Returns the model's card under a name.
+    /// Builds the model's card, with `reference` as the model's name.
     pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
         let model = Model::read(&self.file)?;
-        let of_evaluation = self.evaluation.iter().flat_map(Evaluation::warnings);
+        let evaluation_warnings = self.evaluation.iter().flat_map(Evaluation::warnings);
         let card = Card {
             reference,
             trained: now()?,
@@ -131,13 +132,13 @@ impl UnregisteredModel {
             currency: self.currency,
             calibration: self.calibration,
             threats: self.threats.clone(),
-            warnings: of_evaluation
+            warnings: evaluation_warnings
                 .chain(self.data.warnings())
                 .chain(self.warnings.clone())
                 .collect(),
         };
-        // Serializing rounds the metrics as in a stored card, so that every command prints the same
-        // values.
+        // Convert to JSON and back, which rounds the metrics as in a stored card. Every command
+        // then prints the same values.
         Ok(serde_json::from_value(serde_json::to_value(card)?)?)
     }
 
@@ -187,7 +188,7 @@ pub(super) async fn store(
     Ok(())
 }
 
-/// Returns the names to try in turn, from `<family>/<next number>` on.
+/// Returns the candidate names for a new model, in order, starting at `<family>/<next number>`.
 pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<Vec<String>> {
     let number = |it: &RegisteredModel| {
         it.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
@@ -196,12 +197,13 @@ pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<
     Ok((last + 1..=last + NAME_ATTEMPTS).map(|it| format!("{family}/{it}")).collect())
 }
 
-/// Returns the error for a family whose [`next_names`] are all taken.
+/// Returns the error to report when every name from [`next_names`] is taken.
 pub(super) fn names_taken(family: &str) -> anyhow::Error {
     anyhow::anyhow!("the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name")
 }
 
-/// Files a card whose files are stored. Returns `None` if its name is taken.
+/// Submits a card as a `model` record. The model's files must already be uploaded. Returns `None`
+/// if the card's name is taken.
 pub(super) async fn file_card<C: Serialize>(
     client: &Client,
     card: C,
@@ -232,7 +234,7 @@ pub(super) fn describe_faults(faults: &[Fault]) -> String {
     faults.collect::<Vec<_>>().join("; ")
 }
 
-/// Returns the status in a version of a model's record.
+/// Returns the model's status according to one version of its record.
 pub(super) fn status(record: &KeptRecord) -> String {
     let facts = additions::ModelFacts::deserialize(&record.public.facts).unwrap_or_default();
     if record.withdrawn.is_some() { "withdrawn".into() } else { facts.status }
@@ -271,22 +273,22 @@ pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<
         Some(name) => it.card.reference() == name,
         None => it.status == ModelStatus::Active.name(),
     };
-    if let Some(at) = models.iter().position(is_match) {
-        return Ok(models.swap_remove(at));
+    if let Some(index) = models.iter().position(is_match) {
+        return Ok(models.swap_remove(index));
     }
-    let known: Vec<&str> = models.iter().map(|it| it.card.reference()).collect();
+    let known_names: Vec<&str> = models.iter().map(|it| it.card.reference()).collect();
     Err(match name {
-        _ if known.is_empty() => {
+        _ if known_names.is_empty() => {
             let hint = "train a model with `precinto model train`";
             Failure::failed("unknown-model", "your administration has no models", hint)
         }
         Some(name) => Failure::failed(
             "unknown-model",
             format!("model {name:?} not found: it was never registered, or was erased"),
-            suggest::hint(name, &known),
+            suggest::hint(name, &known_names),
         ),
         None => {
-            let hint = format!("specify a model, such as {}", known[0]);
+            let hint = format!("specify a model, such as {}", known_names[0]);
             Failure::failed("no-active-model", "no model is active", hint)
         }
     }
@@ -335,12 +337,12 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         #[serde(skip_serializing_if = "Option::is_none")]
         health: Option<ModelHealth>,
     }
-    let mut listed = Vec::new();
+    let mut entries = Vec::new();
     for model in models {
-        listed.push(ListEntry { health: health::of(client, &model).await?, model });
+        entries.push(ListEntry { health: health::of(client, &model).await?, model });
     }
     if json {
-        output::json(&serde_json::json!({ "models": listed }));
+        output::json(&serde_json::json!({ "models": entries }));
         return Ok(());
     }
     let mut table = Table::new([
@@ -354,7 +356,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         "SINCE TRAINING",
         "WARNINGS",
     ]);
-    for ListEntry { model: RegisteredModel { status, card, .. }, health } in listed {
+    for ListEntry { model: RegisteredModel { status, card, .. }, health } in entries {
         let (kind, data, members, auc) = match &card {
             AnyCard::Risk(card) => {
                 let sources = &card.data.sources;
@@ -381,9 +383,9 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         };
         let current = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
         let mut warnings: Vec<&str> = current.collect();
-        let on_card = card.warnings().iter().map(|it| it.code.as_str());
-        warnings.extend(on_card.filter(|it| !warnings.contains(it)).collect::<Vec<_>>());
-        let since = health.as_ref().and_then(|it| it.since_training.as_ref()).map(|it| {
+        let card_warnings = card.warnings().iter().map(|it| it.code.as_str());
+        warnings.extend(card_warnings.filter(|it| !warnings.contains(it)).collect::<Vec<_>>());
+        let since_training = health.as_ref().and_then(|it| it.since_training.as_ref()).map(|it| {
             match it
                 .auc
                 .as_ref()
@@ -402,7 +404,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
             data,
             members.len().to_string(),
             auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.value.0)),
-            since.unwrap_or_else(|| "-".into()),
+            since_training.unwrap_or_else(|| "-".into()),
             warnings.join(", "),
         ]);
     }
@@ -420,13 +422,13 @@ pub(super) async fn activate(
     let health = health::of(client, &model).await?;
     let previous =
         all(client).await?.into_iter().find(|it| it.status == ModelStatus::Active.name());
-    let done = match reason {
+    let outcome = match reason {
         Some(reason) => {
             client.activate_model_with_reason(&model.id, reason, Some(WAIT)).received().await?
         }
         None => client.activate_model(&model.id, Some(WAIT)).received().await?,
     };
-    conclude(&done, &format!("Model {name} is active."), json)?;
+    report_outcome(&outcome, &format!("Model {name} is active."), json)?;
     health::report(health.as_ref());
     if json {
         return Ok(());
@@ -455,23 +457,27 @@ pub(super) async fn approve(
     json: bool,
 ) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
-    let done = client.approve_model(&model.id, reason, Some(WAIT)).received().await?;
-    conclude(&done, &format!("Model {name} is approved."), json)?;
+    let outcome = client.approve_model(&model.id, reason, Some(WAIT)).received().await?;
+    report_outcome(&outcome, &format!("Model {name} is approved."), json)?;
     health::report(health::of(client, &model).await?.as_ref());
     Ok(())
 }
 
 pub(super) async fn retire(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
-    let done =
+    let outcome =
         client.retire_model(&find(client, Some(name)).await?.id, Some(WAIT)).received().await?;
-    conclude(&done, &format!("Model {name} is retired."), json)
+    report_outcome(&outcome, &format!("Model {name} is retired."), json)
 }
 
-fn conclude(done: &Received<TransactionAnswer>, message: &str, json: bool) -> anyhow::Result<()> {
+fn report_outcome(
+    outcome: &Received<TransactionAnswer>,
+    message: &str,
+    json: bool,
+) -> anyhow::Result<()> {
     if json {
-        return tx::report(done, json);
+        return tx::report(outcome, json);
     }
-    tx::check_final(done)?;
+    tx::check_final(outcome)?;
     output::line(format_args!("{message}"));
     Ok(())
 }

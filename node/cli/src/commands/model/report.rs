@@ -47,7 +47,7 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
                 @if let Some(it) = lifecycle.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
                     p { strong { "Since training: " } (it.summary) }
                 }
-                @if let Some(evaluation) = &card.evaluation { (evaluated(evaluation)) }
+                @if let Some(evaluation) = &card.evaluation { (evaluation_section(evaluation)) }
                 @if !card.threats.is_empty() {
                     h2 { "Threats" }
                     p { (card::THREATS) }
@@ -84,12 +84,12 @@ fn page(card: &Card, status: &str, lifecycle: Option<&Lifecycle>) -> Markup {
     }
 }
 
-fn evaluated(evaluation: &Evaluation) -> Markup {
+fn evaluation_section(evaluation: &Evaluation) -> Markup {
     let segments = evaluation.segments.iter();
     let (origins, others): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
     html! {
         h2 { "Performance" }
-        @if let Some(border) = card::random_control_summary(evaluation) { p.lead { (border) } }
+        @if let Some(random_summary) = card::random_control_summary(evaluation) { p.lead { (random_summary) } }
         @if let Some(gain) = card::gain(evaluation) { p { (gain) } }
         (plots::gain_curves(evaluation))
         p {

@@ -1,4 +1,4 @@
-//! `precinto model evaluate --scores`: the test of an external model whose scores are in a file.
+//! `precinto model evaluate --scores`: evaluates an external model from a file of its scores.
 //! Nothing is stored.
 
 use std::{collections::BTreeMap, path::Path};
@@ -18,7 +18,8 @@ use crate::{exit::Failure, reading};
 
 const COLUMNS: [&str; 2] = ["reference", "score"];
 
-/// Tests `model` with the scores of a file, and `against` on the same cases.
+/// Evaluates `model` using the scores in `file`. If `against` specifies a second model, evaluates
+/// that model on the same cases.
 pub(super) async fn evaluate(
     client: &Client,
     file: &Path,
@@ -29,41 +30,43 @@ pub(super) async fn evaluate(
     let mut scores = read(file)?;
     let mut models = vec![registry::find(client, Some(model)).await?];
     let hint = "name the external model of the scores first, and the other model in --against";
-    let is_fit = matches!(models[0].card, AnyCard::External(_)) && against != Some(model);
+    let is_valid_choice = matches!(models[0].card, AnyCard::External(_)) && against != Some(model);
     ensure!(
-        is_fit,
+        is_valid_choice,
         Failure::failed("invalid-model", format!("cannot test {model} with --scores"), hint)
     );
     if against.is_some() {
         models.push(registry::find(client, against).await?);
     }
     let member = client.status().await?.member;
-    let listed = scores.len();
+    let score_count = scores.len();
     let mut inputs =
         data::read_with(client, ResultsQuery::default(), None, json, |owner, document, result| {
             let reference = document["reference"].as_str().filter(|_| owner == member);
             result.set_score(model, reference.and_then(|it| scores.remove(it)));
         })
         .await?;
-    let unknown = scores.keys().next().map(|first| {
-        format!("{} of the {listed} references in {} name none of your control results; the first is {first:?}", scores.len(), file.display())
+    let unknown_references = scores.keys().next().map(|first| {
+        format!("{} of the {score_count} references in {} name none of your control results; the first is {first:?}", scores.len(), file.display())
     });
-    if let Some(message) = unknown.as_ref().filter(|_| scores.len() == listed) {
+    if let Some(message) = unknown_references.as_ref().filter(|_| scores.len() == score_count) {
         let hint = "write the references as they are on record, with their leading zeros";
         return Err(Failure::failed("unknown-record", message, hint).into());
     }
     let mut candidates = Vec::new();
     for it in &models {
-        let (file, described) =
+        let (file, description) =
             describe(client, it, it.card.reference() == model, &inputs, json).await?;
-        candidates.push(described.load(&file)?);
+        candidates.push(description.load(&file)?);
     }
     inputs.retain(|it| !it.findings_only);
     let references = data::references(client, &inputs, &[]).await?;
     let results: Vec<_> = inputs.into_iter().map(|it| it.result).collect();
     let mut review =
         review(&member, (&results, &references), &candidates, (period, data::today()?));
-    review.warnings.extend(unknown.map(|it| Warning::new("unknown-references", it + ".")));
+    review
+        .warnings
+        .extend(unknown_references.map(|it| Warning::new("unknown-references", it + ".")));
     Ok(review)
 }
 
@@ -84,7 +87,7 @@ async fn describe(
         )),
         AnyCard::External(_) => {
             let records = model.manifest(client, json).await?.records;
-            let is_listed = |input: &&Input| {
+            let is_training_record = |input: &&Input| {
                 records
                     .binary_search_by_key(&(&input.record.owner, input.record.id), |it| {
                         (&it.owner, it.id)
@@ -93,7 +96,7 @@ async fn describe(
             };
             let days = inputs
                 .iter()
-                .filter(is_listed)
+                .filter(is_training_record)
                 .map(|it| it.result.unpack().consignment().day().0 + 1);
             let judged_from_ms = match is_from_file {
                 true => 0,
@@ -116,9 +119,9 @@ async fn describe(
 fn read(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
     let mut scores = BTreeMap::new();
     let start = |head: Head| {
-        let at = |name: &str| {
+        let column_index = |name: &str| {
             let found = Vec::from_iter(
-                (0..head.headings.len()).filter(|at| fold(&head.headings[*at]) == name),
+                (0..head.headings.len()).filter(|index| fold(&head.headings[*index]) == name),
             );
             let [only] = found[..] else {
                 let message = format!("the table must have one column {name:?}");
@@ -130,23 +133,24 @@ fn read(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
             };
             Ok(only)
         };
-        Ok([at(COLUMNS[0])?, at(COLUMNS[1])?])
+        Ok([column_index(COLUMNS[0])?, column_index(COLUMNS[1])?])
     };
     let add = |columns: &mut [usize; 2], row: Row| {
-        let bad = |message: String, hint: &str| Error::new("bad-rows", message, hint).at(row.line);
+        let row_error =
+            |message: String, hint: &str| Error::new("bad-rows", message, hint).at(row.line);
         if let Some(problem) = &row.problem {
-            return Err(bad(problem.clone(), "write one cell for each column"));
+            return Err(row_error(problem.clone(), "write one cell for each column"));
         }
-        let [reference, text] = columns.map(|at| row.cells[at].text());
+        let [reference, text] = columns.map(|index| row.cells[index].text());
         let score = text.parse().ok().filter(|it| (0.0..=1.0).contains(it));
         let score = score.ok_or_else(|| {
-            bad(
+            row_error(
                 format!("{text:?} is not a score"),
                 "write a number from 0 to 1, with a decimal point",
             )
         })?;
         match scores.insert(reference.to_owned(), score) {
-            Some(other) if other != score => Err(bad(
+            Some(other) if other != score => Err(row_error(
                 format!("{reference:?} has two scores"),
                 "write one for each control result, such as the highest",
             )),

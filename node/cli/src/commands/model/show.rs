@@ -46,16 +46,17 @@ pub struct Show {
 #[derive(Serialize)]
 pub(super) struct Lifecycle {
     history: Vec<StatusChange>,
-    /// `None` for a withdrawn model, whose manifest is no longer served, and for a classifier if
-    /// the account may not read reference data.
+    /// The changes to the training records. `None` if the model is withdrawn, because the node no
+    /// longer serves its manifest. Also `None` for a classifier if the account may not read
+    /// reference data.
     pub(super) changes: Option<Changes>,
     /// `None` for a withdrawn model and for a classifier.
     pub(super) health: Option<ModelHealth>,
-    /// For a federated model that is not withdrawn: `in-force`, or why its agreement does not bind
-    /// all participants.
+    /// The status of a federated model's agreement, such as `in-force`. `None` if the model is
+    /// withdrawn or not federated.
     agreement: Option<String>,
-    /// The other participants of a federated model. Only they know the changes to their scans,
-    /// which `changes` omits.
+    /// The other participants of a federated model. `changes` does not cover their scans, because
+    /// this node does not know which scans they contributed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     changes_unknown: Vec<String>,
 }
@@ -91,8 +92,8 @@ impl Show {
             let member = &model.member;
             let id = &model.id;
             let fields = &format!("/reference,/file/sha256{run}");
-            let of = ProofOf::Record { record_type: MODEL, member, id, version: None, fields };
-            write_file(path, &proof::fetch(client, of).await?.encode())?;
+            let subject = ProofOf::Record { record_type: MODEL, member, id, version: None, fields };
+            write_file(path, &proof::fetch(client, subject).await?.encode())?;
         }
         if json {
             #[derive(Serialize)]
@@ -194,8 +195,8 @@ impl Lifecycle {
         let mut table = Table::new(["STATUS", "SINCE (UTC)", "APPROVER (PSEUDONYM)", "REASON"]);
         for it in &self.history {
             let approver = it.approved_by.clone().unwrap_or_default();
-            let absent = if it.reason_unreadable { "(cannot be decrypted)" } else { "" };
-            let reason = output::plain(it.reason.as_deref().unwrap_or(absent));
+            let placeholder = if it.reason_unreadable { "(cannot be decrypted)" } else { "" };
+            let reason = output::plain(it.reason.as_deref().unwrap_or(placeholder));
             table.row([it.status.clone(), output::time(it.recorded_ms), approver, reason]);
         }
         table

@@ -1,4 +1,5 @@
-//! `precinto model table`: the feature table and its lineage, for training with other software.
+//! `precinto model table`: writes the feature table, for training with other software. The table's
+//! *lineage* (`table.json`) records the data from which it was built.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -54,10 +55,10 @@ pub(super) struct Lineage {
     /// SHA-256 of `weights.csv`; a table of feature version 1 has no weights.
     #[serde(skip_serializing_if = "Option::is_none")]
     weights_sha256: Option<String>,
-    /// The currency of the amounts among the features.
+    /// The currency of the features that are monetary amounts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) currency: Option<Currency>,
-    /// Warnings about missing exchange rates and correlations.
+    /// Warnings about missing exchange rates and HS correlation tables.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<Warning>,
     manifest_root: String,
@@ -78,17 +79,18 @@ pub(crate) fn cells(features: &Features) -> impl Iterator<Item = String> {
 pub(super) async fn write(
     client: &Client,
     directory: &Path,
-    incomplete: bool,
+    allow_incomplete: bool,
     xlsx: bool,
     json: bool,
 ) -> anyhow::Result<()> {
     let name = directory.display();
-    let is_free = fs::read_dir(directory).map_or(!directory.exists(), |mut it| it.next().is_none());
+    let is_empty =
+        fs::read_dir(directory).map_or(!directory.exists(), |mut it| it.next().is_none());
     ensure!(
-        is_free,
+        is_empty,
         Failure::failed("not-empty", format!("{name} is not empty"), "specify a new directory")
     );
-    let coverage = TRAINING_RESULTS.wait(client, incomplete).await?;
+    let coverage = TRAINING_RESULTS.wait(client, allow_incomplete).await?;
     let query = ResultsQuery { export: true, ..ResultsQuery::default() };
     let inputs = data::read(client, query, Some(&coverage), json).await?;
     let set = data::training_set(client, inputs, &[], usize::MAX).await?;
@@ -124,7 +126,7 @@ pub(super) async fn write(
         data: set.data(),
         incomplete: describe_missing(&coverage),
     };
-    // Written last: a directory without this file is not a table.
+    // Write this file last, so that an incomplete directory is never accepted as a table.
     write_file(&directory.join(LINEAGE), &serde_json::to_vec_pretty(&lineage)?)?;
     if json {
         output::json(&lineage);
@@ -175,7 +177,8 @@ pub(super) fn features(
     Ok(BufReader::new(File::open(directory.join(TABLE))?).lines().skip(1).map(parse))
 }
 
-/// Reads a table's lineage and manifest, and checks that its three files belong together.
+/// Reads a table's lineage and manifest. Checks that the manifest and `features.csv` match the
+/// digests in the lineage.
 pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
     let invalid = |file: &str, problem: &dyn std::fmt::Display| {
         let message = format!("{}: {problem}", directory.join(file).display());
@@ -187,17 +190,17 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
     };
     let lineage = serde_json::from_slice(&input::read_all(&directory.join(LINEAGE), MAX_BYTES)?);
     let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE, &error))?;
-    let other_features = "the table uses an unknown feature version";
+    let unknown_version = "the table uses an unknown feature version";
     ensure!(
         Feature::of_version(lineage.feature_version).is_some(),
-        invalid(LINEAGE, &other_features)
+        invalid(LINEAGE, &unknown_version)
     );
-    let altered = format!("the file does not match its digest in {LINEAGE}");
+    let digest_mismatch = format!("the file does not match its digest in {LINEAGE}");
     let manifest = cbor::decode(&input::read_all(&directory.join(MANIFEST), MAX_BYTES)?);
     let manifest: Manifest = manifest.map_err(|error| invalid(MANIFEST, &error))?;
     let root = manifest.root().map(|it| it.to_hex());
-    ensure!(root.as_ref() == Some(&lineage.manifest_root), invalid(MANIFEST, &altered));
+    ensure!(root.as_ref() == Some(&lineage.manifest_root), invalid(MANIFEST, &digest_mismatch));
     let mut table = File::open(directory.join(TABLE)).map_err(|error| invalid(TABLE, &error))?;
-    ensure!(digest(&mut table)?.0.to_hex() == lineage.sha256, invalid(TABLE, &altered));
+    ensure!(digest(&mut table)?.0.to_hex() == lineage.sha256, invalid(TABLE, &digest_mismatch));
     Ok((lineage, manifest))
 }

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{exit::Failure, output, proof};
 
-/// The kind of record that a kind of model is trained on.
+/// A kind of training data: control results or scans.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct DataKind {
     pub(crate) record_type: &'static str,
@@ -68,8 +68,8 @@ impl Trace {
         let model = registry::find(client, Some(&self.model)).await?;
         let owner = self.member.as_deref().unwrap_or(&model.member);
         let manifest = model.manifest(client, json).await?;
-        // A federated model's manifest lacks the partners' scans, so a proof of absence would be
-        // wrong.
+        // Refuse to trace a partner's scan in a federated model. The manifest omits partners'
+        // scans, so a proof of absence would be wrong.
         if let AnyCard::Classifier(card) = &model.card
             && owner != model.member
             && card.classifier.sources.iter().any(|it| it.member == owner)
@@ -83,15 +83,20 @@ impl Trace {
         }
         let kind = DataKind::of(&model.card);
         let id = self.record_id(client, kind, owner).await?;
-        let bundle = async |record_type, member, id: &str, fields: &str| {
-            let of = ProofOf::Record { record_type, member, id, version: None, fields };
-            proof::fetch(client, of).await
+        let fetch_proof = async |record_type, member, id: &str, fields: &str| {
+            let subject = ProofOf::Record { record_type, member, id, version: None, fields };
+            proof::fetch(client, subject).await
         };
-        let record = bundle(kind.record_type, owner, &id.to_string(), "").await?;
+        let record = fetch_proof(kind.record_type, owner, &id.to_string(), "").await?;
         let membership = manifest.prove(owner, &id);
         let trace = trace::Trace {
-            model: bundle(MODEL, &model.member, &model.id, &format!("/reference,{ROOT_POINTER}"))
-                .await?,
+            model: fetch_proof(
+                MODEL,
+                &model.member,
+                &model.id,
+                &format!("/reference,{ROOT_POINTER}"),
+            )
+            .await?,
             record,
             membership: membership.context("the model's training manifest is not sorted")?,
         };
@@ -145,7 +150,8 @@ impl DataKind {
         }
     }
 
-    /// States the outcome of a trace. `version` is the one that the model was trained on, if any.
+    /// Describes the outcome of a trace. `version` is the record version that the model was trained
+    /// on, if any.
     pub(crate) fn describe(
         self,
         owner: &str,

@@ -67,8 +67,8 @@ pub struct Train {
     incomplete: bool,
 }
 
-fn up_to(most: usize) -> RangedU64ValueParser<usize> {
-    RangedU64ValueParser::new().range(1..=most as u64)
+fn up_to(max: usize) -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(1..=max as u64)
 }
 
 fn learning_rate(text: &str) -> Result<f32, &'static str> {
@@ -107,16 +107,18 @@ impl Train {
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
         let coverage = TRAINING_RESULTS.wait(client, self.incomplete).await?;
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
-        // In a time zone ahead of UTC, a control's local date can be later than the UTC date of its
-        // entry.
-        let last = |it: ControlResult| Date::of_ms(it.known_ms()).max(it.consignment().day());
-        inputs.retain(|it| self.until.is_none_or(|day| last(it.result.unpack()) <= day));
-        // Also check the agreements that were in force before the read. If one ended during the
-        // read, its results are incomplete.
-        let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
-        let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
-        let mut used = BTreeSet::from_iter(before);
-        used.extend(read);
+        // Use the later of the two dates: in a time zone ahead of UTC, a control's local date can
+        // be after the UTC date on which its result became known.
+        let known_day = |it: ControlResult| Date::of_ms(it.known_ms()).max(it.consignment().day());
+        inputs.retain(|it| self.until.is_none_or(|day| known_day(it.result.unpack()) <= day));
+        // Collect the agreements to check after training. Include those that were in force before
+        // the results were read: if one ended during the read, some results are missing.
+        let agreements_before =
+            coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
+        let agreements_read =
+            inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
+        let mut used_agreements = BTreeSet::from_iter(agreements_before);
+        used_agreements.extend(agreements_read);
 
         let mut progress = Progress::new("Training", None, !json);
         progress.add(0);
@@ -130,8 +132,11 @@ impl Train {
         let TrainingOutput { file, calibration, evaluation, threats, warnings } =
             trained.map_err(refusal)?;
         drop(progress);
-        data::check_agreements(client, used.iter().map(|(member, id)| (member.as_str(), id)))
-            .await?;
+        data::check_agreements(
+            client,
+            used_agreements.iter().map(|(member, id)| (member.as_str(), id)),
+        )
+        .await?;
 
         let incomplete = describe_missing(&coverage).map(|it| Warning::new("incomplete", it + "."));
         Ok(UnregisteredModel {
@@ -169,17 +174,18 @@ fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, O
         irregularity: String,
     }
     let [truth, declarations] = ["truth.jsonl", "declarations.jsonl"].map(|it| sample.join(it));
-    let at =
+    let location =
         |file: &Path, place: precinto_import::Place| format!("{}, line {place}", file.display());
     let mut irregular = BTreeMap::new();
     for it in documents::read(&truth)? {
-        let read: Irregular =
-            serde_json::from_str(&it.text).with_context(|| at(&truth, it.place))?;
-        irregular.insert(read.reference, read.irregularity);
+        let entry: Irregular =
+            serde_json::from_str(&it.text).with_context(|| location(&truth, it.place))?;
+        irregular.insert(entry.reference, entry.irregularity);
     }
     let case = |it: documents::Document| {
-        let declaration = read_declaration(it.text.as_bytes())
-            .map_err(|faults| anyhow::anyhow!("{}: {}", at(&declarations, it.place), faults[0]))?;
+        let declaration = read_declaration(it.text.as_bytes()).map_err(|faults| {
+            anyhow::anyhow!("{}: {}", location(&declarations, it.place), faults[0])
+        })?;
         let label = declaration["reference"].as_str().and_then(|it| irregular.get(it)).cloned();
         Ok((Consignment::of_declaration(&declaration, member), label))
     };

@@ -27,8 +27,8 @@ use crate::{
     target::Target,
 };
 
-/// Maximum wait for the nodes to elect a leader and become ready, which allows for a busy machine.
-/// A node that exits is reported immediately.
+/// Maximum wait for the nodes to elect a leader and become ready. It is long enough for a busy
+/// machine. A node that exits is reported immediately.
 const READY_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Interval between readiness checks of a starting node.
@@ -67,9 +67,9 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
         running.push((node.id, start(dir, node)?));
     }
     let network = Network { genesis: &genesis, nodes: &nodes, dir };
-    let served = serve(network, args.samples && is_new, &mut running).await;
+    let result = serve(network, args.samples && is_new, &mut running).await;
     stop(&mut running).await;
-    served
+    result
 }
 
 /// Compiles the contracts once for all nodes. Otherwise each node would compile them at its first
@@ -94,7 +94,8 @@ fn start(dir: &Path, node: &Node) -> anyhow::Result<Child> {
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log)
-        // Ctrl-C in the terminal reaches this process alone, which then stops the nodes in turn.
+        // Use a separate process group, so that Ctrl-C reaches only this process, which then stops
+        // the nodes.
         .process_group(0)
         .spawn()
         .with_context(|| format!("cannot start node {}", node.id))
@@ -146,9 +147,9 @@ async fn serve(
 /// Waits until the node reports that it is ready.
 async fn wait_until_ready(dir: &Path, node: u64) -> anyhow::Result<()> {
     let client = Target::of_node(dir, node)?.client()?;
-    let until = Instant::now() + READY_TIMEOUT;
+    let deadline = Instant::now() + READY_TIMEOUT;
     while !client.readiness().await.is_ok_and(|readiness| readiness.ready) {
-        if Instant::now() >= until {
+        if Instant::now() >= deadline {
             let log = node_dir(dir, node).join("node.log");
             bail!("node {node} is not ready after {READY_TIMEOUT:?}: see {}", log.display());
         }
@@ -180,7 +181,7 @@ async fn next_exit(nodes: &mut [(u64, Child)]) -> (u64, std::process::ExitStatus
 async fn stop(nodes: &mut [(u64, Child)]) {
     for (_, child) in nodes.iter() {
         if let Some(pid) = child.id().and_then(|id| rustix::process::Pid::from_raw(id as i32)) {
-            // The process may have exited in the meantime.
+            // Ignore errors: the process may already have exited.
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
         }
     }
@@ -202,13 +203,13 @@ async fn print_overview(network: Network<'_>) -> anyhow::Result<()> {
     for (node, client) in &clients {
         let status = client.status().await?;
         let target = Target::of_node(dir, node.id)?;
-        let leads = if status.leader == Some(node.id) { "leader" } else { "" };
+        let leader_mark = if status.leader == Some(node.id) { "leader" } else { "" };
         table.row([
             node.member.clone(),
             node.id.to_string(),
             status.role,
             target.url().to_owned(),
-            leads.to_owned(),
+            leader_mark.to_owned(),
             status.as_of.height.to_string(),
         ]);
     }
@@ -221,7 +222,7 @@ async fn print_overview(network: Network<'_>) -> anyhow::Result<()> {
 /// Prints the address of each member's explorer, with the sample logins of its officer and
 /// supervisor.
 fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
-    // A damaged file must not stop the network.
+    // Only warn if the logins file is damaged, because that must not stop the network.
     let logins = logins::read(dir).unwrap_or_else(|error| {
         output::notice(format_args!("warning: {error:#}"));
         Vec::new()
@@ -260,45 +261,45 @@ fn has_contract(genesis: &Genesis, name: &str) -> bool {
 /// Returns example commands to try next. They use an operator from the first node's sample.
 fn next_steps(genesis: &Genesis, dir: &Path) -> String {
     let owner = genesis.nodes[0].member.as_str();
-    let unknown = || ("SCHEME IDENTIFIER".to_owned(), "NUMBER".to_owned());
-    let (operator, number) = sample::first_operator(dir, owner).unwrap_or_else(unknown);
-    let other = genesis.nodes.iter().map(|node| node.member.as_str()).find(|id| *id != owner);
-    let other = other.unwrap_or(owner);
-    let at = if dir == Path::new("network") {
+    let placeholders = || ("SCHEME IDENTIFIER".to_owned(), "NUMBER".to_owned());
+    let (operator, number) = sample::first_operator(dir, owner).unwrap_or_else(placeholders);
+    let partner = genesis.nodes.iter().map(|node| node.member.as_str()).find(|id| *id != owner);
+    let partner = partner.unwrap_or(owner);
+    let dir_option = if dir == Path::new("network") {
         String::new()
     } else {
         format!("--dir {} ", dir.display())
     };
-    let me = std::env::current_exe().map(|path| path.display().to_string());
-    let me = me.unwrap_or_else(|_| "precinto".into());
+    let executable = std::env::current_exe().map(|path| path.display().to_string());
+    let executable = executable.unwrap_or_else(|_| "precinto".into());
     let sample = sample::folder(dir, owner);
     let analytics = match sample.exists() && has_contract(genesis, model::CONTRACT) {
         false => String::new(),
         true => format!(
-            "\n  precinto {at}--at {owner} --account analyst model train --truth {sample}\
+            "\n  precinto {dir_option}--at {owner} --account analyst model train --truth {sample}\
              \n      train a risk model on the pooled results, and compare it with a model without pooling (the gain differs by member)\
-             \n  precinto {at}--at {owner} --account supervisor model activate risk/1\
+             \n  precinto {dir_option}--at {owner} --account supervisor model activate risk/1\
              \n      approve the model (four-eyes approval)\
-             \n  precinto {at}--at {owner} score {sample}/declarations.jsonl --top 3\
+             \n  precinto {dir_option}--at {owner} score {sample}/declarations.jsonl --top 3\
              \n      show the three riskiest declarations, with reasons",
             sample = sample.display()
         ),
     };
     format!(
         "\nThe network is running. In another terminal, try:\n\
-         \n  alias precinto={me}\n\
-         \n  precinto {at}--at {other} aeo show {operator}\
+         \n  alias precinto={executable}\n\
+         \n  precinto {dir_option}--at {partner} aeo show {operator}\
          \n      as another administration, check whether this operator is an AEO\
-         \n  precinto {at}--at {other} aeo history {operator}\
+         \n  precinto {dir_option}--at {partner} aeo history {operator}\
          \n      show which member recorded each change, and when\
-         \n  precinto {at}--at {owner} aeo suspend {operator} {number} --reason examination\
+         \n  precinto {dir_option}--at {owner} aeo suspend {operator} {number} --reason examination\
          \n      suspend the authorization (only the issuer can do this)\
-         \n  precinto {at}--at {other} events follow --from 0\
+         \n  precinto {dir_option}--at {partner} events follow --from 0\
          \n      print events as they are committed\
-         \n  precinto {at}--at {owner} record find control-result --finding discrepancy\
+         \n  precinto {dir_option}--at {owner} record find control-result --finding discrepancy\
          \n      find discrepancies in this member's control results and in those that partners share\
          {analytics}\
-         \n  precinto {at}status\
+         \n  precinto {dir_option}status\
          \n      show all nodes, and how much of the log each node has signed\n\
          \nPress Ctrl-C to stop the network. After a restart, the network continues with the same ledger."
     )

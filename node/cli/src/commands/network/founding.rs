@@ -36,7 +36,7 @@ pub fn draft(config: &Path, contracts: &Path, to: &Path, json: bool) -> anyhow::
     Ok(())
 }
 
-/// Joins a draft or a welcome.
+/// Joins a network, using a draft file or a welcome file.
 pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyhow::Result<()> {
     if welcome::is_welcome(file)? {
         ensure!(
@@ -52,12 +52,12 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
         return Ok(());
     }
     let mut draft = Draft::read(file)?;
-    let joined = draft.join(file, options, dir)?;
+    let join_status = draft.join(file, options, dir)?;
     let name = &draft.outline().name;
     let terms = terms(draft.outline());
     let file = file.display();
     print_terms(&terms, json);
-    match joined {
+    match join_status {
         JoinStatus::Unsigned => output::result(
             json,
             &json!({ "network": name, "awaiting": draft.awaiting(), "unsigned": true }),
@@ -65,7 +65,7 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
                 "{}\nTake {file} to the machine with these keys, and run:\n\n  \
                  precinto network sign {file} --root-key KEY --admin-key KEY\n\n\
                  Then run this command again with the signed file.",
-                unsigned(&draft)?
+                describe_unsigned_entry(&draft)?
             ),
         ),
         JoinStatus::Awaiting(members) => output::result(
@@ -99,22 +99,23 @@ pub fn join(file: &Path, options: &JoinOptions, dir: &Path, json: bool) -> anyho
 
 /// Signs a draft or a request with the root key and the admin key.
 pub fn sign(file: &Path, [root, admin]: [&Path; 2], json: bool) -> anyhow::Result<()> {
-    // The signer reads the terms before a key asks for its passphrase or PIN.
-    let next = if Draft::is_in(file)? {
+    // Print the terms before opening the keys, so that the signer can read them before entering a
+    // passphrase or PIN.
+    let next_step = if Draft::is_in(file)? {
         let mut draft = Draft::read(file)?;
-        print_terms(&(terms(draft.outline()) + &unsigned(&draft)?), json);
+        print_terms(&(terms(draft.outline()) + &describe_unsigned_entry(&draft)?), json);
         draft.sign(file, [&MemberKey::open(root)?, &MemberKey::open(admin)?])?;
         "Take it back to your node's host, and run `precinto network join` again"
     } else {
         let mut request = Request::read_unsigned(file)?;
-        print_terms(&application(&request), json);
+        print_terms(&describe_request(&request), json);
         request.sign(file, [&MemberKey::open(root)?, &MemberKey::open(admin)?])?;
         "Send it to a member"
     };
     output::result(
         json,
         &json!({ "signed": file }),
-        format_args!("Signed {}. {next}", file.display()),
+        format_args!("Signed {}. {next_step}", file.display()),
     );
     Ok(())
 }
@@ -126,9 +127,9 @@ fn print_terms(terms: &str, json: bool) {
     }
 }
 
-/// Describes the entry of a draft that awaits its signatures. Both machines print this, so that the
-/// signer can compare.
-fn unsigned(draft: &Draft) -> anyhow::Result<String> {
+/// Describes the draft entry that is not signed yet. The node's host and the machine with the keys
+/// both print this text, so that the signer can compare the two.
+fn describe_unsigned_entry(draft: &Draft) -> anyhow::Result<String> {
     let (member, nodes) = draft.unsigned()?;
     let nodes =
         nodes.iter().map(|(node, key)| format!("  node {node} with the identity key {key}\n"));
@@ -138,8 +139,8 @@ fn unsigned(draft: &Draft) -> anyhow::Result<String> {
     ))
 }
 
-/// Describes what a new member's signatures on its request cover.
-fn application(request: &Request) -> String {
+/// Describes the terms that a new member signs in its join request.
+fn describe_request(request: &Request) -> String {
     let Action::AddMember(applicant) = request.action() else { return String::new() };
     let member = &applicant.member;
     let mut text = format!(
@@ -212,7 +213,8 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
     let request = Request::create(options, dir, to)?;
     let channel = request.channel();
     let action = request.action();
-    // This key signed the whole request, so its id is the only one that voters must compare.
+    // Select the key that signs the whole request. Members need to confirm only this key's id
+    // before they vote.
     let (purpose, key) = match &action {
         Action::AddMember(applicant) => ("root", &applicant.member.root_key),
         other => ("identity", &other.new_nodes()[0].request.successor.identity_key),
@@ -221,10 +223,10 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
     let member = &options.member;
     let node = options.node;
     let to = to.display();
-    let mut first = String::new();
+    let mut signing_step = String::new();
     if request.is_unsigned() {
-        print_terms(&application(&request), json);
-        first = format!(
+        print_terms(&describe_request(&request), json);
+        signing_step = format!(
             "First run `precinto network sign {to} --root-key KEY --admin-key KEY` on the machine with these keys.\n"
         );
     }
@@ -234,7 +236,7 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
         format_args!(
             "Created the request for node {node} of {member} in {to}, for the network with genesis hash\n{channel}.\n\
              Before they vote, the members should confirm the id of your {purpose} key with you:\n{key_id}.\n\
-             {first}Send the file to a member, which runs:\n\n  \
+             {signing_step}Send the file to a member, which runs:\n\n  \
              precinto proposal new --add {to} --reason TEXT\n  \
              precinto network welcome {to} --output WELCOME   (once the proposal is enacted)\n\n\
              Then run `precinto --dir {} network join WELCOME`.",
@@ -244,7 +246,7 @@ pub fn request(options: &RequestOptions, dir: &Path, to: &Path, json: bool) -> a
     Ok(())
 }
 
-/// Creates the welcome for a request, through a node on this machine.
+/// Creates the welcome file for a join request. Needs the directory of a node on this machine.
 pub async fn welcome(file: &Path, to: &Path, args: &TargetArgs, json: bool) -> anyhow::Result<()> {
     ensure!(
         args.url.is_none(),

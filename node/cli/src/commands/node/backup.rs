@@ -35,8 +35,8 @@ pub struct BackupArgs {
     /// applies to backups of the member's retired nodes
     #[arg(long, value_name = "DAYS", conflicts_with = "to")]
     keep: Option<NonZeroUsize>,
-    /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret
-    /// age key. Only a backup with --check and --ledger ends the problem backup-overdue
+    /// Read the backup back and decrypt every record, using temporary space in TMPDIR; needs no age
+    /// secret key. Only a backup with --check and --ledger clears the backup-overdue problem
     #[arg(long)]
     check: bool,
     /// Encrypt the backup to this age public key (age1...); may be repeated
@@ -144,53 +144,54 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
         with_ledger: args.ledger,
         check_in: args.check.then_some(&scratch),
     };
-    let (file, saved, mut warnings) = job.run(&args.node_dir)?;
+    let (file, description, mut warnings) = job.run(&args.node_dir)?;
     if !is_encrypted {
-        let opens = match saved.key_source {
+        let exposure = match description.key_source {
             Some(_) => "It shows the accounts, the audit trail and any ledger",
             None => {
                 "With the vault key, which it includes if the key is a file, the backup opens every private record"
             }
         };
-        warnings.push(format!("the backup is not encrypted. {opens}: use --recipient"));
+        warnings.push(format!("the backup is not encrypted. {exposure}: use --recipient"));
     }
-    let failure = incomplete(&saved);
-    let node = saved.node;
+    let failure = missing_records_failure(&description);
+    let node = description.node;
     let to = file.display().to_string();
     let checked = if args.check && failure.is_none() { ", and read every record back" } else { "" };
-    let mut fields = fields(&saved, &to);
+    let mut fields = fields(&description, &to);
     fields["encrypted"] = json!(is_encrypted);
     fields["checked"] = json!(args.check);
     fields["warnings"] = json!(warnings);
     output::result(
         json,
         &fields,
-        format_args!("Backed up node {node} to {to}{checked}.\n{}", summary(&saved)),
+        format_args!("Backed up node {node} to {to}{checked}.\n{}", summary(&description)),
     );
     warn(&warnings, json);
     failure.map_or(Ok(()), |it| Err(it.into()))
 }
 
 /// Returns a failure if the backup lacks some of the member's own records.
-fn incomplete(saved: &Description) -> Option<Failure> {
-    let lacks = Vec::from_iter(saved.channels.iter().filter_map(|it| it.shortfall()));
+fn missing_records_failure(description: &Description) -> Option<Failure> {
+    let shortfalls = Vec::from_iter(description.channels.iter().filter_map(|it| it.shortfall()));
     let hint = "keep the earlier backups, which may have those records. `precinto exchange status` lists the records";
-    (!lacks.is_empty())
-        .then(|| Failure::failed("backup-incomplete", output::plain(&lacks.join("; ")), hint))
+    (!shortfalls.is_empty())
+        .then(|| Failure::failed("backup-incomplete", output::plain(&shortfalls.join("; ")), hint))
 }
 
 /// Verifies a backup.
 pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
     let scratch = args.scratch.clone().unwrap_or_else(std::env::temp_dir);
-    let (saved, vaults) = backup::check(file, identity.as_deref(), &args.keys.read()?, &scratch)?;
-    let node = saved.node;
+    let (description, vaults) =
+        backup::check(file, identity.as_deref(), &args.keys.read()?, &scratch)?;
+    let node = description.node;
     let file = file.display().to_string();
-    let time = saved.created_ms.map(|it| format!(", created {}", output::time(it)));
+    let time = description.created_ms.map(|it| format!(", created {}", output::time(it)));
     let time = time.unwrap_or_default();
-    let mut summary = summary(&saved);
-    let mut fields = fields(&saved, &file);
-    for (index, (channel, vault)) in saved.channels.iter().zip(&vaults).enumerate() {
+    let mut summary = summary(&description);
+    let mut fields = fields(&description, &file);
+    for (index, (channel, vault)) in description.channels.iter().zip(&vaults).enumerate() {
         fields["channels"][index]["records"] = json!(vault);
         let verdict = match vault {
             VaultCheck::Readable { documents } => format!("can be read (documents: {documents})"),
@@ -215,7 +216,7 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
             hint,
         ))
     } else {
-        incomplete(&saved)
+        missing_records_failure(&description)
     };
     let state = if failure.is_none() { "is an intact" } else { "matches its digests, and is a" };
     output::result(
@@ -229,8 +230,8 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
 /// Extracts the ledger archive of a backup.
 pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
-    let saved = backup::extract_archive(file, identity.as_deref(), &args.to)?;
-    let mut fields = fields(&saved, &file.display().to_string());
+    let description = backup::extract_archive(file, identity.as_deref(), &args.to)?;
+    let mut fields = fields(&description, &file.display().to_string());
     let to = args.to.display();
     fields["archive"] = json!(to.to_string());
     output::result(
@@ -239,15 +240,15 @@ pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
         format_args!(
             "Created the archive {to}:\n{}Verify it with a genesis that you trust: precinto audit --from {to} --genesis FILE \
              --output DIR",
-            ledgers(&saved)
+            ledgers(&description)
         ),
     );
     Ok(())
 }
 
 /// Returns one line for each ledger of a backup.
-fn ledgers(saved: &Description) -> String {
-    let lines = saved.channels.iter().filter_map(|channel| {
+fn ledgers(description: &Description) -> String {
+    let lines = description.channels.iter().filter_map(|channel| {
         let SavedLedger { bytes, height, history_from } = channel.ledger.as_ref()?;
         let history = match history_from {
             0 => "from the genesis".to_owned(),
@@ -261,24 +262,24 @@ fn ledgers(saved: &Description) -> String {
     lines.collect()
 }
 
-fn fields(saved: &Description, file: &str) -> Value {
+fn fields(description: &Description, file: &str) -> Value {
     json!({
-        "node": saved.node,
+        "node": description.node,
         "file": file,
-        "format": saved.format,
-        "created_ms": saved.created_ms,
-        "channels": saved.channels,
-        "key_source": saved.key_source,
+        "format": description.format,
+        "created_ms": description.created_ms,
+        "channels": description.channels,
+        "key_source": description.key_source,
     })
 }
 
-fn summary(saved: &Description) -> String {
-    if saved.format == 1 {
+fn summary(description: &Description) -> String {
+    if description.format == 1 {
         return "The backup has format 1: configuration, accounts and modules, but no private records".into();
     }
     let mut text =
         "Included: configuration, accounts, webhooks, modules, audit trail, and\n".to_owned();
-    for channel in &saved.channels {
+    for channel in &description.channels {
         text += &format!(
             "  channel {}: private records ({} bytes; attached files: {}), {} the vault key\n",
             output::plain(&channel.name),
@@ -287,14 +288,14 @@ fn summary(saved: &Description) -> String {
             if channel.vault_key { "with" } else { "without" }
         );
     }
-    let ledgers = ledgers(saved);
+    let ledgers = ledgers(description);
     let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
-    let needs = saved.key_source.as_ref().map(|source| {
+    let key_note = description.key_source.as_ref().map(|source| {
         format!("\nThe keys in the backup are encrypted: a restore needs the key that the source {} supplied at its time", output::plain(source))
     });
-    let needs = needs.unwrap_or_default();
+    let key_note = key_note.unwrap_or_default();
     format!(
-        "{text}{ledgers}Not included: {omitted}the node's signing keys, the member's root and admin keys, plaintext tokens{needs}"
+        "{text}{ledgers}Not included: {omitted}the node's signing keys, the member's root and admin keys, plaintext tokens{key_note}"
     )
 }
 
@@ -340,8 +341,8 @@ fn print(created: &Successor, new: &NewNode, json: bool) {
     let mut replace = String::new();
     let mut promote = String::new();
     let mut channels = Vec::new();
-    for (name, place) in &created.channels {
-        let request = place.join(REQUEST_FILE).display().to_string();
+    for (name, channel_dir) in &created.channels {
+        let request = channel_dir.join(REQUEST_FILE).display().to_string();
         let option =
             if name == MAIN_CHANNEL { String::new() } else { format!(" --channel {name}") };
         replace +=

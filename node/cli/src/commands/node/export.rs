@@ -21,8 +21,8 @@ pub struct ExportArgs {
     identity: Option<PathBuf>,
     #[command(flatten)]
     keys: VaultKeyArgs,
-    /// Use the ledger of this stopped node or ledger archive, of any member, if the source has none
-    /// or an older one
+    /// Read the ledger from this stopped node or ledger archive, which may belong to any member;
+    /// use this if the source's ledger is missing or older
     #[arg(long, value_name = "DIR")]
     ledger_from: Option<PathBuf>,
     /// Export even without a ledger. Withdrawn records then cannot be distinguished from current
@@ -71,8 +71,8 @@ pub fn run(args: ExportArgs, json: bool) -> anyhow::Result<()> {
 fn summary(channel: &ChannelReport) -> String {
     let ChannelReport { name, member, files, tables, .. } = channel;
     let counts = |counts: &BTreeMap<&str, u64>| {
-        let each: Vec<_> = counts.iter().map(|(name, count)| format!("{count} {name}")).collect();
-        if each.is_empty() { "none".into() } else { each.join(", ") }
+        let parts: Vec<_> = counts.iter().map(|(name, count)| format!("{count} {name}")).collect();
+        if parts.is_empty() { "none".into() } else { parts.join(", ") }
     };
     let state = channel.ledger.map_or("UNVERIFIED, without a ledger".into(), |it| {
         format!("as of block {} ({} UTC)", it.height, output::time(it.time_ms))

@@ -1,4 +1,4 @@
-//! `precinto proposal`: changes of a channel on which its members vote.
+//! `precinto proposal`: proposes changes to a channel, and votes on them.
 
 mod new;
 mod show;
@@ -32,8 +32,8 @@ use crate::{
 /// The subcommands of `precinto proposal`.
 #[derive(Debug, Subcommand)]
 pub enum ProposalCommand {
-    /// Propose changes, which take effect together when enough members have voted yes. Proposing is
-    /// not a ballot
+    /// Propose changes, which take effect together when enough members have voted yes. Proposing
+    /// does not count as a vote
     New(Box<new::NewArgs>),
     /// List the proposals, newest first
     List {
@@ -81,8 +81,8 @@ pub enum Choice {
 /// The option that selects the signer of a call.
 #[derive(Debug, Args)]
 pub struct Author {
-    /// Sign with this key of an admin, a file or a PKCS#11 URI; default: the node signs for the
-    /// account, which needs the role admin
+    /// Sign with this admin key (a file or a PKCS#11 URI); default: the node signs for the account,
+    /// which needs the role admin
     #[arg(long, value_name = "KEY")]
     admin_key: Option<PathBuf>,
 }
@@ -91,7 +91,7 @@ pub struct Author {
 pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let mut cautions = Vec::new();
-    let answer = match command {
+    let response = match command {
         ProposalCommand::New(args) => {
             return new::run(*args, &client, target.channel(), json).await;
         }
@@ -104,8 +104,8 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
             let approve = vote == Choice::Yes;
             // Read the cautions first, because the deciding ballot closes the proposal. An error is
             // ignored here, since the vote itself reports an unknown proposal.
-            let before = client.proposal_cautions(proposal).await;
-            let answer = match &author.admin_key {
+            let cautions_before_vote = client.proposal_cautions(proposal).await;
+            let response = match &author.admin_key {
                 None => client.vote(proposal, approve, force).received().await?,
                 Some(key) => {
                     require_enabled(&client).await?;
@@ -116,8 +116,8 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
                     client.proposal(proposal).received().await?
                 }
             };
-            cautions = before.unwrap_or_default();
-            answer
+            cautions = cautions_before_vote.unwrap_or_default();
+            response
         }
         ProposalCommand::Withdraw { proposal, author } => match &author.admin_key {
             None => client.withdraw_proposal(proposal).received().await?,
@@ -128,11 +128,11 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
             }
         },
     };
-    print(&answer, &cautions, target.channel(), json);
+    print(&response, &cautions, target.channel(), json);
     Ok(())
 }
 
-/// A proposal or a preview with its cautions, as JSON.
+/// The JSON output for a proposal or a preview. Cautions are warnings that do not block a vote.
 #[derive(Serialize)]
 struct WithCautions<'a, T> {
     #[serde(flatten)]
@@ -141,12 +141,12 @@ struct WithCautions<'a, T> {
 }
 
 fn print(
-    answer: &Received<ProposalAnswer>,
+    response: &Received<ProposalAnswer>,
     cautions: &[ProposalWarning],
     channel: &str,
     json: bool,
 ) {
-    let subject = &answer.part("proposal", |it| it.proposal.clone());
+    let subject = &response.part("proposal", |it| it.proposal.clone());
     if json {
         output::json(&WithCautions { subject, cautions })
     } else {
@@ -157,7 +157,7 @@ fn print(
 async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> anyhow::Result<()> {
     let mut proposals = Received::list();
     let mut before = None;
-    let last = loop {
+    let last_page = loop {
         let page = client.proposals(status, before, None).received().await?;
         let page = proposals.gather(page, "proposals", |it| &mut it.proposals);
         anyhow::ensure!(
@@ -170,9 +170,9 @@ async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> an
         }
     };
     if json {
-        let mut all = serde_json::to_value(last)?;
-        all["proposals"] = serde_json::to_value(proposals)?;
-        output::json(&all);
+        let mut document = serde_json::to_value(last_page)?;
+        document["proposals"] = serde_json::to_value(proposals)?;
+        output::json(&document);
     } else {
         show::list(&proposals);
     }
@@ -187,12 +187,12 @@ async fn submit(
     args: Vec<u8>,
 ) -> anyhow::Result<TransactionAnswer> {
     let key = MemberKey::open(key)?;
-    let answer = statement::submit(client, &key, (CONTRACT, method), args).await?.value;
-    if let (Status::Rejected, Some(code)) = (answer.status, &answer.code) {
-        return Err(refusal(code, answer.message.as_deref().unwrap_or_default()));
+    let response = statement::submit(client, &key, (CONTRACT, method), args).await?.value;
+    if let (Status::Rejected, Some(code)) = (response.status, &response.code) {
+        return Err(refusal(code, response.message.as_deref().unwrap_or_default()));
     }
-    tx::committed(&answer)?;
-    Ok(answer)
+    tx::committed(&response)?;
+    Ok(response)
 }
 
 async fn require_enabled(client: &Client) -> anyhow::Result<()> {
@@ -203,15 +203,15 @@ async fn require_enabled(client: &Client) -> anyhow::Result<()> {
     Err(refusal(codes::GOVERNANCE_NOT_ENABLED, detail))
 }
 
-/// Refuses a change that has warnings. The error names all of them, because `--force` overrides
-/// all.
+/// Refuses a change that has warnings. The error lists every warning, because `--force` overrides
+/// all of them together.
 pub(crate) fn refuse_warnings(warnings: &[ProposalWarning]) -> anyhow::Result<()> {
     let messages: Vec<&str> = warnings.iter().map(|it| it.message.as_str()).collect();
     warnings.first().map_or(Ok(()), |it| Err(refusal(&it.code, &messages.join(". Also, "))))
 }
 
-/// Returns the error that the node would give, so that codes and exit codes do not depend on who
-/// signs.
+/// Builds the error that the node would return. Error codes and exit codes are then the same
+/// whether the node or the admin signs.
 fn refusal(error_code: &str, detail: &str) -> anyhow::Error {
     let info = codes::lookup(error_code);
     let problem = Problem {

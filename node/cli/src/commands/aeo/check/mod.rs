@@ -46,20 +46,21 @@ struct Manifest {
     /// The column index of each part of an entry (identifier, number, name or country), if the rows
     /// have several columns.
     columns: Vec<(&'static str, usize)>,
-    /// The heading of the first column about the checked party, such as the exporter.
+    /// The heading of the first column that describes the party being checked (for example, the
+    /// exporter).
     party: Option<String>,
     /// The value of `--role`, or else the role that the party's headings indicate.
     role: Option<SupplyChainRole>,
 }
 
 impl Manifest {
-    /// Says which column was read as which part.
+    /// Describes which columns were read as the identifier, number, name and country.
     fn describe(&self) -> String {
-        let part = |(part, at): &(&str, usize)| {
+        let part = |(part, column): &(&str, usize)| {
             format!(
                 "{}: {}",
                 if self.columns.len() > 1 { part } else { "entry" },
-                self.headings[*at]
+                self.headings[*column]
             )
         };
         self.columns.iter().map(part).collect::<Vec<_>>().join(", ")
@@ -67,13 +68,14 @@ impl Manifest {
 
     /// Builds the request. A single column is sent as `entries`, which older nodes also accept.
     fn request(&self) -> ListCheck {
-        let sent = |text: &String| text.chars().take(MAX_SENT_CHARS).collect::<String>();
+        let truncate = |text: &String| text.chars().take(MAX_SENT_CHARS).collect::<String>();
         if self.columns.len() <= 1 {
-            return ListCheck::new(self.entries.iter().map(|it| sent(&it.text)));
+            return ListCheck::new(self.entries.iter().map(|it| truncate(&it.text)));
         }
         let mut list = ListCheck::default();
-        let row =
-            |it: &Entry| it.parts.iter().map(|(part, text)| (part.clone(), sent(text))).collect();
+        let row = |it: &Entry| {
+            it.parts.iter().map(|(part, text)| (part.clone(), truncate(text))).collect()
+        };
         list.rows = self.entries.iter().map(row).collect();
         list
     }
@@ -83,9 +85,9 @@ impl Manifest {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("input").required(true)))]
 pub struct Check {
-    /// Text or table (CSV, XLSX, XLS, ODS) with one operator in each of up to 10,000 rows: its
-    /// identifier, authorization number, name or country, in columns or in one line; - for standard
-    /// input
+    /// Text file or table (CSV, XLSX, XLS, ODS) of up to 10,000 rows; - for standard input. Each
+    /// row describes one operator by identifier, authorization number, name or country, in separate
+    /// columns or as one line of text
     #[arg(group = "input")]
     file: Option<PathBuf>,
     /// Check this identifier, number or name instead of a file; can be repeated
@@ -101,8 +103,8 @@ pub struct Check {
     /// columns about the same party are read too
     #[arg(long, value_name = "NAME")]
     column: Option<String>,
-    /// Read the identifier, number, name or country from this column, such as country=Pais; an
-    /// empty COLUMN reads none; can be repeated
+    /// Read the identifier, number, name or country from this column, such as country=Pais; leave
+    /// COLUMN empty to ignore that part; can be repeated
     #[arg(long = "part", value_name = "PART=COLUMN", value_parser = part, conflicts_with_all = ["entries", "declarations"])]
     parts: Vec<(String, String)>,
     /// Sheet of a workbook that has several
@@ -114,8 +116,8 @@ pub struct Check {
     /// Read every entry as an identifier of this scheme
     #[arg(long, value_parser = EnumParser(Scheme::ALL, Scheme::name))]
     scheme: Option<Scheme>,
-    /// Role of the operators in the consignments, which also chooses among the parties of a
-    /// manifest; default: the role that the headings name, or else any
+    /// Role of the operators in the consignments. If a manifest lists several parties, the role
+    /// selects one; default: the role that the headings indicate, or else any
     #[arg(long, value_parser = EnumParser(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
     /// Authorization type that the benefit requires; default: any
@@ -138,8 +140,8 @@ pub struct Check {
     /// Write the proof without the operators' names, for verifiers before release 0.4
     #[arg(long, requires = "proof")]
     bare: bool,
-    /// Also show own and partners' serious findings of the last 90 days on each firm; these reads
-    /// are reported to their owners
+    /// Also show the serious findings on each firm from the last 90 days, both yours and your
+    /// partners'; each read is reported to the finding's owner
     #[arg(long)]
     findings: bool,
     /// Add every identified operator to your watch list
@@ -188,12 +190,12 @@ impl Check {
                 }
             }
             if !manifest.headings.is_empty() {
-                let read = manifest
+                let columns_read = manifest
                     .columns
                     .iter()
                     .map(|it| (it.0.to_owned(), manifest.headings[it.1].as_str().into()));
                 document["headings"] = manifest.headings.clone().into();
-                document["columns_read"] = read.collect::<serde_json::Map<_, _>>().into();
+                document["columns_read"] = columns_read.collect::<serde_json::Map<_, _>>().into();
             }
             if let Some(party) = &manifest.party {
                 document["party"] = party.as_str().into();
@@ -210,11 +212,14 @@ impl Check {
             warn_of_missing_names(&checked);
         }
         if self.watch {
-            let found = checked.rows.iter().filter_map(|it| it.result.authorization.as_ref());
-            let tags = Vec::from_iter(found.map(|it| it.operator.clone()).collect::<BTreeSet<_>>());
-            let all = client.aeo_watch(&tags, &[]).await?.operators.len();
+            let authorizations =
+                checked.rows.iter().filter_map(|it| it.result.authorization.as_ref());
+            let tags = Vec::from_iter(
+                authorizations.map(|it| it.operator.clone()).collect::<BTreeSet<_>>(),
+            );
+            let watched_count = client.aeo_watch(&tags, &[]).await?.operators.len();
             output::notice(format_args!(
-                "Watching {} operators of this list, and {all} in all",
+                "Watching {} operators of this list, and {watched_count} in all",
                 tags.len()
             ));
         }
@@ -240,20 +245,20 @@ impl Check {
             encoding: self.encoding.clone(),
             ..Options::default()
         };
-        let refused = |error| reading::failure(file, error);
-        let sheet = Sheet::read(&bytes, self.column.as_deref(), &options).map_err(refused)?;
-        let read =
-            sheet.entries(&self.parts.iter().cloned().collect(), self.role).map_err(refused)?;
-        reading::print_notices(&file.display().to_string(), &read.notices);
+        let to_failure = |error| reading::failure(file, error);
+        let sheet = Sheet::read(&bytes, self.column.as_deref(), &options).map_err(to_failure)?;
+        let parsed =
+            sheet.entries(&self.parts.iter().cloned().collect(), self.role).map_err(to_failure)?;
+        reading::print_notices(&file.display().to_string(), &parsed.notices);
         let mut manifest = Manifest {
-            entries: read.entries,
-            party: read.party.map(|it| sheet.head.headings[it.column].clone()),
-            role: read.role,
+            entries: parsed.entries,
+            party: parsed.party.map(|it| sheet.head.headings[it.column].clone()),
+            role: parsed.role,
             ..Manifest::default()
         };
         if sheet.head.headings.len() > 1 {
             manifest.headings = sheet.head.headings;
-            manifest.columns = read.columns;
+            manifest.columns = parsed.columns;
             output::notice(format_args!(
                 "{}: columns read: {}",
                 file.display(),
@@ -273,13 +278,13 @@ async fn write_proof(
     file: &Path,
     bare: bool,
 ) -> anyhow::Result<()> {
-    let named = if bare { None } else { Some(client.aeo_check_named_proof(list).await) };
-    // A node before release 0.4 refuses to include names, so fall back to a proof without them.
+    let named_proof = if bare { None } else { Some(client.aeo_check_named_proof(list).await) };
+    // A node older than release 0.4 refuses to include names, so fall back to a proof without them.
     let is_supported = |it: &Result<_, precinto_client::ClientError>| {
         !it.as_ref().is_err_and(|it| it.code() == Some("invalid-parameter"))
     };
-    let bytes = match named.filter(is_supported) {
-        Some(named) => named?,
+    let bytes = match named_proof.filter(is_supported) {
+        Some(named_proof) => named_proof?,
         None => client.aeo_check_proof(list, false).await?,
     };
     let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;

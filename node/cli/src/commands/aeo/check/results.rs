@@ -24,13 +24,14 @@ use crate::{
 /// Maximum number of characters in a printed cell.
 const MAX_SHOWN_CHARS: usize = 80;
 
-/// Maximum number of a manifest's other columns that are printed beside the checked columns.
+/// Maximum number of extra manifest columns that are printed beside the columns used for the check.
 const MAX_SHOWN_COLUMNS: usize = 2;
 
-/// Returns a row's number of findings as a table shows it, or `None` if the row has no number.
+/// Formats a row's count of findings for a table. Returns `None` if the node sent no count.
 fn findings_cell(checked: &CheckAnswer, row: &CheckRow) -> Option<String> {
     let count = row.findings?;
-    // A plain 0 would claim that the partners found nothing either.
+    // Mention the partners whose findings are unavailable. A plain 0 would suggest that they found
+    // nothing.
     Some(match unpermitted_partners(&checked.unpermitted) {
         Some(partners) => format!("{count} (without {partners})"),
         None => count.to_string(),
@@ -51,9 +52,10 @@ pub(crate) fn clipped(text: &str) -> String {
 
 /// Returns the cells of a result: its match, eligibility, reason, issuer, number, status and name.
 pub(in crate::commands::aeo) fn cells(result: &CheckedAnswer) -> [String; 7] {
-    let found = result.authorization.clone();
-    let found = found.map(|it| [it.member, it.number, it.standing, it.name.unwrap_or_default()]);
-    let [member, number, standing, name] = found.unwrap_or_default();
+    let authorization = result.authorization.clone();
+    let authorization =
+        authorization.map(|it| [it.member, it.number, it.standing, it.name.unwrap_or_default()]);
+    let [member, number, standing, name] = authorization.unwrap_or_default();
     let decision = &result.decision;
     [
         result.matched.clone(),
@@ -66,7 +68,8 @@ pub(in crate::commands::aeo) fn cells(result: &CheckedAnswer) -> [String; 7] {
     ]
 }
 
-/// Returns the flaw or the candidates of an entry that names no single operator; empty otherwise.
+/// Explains why an entry does not identify one operator: returns the error in the entry, or the
+/// possible matches. Returns an empty string if there are neither.
 pub(in crate::commands::aeo) fn note(result: &CheckedAnswer) -> String {
     let candidate = |it: &AuthorizationRow| {
         let name = it.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
@@ -83,22 +86,25 @@ pub(in crate::commands::aeo) fn note(result: &CheckedAnswer) -> String {
 }
 
 pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: bool) {
-    let is_read = |at: &usize| manifest.columns.iter().any(|it| it.1 == *at);
-    let (mut shown, others): (Vec<usize>, Vec<usize>) =
+    let is_read = |index: &usize| manifest.columns.iter().any(|it| it.1 == *index);
+    let (mut shown_columns, others): (Vec<usize>, Vec<usize>) =
         (0..manifest.headings.len()).partition(is_read);
-    shown.extend(others.iter().take(MAX_SHOWN_COLUMNS));
-    shown.sort_unstable();
-    let own = shown.iter().map(|at| clipped(&manifest.headings[*at]).to_uppercase());
-    let own = own.chain(shown.is_empty().then(|| "ENTRY".into()));
+    shown_columns.extend(others.iter().take(MAX_SHOWN_COLUMNS));
+    shown_columns.sort_unstable();
+    let input_cells =
+        shown_columns.iter().map(|index| clipped(&manifest.headings[*index]).to_uppercase());
+    let input_cells = input_cells.chain(shown_columns.is_empty().then(|| "ENTRY".into()));
     let results =
         ["MATCH", "ELIGIBLE", "REASON", "ISSUED BY", "AUTHORIZATION NO.", "STATUS", "NAME"];
     let results = results.into_iter().chain(findings.then_some("FINDINGS")).map(String::from);
-    let mut table = Table::new(["LINE".into()].into_iter().chain(own).chain(results));
+    let mut table = Table::new(["LINE".into()].into_iter().chain(input_cells).chain(results));
     let mut notes: Vec<(String, Vec<u64>)> = Vec::new();
     let mut positions = BTreeMap::new();
     for (entry, row) in manifest.entries.iter().zip(&checked.rows) {
-        let own = shown.iter().map(|at| entry.cells.get(*at).map_or("", String::as_str));
-        let own = own.chain(shown.is_empty().then_some(&*row.entry)).map(clipped);
+        let input_cells =
+            shown_columns.iter().map(|index| entry.cells.get(*index).map_or("", String::as_str));
+        let input_cells =
+            input_cells.chain(shown_columns.is_empty().then_some(&*row.entry)).map(clipped);
         let mut results = cells(&row.result).map(|it| clipped(&it));
         if row.confirmed.is_some() {
             results[0] = "confirmed".into();
@@ -106,12 +112,14 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
             results[0] = "name only".into();
         }
         let count = findings.then(|| findings_cell(checked, row).unwrap_or_else(|| "-".into()));
-        table.row([entry.line.to_string()].into_iter().chain(own).chain(results).chain(count));
+        table.row(
+            [entry.line.to_string()].into_iter().chain(input_cells).chain(results).chain(count),
+        );
         let note = row_note(entry, row);
         // Rows with the same spelling need only one confirmation, so they share one note.
         let key = row.spelling.as_ref().ok_or(entry.line);
-        let at = *positions.entry(key).or_insert(notes.len());
-        match notes.get_mut(at) {
+        let index = *positions.entry(key).or_insert(notes.len());
+        match notes.get_mut(index) {
             Some(shared) => shared.1.push(entry.line),
             None => notes.push((note, vec![entry.line])),
         }
@@ -124,53 +132,55 @@ pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: b
     }
 }
 
-/// Returns the remarks on a row. An unidentified row gets its [`note`]. For an identified row, the
-/// remarks list the withholdings, explain an indirect match, and name the parts that were not
-/// compared.
+/// Returns the remarks on a row. If no operator was identified, they come from [`note`]. Otherwise
+/// they list the withholdings, explain an indirect match, and say whether the name or the country
+/// could not be compared.
 fn row_note(entry: &Entry, row: &CheckRow) -> String {
     let result = &row.result;
     let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());
-    let Some(found) = &result.authorization else {
+    let Some(authorization) = &result.authorization else {
         let note = Some(note(result)).filter(|it| !it.is_empty());
         return Vec::from_iter(unreadable.into_iter().chain(note)).join("; ");
     };
-    let own = found.own.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
-    let has = |part: &str| result.evidence.iter().any(|it| it == part);
+    let issuer_status =
+        authorization.own.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
+    let matched_on = |part: &str| result.evidence.iter().any(|it| it == part);
     let is_skipped =
-        |part: &&str| entry.parts.len() > 1 && entry.parts.contains_key(*part) && !has(part);
+        |part: &&str| entry.parts.len() > 1 && entry.parts.contains_key(*part) && !matched_on(part);
     let skipped = ["name", "country"]
         .into_iter()
         .filter(is_skipped)
         .filter(|it| *it != "country" || !result.unreadable_country)
         .map(|it| format!("the {it} could not be compared"));
-    let branch =
-        has("branch").then(|| "a branch, which its head office's authorization covers".to_owned());
+    let branch = matched_on("branch")
+        .then(|| "a branch, which its head office's authorization covers".to_owned());
     let confirmed = row.confirmed.as_ref().map(spellings::describe);
     let withholdings = result.decision.withheld.iter().chain(&result.decision.withheld_by);
-    let notes = withholdings.map(withholding::describe).chain(confirmed).chain(own).chain(branch);
+    let notes =
+        withholdings.map(withholding::describe).chain(confirmed).chain(issuer_status).chain(branch);
     let notes = notes.chain(skipped).chain(unreadable);
     Vec::from_iter(notes).join("; ")
 }
 
 pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &AsKnown) {
-    let all = checked.rows.len();
+    let total = checked.rows.len();
     let eligible = checked.eligible;
-    let open = checked.rows.iter().filter(|it| it.result.authorization.is_none()).count();
-    let count = |counts: fn(&CheckedAnswer, bool) -> bool, text: &str| {
+    let unidentified = checked.rows.iter().filter(|it| it.result.authorization.is_none()).count();
+    let count = |predicate: fn(&CheckedAnswer, bool) -> bool, text: &str| {
         let rows = checked.rows.iter();
-        match rows.filter(|row| counts(&row.result, row.confirmed.is_some())).count() {
+        match rows.filter(|row| predicate(&row.result, row.confirmed.is_some())).count() {
             0 => String::new(),
             count => format!(" ({count} {text})"),
         }
     };
     output::line(format_args!(
-        "Of {all} entries: {eligible} eligible{}{}, {} not eligible, {open} not identified{}",
+        "Of {total} entries: {eligible} eligible{}{}, {} not eligible, {unidentified} not identified{}",
         count(
             |it, confirmed| it.decision.eligible && !confirmed && it.evidence == ["name"],
             "by name only"
         ),
         count(|it, confirmed| it.decision.eligible && confirmed, "by a confirmed spelling"),
-        all - eligible - open,
+        total - eligible - unidentified,
         count(
             |it, _| it.authorization.is_none() && !it.others.is_empty(),
             "with candidates to confirm"
@@ -187,8 +197,9 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &
     }
 }
 
-/// Whether an unmatched entry may be an operator's name that was not available to the search.
-fn may_be_unnamed(checked: &CheckAnswer, row: &CheckRow) -> bool {
+/// Whether an entry may have failed to match only because the node could not search all operators'
+/// names.
+fn may_match_missing_name(checked: &CheckAnswer, row: &CheckRow) -> bool {
     checked.unnamed > 0
         && ["none", "similar"].contains(&row.result.matched.as_str())
         && row.result.read_as.is_none()
@@ -196,7 +207,7 @@ fn may_be_unnamed(checked: &CheckAnswer, row: &CheckRow) -> bool {
 }
 
 pub(super) fn warn_of_missing_names(checked: &CheckAnswer) {
-    if checked.rows.iter().any(|it| may_be_unnamed(checked, it)) {
+    if checked.rows.iter().any(|it| may_match_missing_name(checked, it)) {
         let cause = match checked.names {
             true => format!("this node lacks the names of {} authorizations", checked.unnamed),
             false if crate::cut_off::since().is_some() => {
@@ -223,7 +234,7 @@ pub(super) fn write_table(
     let [aeo_type, role] =
         [&list.aeo_type, &list.role].map(|it| it.clone().unwrap_or_else(|| "any".into()));
     let day = Date::of_ms(effective_ms).to_string();
-    let question = [
+    let query_cells = [
         aeo_type,
         role,
         day,
@@ -235,43 +246,48 @@ pub(super) fn write_table(
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let mut headings: Vec<String> = HEADINGS.split(' ').map(Into::into).collect();
     headings.extend(list.findings.then(|| "findings".into()));
-    for mut own in manifest.headings.iter().cloned() {
-        while headings.iter().any(|it| it.eq_ignore_ascii_case(&own)) {
-            own.insert_str(0, "input_");
+    for mut input in manifest.headings.iter().cloned() {
+        while headings.iter().any(|it| it.eq_ignore_ascii_case(&input)) {
+            input.insert_str(0, "input_");
         }
-        headings.push(own);
+        headings.push(input);
     }
     let mut table = TableWriter::new(
         out,
         is_xlsx(file),
         headings.iter().map(|it| (it.as_str(), it == "line")),
     )?;
-    let read = manifest.describe();
+    let columns_read = manifest.describe();
     let rows = manifest.entries.iter().zip(&checked.rows);
-    for (own, row @ CheckRow { entry, result, .. }) in rows {
-        let unnamed = (list.scheme.is_none() && may_be_unnamed(checked, row)).then(|| {
-            format!(
-                "may still be an AEO: the names of {} authorizations were not available",
-                checked.unnamed
-            )
-        });
-        let found = result.authorization.as_ref();
-        let due = result.decision.arrangements.iter().filter(|it| it.due);
-        let identifier = result.read_as.as_ref().or_else(|| found?.identifier.as_ref());
+    for (input, row @ CheckRow { entry, result, .. }) in rows {
+        let missing_names_note = (list.scheme.is_none() && may_match_missing_name(checked, row))
+            .then(|| {
+                format!(
+                    "may still be an AEO: the names of {} authorizations were not available",
+                    checked.unnamed
+                )
+            });
+        let authorization = result.authorization.as_ref();
+        let eligible_arrangements = result.decision.arrangements.iter().filter(|it| it.due);
+        let identifier = result.read_as.as_ref().or_else(|| authorization?.identifier.as_ref());
         let details = [
-            found.map(|it| time(it.since_ms)),
-            found.and_then(|it| it.valid_until.clone()),
-            Some(due.map(|it| it.mra.as_str()).collect::<Vec<_>>().join("+")),
+            authorization.map(|it| time(it.since_ms)),
+            authorization.and_then(|it| it.valid_until.clone()),
+            Some(eligible_arrangements.map(|it| it.mra.as_str()).collect::<Vec<_>>().join("+")),
             identifier.map(|it| it.scheme.clone()),
             identifier.map(|it| it.value.clone()),
-            Some(row_note(own, row)).filter(|it| !it.is_empty()).or(unnamed),
+            Some(row_note(input, row)).filter(|it| !it.is_empty()).or(missing_names_note),
         ];
         let count = list.findings.then(|| findings_cell(checked, row).unwrap_or_default());
-        let row = [own.line.to_string(), entry.clone()].into_iter().chain(cells(result));
-        let row = row.chain(details.map(Option::unwrap_or_default)).chain(question.clone());
-        let kept =
-            (0..manifest.headings.len()).map(|at| own.cells.get(at).cloned().unwrap_or_default());
-        table.row(row.chain([result.evidence.join("+"), read.clone()]).chain(count).chain(kept))?;
+        let row = [input.line.to_string(), entry.clone()].into_iter().chain(cells(result));
+        let row = row.chain(details.map(Option::unwrap_or_default)).chain(query_cells.clone());
+        let input_cells = (0..manifest.headings.len())
+            .map(|index| input.cells.get(index).cloned().unwrap_or_default());
+        table.row(
+            row.chain([result.evidence.join("+"), columns_read.clone()])
+                .chain(count)
+                .chain(input_cells),
+        )?;
     }
     table.finish()?;
     destination.publish()

@@ -23,7 +23,7 @@ pub enum SpellingCommand {
     /// Confirm that a similar or ambiguous name means one of its candidates, for all later checks
     /// at this node
     Confirm {
-        /// Name, as the checked list has it
+        /// Name, spelled as in the checked list
         name: String,
         /// Authorization number of the candidate
         number: String,
@@ -48,24 +48,28 @@ impl SpellingCommand {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         match self {
             SpellingCommand::Confirm { name, number, country, issuer } => {
-                let form = ConfirmSpellingForm { name, country, number, member: issuer };
-                let it: Received<ConfirmedSpelling> =
-                    client.call(Request::Post(&form), &PATH, &()).received().await?;
-                let text = describe(&it);
-                output::result(json, &it, format_args!("{} of {}: {text}", it.number, it.member));
+                let body = ConfirmSpellingForm { name, country, number, member: issuer };
+                let confirmed: Received<ConfirmedSpelling> =
+                    client.call(Request::Post(&body), &PATH, &()).received().await?;
+                let text = describe(&confirmed);
+                output::result(
+                    json,
+                    &confirmed,
+                    format_args!("{} of {}: {text}", confirmed.number, confirmed.member),
+                );
             }
             SpellingCommand::List => {
-                let all: Received<SpellingsAnswer> =
+                let response: Received<SpellingsAnswer> =
                     client.call(Request::<()>::Get, &PATH, &()).received().await?;
-                if json { output::json(&all) } else { print(&all.spellings) }
+                if json { output::json(&response) } else { print(&response.spellings) }
             }
             SpellingCommand::Delete { spelling } => {
-                let form = DeleteSpellingForm { spelling };
+                let body = DeleteSpellingForm { spelling };
                 let path = [&PATH[..], &["delete"]].concat();
                 let answer: Received<DeletedSpellingAnswer> =
-                    client.call(Request::Post(&form), &path, &()).received().await?;
+                    client.call(Request::Post(&body), &path, &()).received().await?;
                 let Some(ConfirmedSpelling { number, member, .. }) = &answer.deleted else {
-                    let message = format!("the spelling {} has no decision", form.spelling);
+                    let message = format!("the spelling {} has no decision", body.spelling);
                     let hint = "`precinto aeo spelling list` shows the decisions that hold";
                     return Err(Failure::failed("unknown-spelling", message, hint).into());
                 };
@@ -81,21 +85,24 @@ impl SpellingCommand {
 }
 
 /// Describes which account confirmed a spelling, and when.
-pub(super) fn describe(it: &ConfirmedSpelling) -> String {
-    let time = output::time(it.confirmed_ms);
-    format!("{} confirmed the spelling {} at {time} UTC", it.confirmed_by, it.spelling)
+pub(super) fn describe(confirmed: &ConfirmedSpelling) -> String {
+    let time = output::time(confirmed.confirmed_ms);
+    format!(
+        "{} confirmed the spelling {} at {time} UTC",
+        confirmed.confirmed_by, confirmed.spelling
+    )
 }
 
 fn print(spellings: &[ConfirmedSpelling]) {
     let headings = ["SPELLING", "ISSUED BY", "AUTHORIZATION NO.", "CONFIRMED BY", "TIME (UTC)"];
     let mut table = Table::new(headings.map(String::from));
-    for it in spellings.iter().cloned() {
+    for confirmed in spellings.iter().cloned() {
         table.row([
-            it.spelling,
-            it.member,
-            it.number,
-            it.confirmed_by,
-            output::time(it.confirmed_ms),
+            confirmed.spelling,
+            confirmed.member,
+            confirmed.number,
+            confirmed.confirmed_by,
+            output::time(confirmed.confirmed_ms),
         ]);
     }
     output::table(&table);

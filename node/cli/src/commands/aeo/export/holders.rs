@@ -1,4 +1,5 @@
-//! Adds private details to an export. Only the member's own holders who have consented get them.
+//! Adds the holders' private details to an export. Details are added only to the member's own
+//! authorizations, and only if the holder has consented.
 
 use std::collections::HashMap;
 
@@ -27,7 +28,7 @@ const MAX_TAGS_PER_REQUEST: usize = 1000;
 /// An authorization with the details that may be exported.
 pub(super) struct ExportRow {
     pub(super) standing: StandingAuthorization,
-    /// The newer fields of `standing`.
+    /// The response fields that newer releases add to those in `standing`.
     pub(super) added: additions::Authorization,
     /// The scheme and the identifier from which the operator's lookup tag derives.
     pub(super) identifier: Option<(String, String)>,
@@ -66,14 +67,14 @@ impl Holders {
         }
     }
 
-    /// Adds the holders' details to authorizations. If a record has several identifiers, the export
-    /// uses the one whose lookup tag the authorization has.
+    /// Adds the holders' details to authorizations. If a record lists several identifiers, the
+    /// export uses the identifier that matches the authorization's lookup tag.
     pub(super) async fn add_to(
         &mut self,
         client: &Client,
         authorizations: Vec<(StandingAuthorization, additions::Authorization)>,
     ) -> Result<Vec<ExportRow>, ClientError> {
-        let mut all = Vec::with_capacity(authorizations.len());
+        let mut rows = Vec::with_capacity(authorizations.len());
         let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();
         for (standing, added) in authorizations {
             let terms = &standing.authorization.terms;
@@ -81,25 +82,27 @@ impl Holders {
             let identifier =
                 terms.identifier.as_ref().map(|it| (it.scheme.clone(), it.value.clone()));
             if let (Some(holder), None) = (&holder, &identifier) {
-                candidates.extend(holder.identifiers.iter().map(|it| (all.len(), written(it))));
+                candidates.extend(
+                    holder.identifiers.iter().map(|it| (rows.len(), to_written_identifier(it))),
+                );
             }
-            all.push(ExportRow { standing, added, identifier, holder });
+            rows.push(ExportRow { standing, added, identifier, holder });
         }
         for chunk in candidates.chunks(MAX_TAGS_PER_REQUEST) {
             let identifiers: Vec<WrittenIdentifier> = chunk.iter().map(|it| it.1.clone()).collect();
-            for ((at, candidate), tag) in chunk.iter().zip(tags(client, &identifiers).await?) {
-                let exported = &mut all[*at];
+            for ((index, candidate), tag) in chunk.iter().zip(tags(client, &identifiers).await?) {
+                let exported = &mut rows[*index];
                 if tag.is_some_and(|it| it.to_hex() == exported.standing.authorization.operator) {
                     exported.identifier =
                         Some((candidate.scheme.clone(), candidate.identifier.clone()));
                 }
             }
         }
-        Ok(all)
+        Ok(rows)
     }
 }
 
-fn written((scheme, identifier): &(Scheme, String)) -> WrittenIdentifier {
+fn to_written_identifier((scheme, identifier): &(Scheme, String)) -> WrittenIdentifier {
     WrittenIdentifier { scheme: scheme.to_string(), identifier: identifier.clone() }
 }
 
@@ -112,13 +115,13 @@ async fn tags(
     let is_refusal = |error: &ClientError| error.code() == Some(precinto_api::codes::INVALID_FIELD);
     match client.aeo_tags(identifiers).await {
         Err(error) if is_refusal(&error) => {}
-        answer => return Ok(answer?.into_iter().map(Some).collect()),
+        response => return Ok(response?.into_iter().map(Some).collect()),
     }
     let mut tags = Vec::with_capacity(identifiers.len());
     for one in identifiers.chunks(1) {
         match client.aeo_tags(one).await {
             Err(error) if is_refusal(&error) => tags.push(None),
-            answer => tags.push(answer?.pop()),
+            response => tags.push(response?.pop()),
         }
     }
     Ok(tags)

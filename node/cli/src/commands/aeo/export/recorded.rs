@@ -1,10 +1,10 @@
-//! Conversion of an authorization in a response to the protocol's types.
+//! Converts an authorization from the API's response type to the protocol's types.
 
 use precinto_client::{ClientError, types::StandingAuthorization};
 use precinto_import::aeo::{ListedTerms, RecordedAuthorization};
 use precinto_protocol::aeo::Date;
 
-/// Returns the error for a response about an authorization that this release cannot interpret.
+/// Returns the error for an authorization that contains a value unknown to this release.
 pub(super) fn unknown_value(number: &str) -> ClientError {
     let reason = format!(
         "authorization {number} has a value that this release does not know; upgrade precinto"

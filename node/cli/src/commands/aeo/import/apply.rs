@@ -30,8 +30,8 @@ const IN_FLIGHT: usize = 4;
 /// Number of concurrent requests that change a status.
 pub(super) const STATUSES_IN_FLIGHT: usize = 16;
 
-/// Number of consecutive rounds without progress after which an import gives up. Together with
-/// their pauses, these rounds last longer than a leader election.
+/// An import gives up after this many consecutive rounds without progress. With their pauses, these
+/// rounds last longer than a leader election.
 pub(super) const MAX_STALLED_ROUNDS: u32 = 8;
 
 /// Pause before another round.
@@ -41,13 +41,13 @@ pub(super) const PAUSE: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct PendingRow {
     /// Index of the row.
-    pub at: usize,
+    pub index: usize,
     /// The grant or the amendment.
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
     pub status: Option<(usize, Box<RawValue>)>,
-    /// The [`kind`] of a known conflict that blocks the row's terms. The row's suspension is sent
-    /// nevertheless.
+    /// A known conflict that prevents writing the row's terms, as returned by [`kind`]. The row's
+    /// suspension is still sent.
     pub conflict: Option<String>,
 }
 
@@ -89,42 +89,42 @@ struct Writer<'a> {
 /// suspension.
 pub(super) async fn write(
     planner: &Planner<'_>,
-    due: Vec<PendingRow>,
+    pending: Vec<PendingRow>,
     report: &mut Report,
     verbose: bool,
 ) -> anyhow::Result<()> {
     let (statuses, others): (Vec<PendingRow>, Vec<PendingRow>) =
-        due.into_iter().partition(|it| it.status.is_some());
-    let changes = statuses.len();
-    let wanted = others.len();
-    let foreseen = report.refused.len();
-    if changes > 0 {
+        pending.into_iter().partition(|it| it.status.is_some());
+    let status_count = statuses.len();
+    let other_count = others.len();
+    let refused_before = report.refused.len();
+    if status_count > 0 {
         Writer {
             planner,
             report,
-            progress: Progress::new("Changing statuses", Some(changes), verbose),
+            progress: Progress::new("Changing statuses", Some(status_count), verbose),
         }
-        .settle(statuses)
+        .send_until_done(statuses)
         .await?;
         if verbose {
-            report.print_recorded(changes);
+            report.print_recorded(status_count);
         }
     }
     let began = Instant::now();
-    let earlier = report.done;
-    Writer { planner, report, progress: Progress::new("Importing", Some(wanted), verbose) }
-        .settle(others)
+    let done_before = report.done;
+    Writer { planner, report, progress: Progress::new("Importing", Some(other_count), verbose) }
+        .send_until_done(others)
         .await?;
     if verbose {
-        print_errors(&report.file, &report.refused[foreseen..]);
+        print_errors(&report.file, &report.refused[refused_before..]);
     }
-    if verbose && (wanted > 0 || planner.options.statuses.is_none()) {
-        let done = report.done - earlier;
+    if verbose && (other_count > 0 || planner.options.statuses.is_none()) {
+        let done = report.done - done_before;
         let seconds = began.elapsed().as_secs_f64();
         let rate = done as f64 / seconds.max(0.001);
-        let other = if changes > 0 { "other " } else { "" };
+        let other = if status_count > 0 { "other " } else { "" };
         output::line(format_args!(
-            "Imported {done} of {wanted} {other}rows in {seconds:.1} s ({rate:.0} rows/s)"
+            "Imported {done} of {other_count} {other}rows in {seconds:.1} s ({rate:.0} rows/s)"
         ));
     }
     Ok(())
@@ -132,22 +132,22 @@ pub(super) async fn write(
 
 impl Writer<'_> {
     /// Sends rows until each is done or refused.
-    async fn settle(mut self, mut open: Vec<PendingRow>) -> anyhow::Result<()> {
+    async fn send_until_done(mut self, mut pending_rows: Vec<PendingRow>) -> anyhow::Result<()> {
         let mut failed = Vec::<FailedRow>::new();
         let mut stalled = 0;
         while stalled <= MAX_STALLED_ROUNDS {
-            let before = open.len() + failed.len();
-            failed.extend(self.send(std::mem::take(&mut open)).await?);
+            let remaining_before = pending_rows.len() + failed.len();
+            failed.extend(self.send(std::mem::take(&mut pending_rows)).await?);
             if failed.is_empty() {
                 return Ok(());
             }
             if failed.iter().any(|it| it.1.is_none()) || stalled > 0 {
                 tokio::time::sleep(PAUSE).await;
             }
-            let indexes = failed.iter().map(|it| it.0.at).collect::<Vec<_>>();
+            let indexes = failed.iter().map(|it| it.0.index).collect::<Vec<_>>();
             let mut plans = Vec::new();
             match self.planner.each(&indexes, |_, planned| plans.push(planned)).await {
-                Ok(()) => open.extend(
+                Ok(()) => pending_rows.extend(
                     failed
                         .drain(..)
                         .zip(plans)
@@ -156,38 +156,40 @@ impl Writer<'_> {
                 Err(error) if error.downcast_ref().is_some_and(ClientError::retryable) => {}
                 Err(error) => return Err(error),
             }
-            stalled = if open.len() + failed.len() < before { 0 } else { stalled + 1 };
+            stalled =
+                if pending_rows.len() + failed.len() < remaining_before { 0 } else { stalled + 1 };
         }
-        self.report.unfinished += open.len() + failed.len();
+        self.report.unfinished += pending_rows.len() + failed.len();
         Ok(())
     }
 
-    /// Compares a failed row with its new plan, and returns the row if it is to be sent again.
-    /// Another import, or an earlier attempt whose response was lost, may have made the change.
+    /// Compares a failed row with its new plan, and returns the row if it must be sent again. The
+    /// change may already be on the ledger, written by another import or by an attempt whose
+    /// response was lost.
     fn review(
         &mut self,
-        (mut due, mut problem): FailedRow,
+        (mut pending, mut problem): FailedRow,
         mut planned: PlannedRow,
     ) -> Option<PendingRow> {
-        planned.errors.retain(|it| Some(kind(it)) != due.conflict.as_ref());
+        planned.errors.retain(|it| Some(kind(it)) != pending.conflict.as_ref());
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
         let status = text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
         if planned.errors.is_empty() && planned.request.is_none() {
-            if due.request.is_some() {
+            if pending.request.is_some() {
                 problem = None;
-                self.commit(&mut due);
+                self.mark_committed(&mut pending);
             }
             if status.is_none() {
-                self.commit(&mut due);
+                self.mark_committed(&mut pending);
             }
         }
-        if due.request.is_none() && due.status.is_none() {
+        if pending.request.is_none() && pending.status.is_none() {
             return None;
         }
-        let is_same = text(planned.request.as_ref()) == text(due.request.as_ref())
-            && status == text(due.status.as_ref().map(|it| &it.1));
+        let is_same = text(planned.request.as_ref()) == text(pending.request.as_ref())
+            && status == text(pending.status.as_ref().map(|it| &it.1));
         let (detail, code, hint) = match (problem, planned.errors.into_iter().next()) {
-            (None, None) if is_same => return Some(due),
+            (None, None) if is_same => return Some(pending),
             (Some(it), _) => (it.detail, it.code, it.hint),
             (None, Some(it)) => (it.reason, it.code, it.hint),
             (None, None) => (
@@ -196,7 +198,7 @@ impl Writer<'_> {
                 "check the row, and import the file again".into(),
             ),
         };
-        let kept = match due
+        let status_note = match pending
             .status
             .and_then(|it| self.report.statuses.as_ref()?.get(it.0))
             .map(|it| it.has_terms)
@@ -205,8 +207,8 @@ impl Writer<'_> {
             Some(true) => "has the row's terms, but not its status: ",
             Some(false) => "keeps its status: ",
         };
-        let row = &self.planner.rows[due.at];
-        let error = RowError::of_row(row.place, format!("{kept}{detail} [{code}]"), hint);
+        let row = &self.planner.rows[pending.index];
+        let error = RowError::of_row(row.place, format!("{status_note}{detail} [{code}]"), hint);
         self.report.refused.push(RowError {
             field: "number".into(),
             value: row.number.clone(),
@@ -217,34 +219,37 @@ impl Writer<'_> {
         None
     }
 
-    /// Counts the next request of a row as committed.
-    fn commit(&mut self, due: &mut PendingRow) {
+    /// Marks the next request of a row as committed, and updates the report.
+    fn mark_committed(&mut self, pending: &mut PendingRow) {
         let statuses = self.report.statuses.as_deref_mut().unwrap_or_default();
-        if due.request.take().is_some() {
+        if pending.request.take().is_some() {
             self.report.done += 1;
-            due.status.iter().for_each(|it| statuses[it.0].has_terms = true);
-        } else if let Some((listed, _)) = due.status.take() {
-            statuses[listed].done = true;
+            pending.status.iter().for_each(|it| statuses[it.0].has_terms = true);
+        } else if let Some((status_index, _)) = pending.status.take() {
+            statuses[status_index].done = true;
         } else {
             return;
         }
-        self.progress.add(usize::from(due.status.is_none()));
+        self.progress.add(usize::from(pending.status.is_none()));
     }
 
     /// Sends each row once, and returns those that are not done.
-    async fn send(&mut self, mut open: Vec<PendingRow>) -> Result<Vec<FailedRow>, ClientError> {
+    async fn send(
+        &mut self,
+        mut pending_rows: Vec<PendingRow>,
+    ) -> Result<Vec<FailedRow>, ClientError> {
         let client = &self.planner.client;
         let mut failed = Vec::new();
-        let has_statuses = open.first().is_some_and(|it| it.status.is_some());
+        let has_statuses = pending_rows.first().is_some_and(|it| it.status.is_some());
         let (size, in_flight) =
             if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH, IN_FLIGHT) };
-        let mut rest = open.drain(..);
+        let mut rest = pending_rows.drain(..);
         let batches = std::iter::from_fn(|| {
             Some(rest.by_ref().take(size).collect::<Vec<PendingRow>>()).filter(|it| !it.is_empty())
         });
         let send = |batch: Vec<PendingRow>| async move {
             let outcomes = if has_statuses {
-                vec![change(client, &batch[0]).await]
+                vec![send_status_change(client, &batch[0]).await]
             } else {
                 write_batch(client, &batch).await?
             };
@@ -252,17 +257,18 @@ impl Writer<'_> {
         };
         let mut responses = stream::iter(batches.map(send)).buffer_unordered(in_flight);
         while let Some(response) = responses.next().await {
-            for (mut due, outcomes) in response? {
+            for (mut pending, outcomes) in response? {
                 let mut problem = None;
                 for outcome in outcomes {
                     match outcome {
-                        Outcome::Done => self.commit(&mut due),
+                        Outcome::Done => self.mark_committed(&mut pending),
                         Outcome::Unconfirmed => {}
                         Outcome::Refused(it) => problem = Some(it),
                     }
                 }
                 failed.extend(
-                    (due.request.is_some() || due.status.is_some()).then_some((due, problem)),
+                    (pending.request.is_some() || pending.status.is_some())
+                        .then_some((pending, problem)),
                 );
             }
         }
@@ -272,12 +278,15 @@ impl Writer<'_> {
 
 /// Sends a row's requests one by one, and stops at the first that is not committed. They are not
 /// batched, because an overloaded node refuses batches but still accepts suspensions.
-async fn change(client: &precinto_client::Client, due: &PendingRow) -> Vec<Outcome> {
+async fn send_status_change(
+    client: &precinto_client::Client,
+    pending: &PendingRow,
+) -> Vec<Outcome> {
     let send = async |request: &RawValue| {
         Ok(client.aeo_send(&request, Some(WAIT)).await?.status == Status::Committed)
     };
     let mut outcomes = Vec::new();
-    for request in due.request.iter().chain(due.status.iter().map(|it| &it.1)) {
+    for request in pending.request.iter().chain(pending.status.iter().map(|it| &it.1)) {
         outcomes.push(Outcome::from(send(request).await));
         if !matches!(outcomes.last(), Some(Outcome::Done)) {
             break;

@@ -30,17 +30,17 @@ const PAGE: u32 = 100;
 /// The authorizations that are on the ledger, but missing from the import file.
 #[derive(Debug, Default, Serialize)]
 pub struct MissingFromFile {
-    /// Numbers of the missing authorizations that are in force. With `--report-missing`, the
-    /// suspended ones are included.
+    /// The authorization numbers that are in force but missing from the file. With
+    /// `--report-missing`, suspended authorizations are included.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing: Option<Vec<String>>,
-    /// With `--suspend-missing`: the numbers that the import suspended, or that a dry run would
-    /// suspend.
+    /// With `--suspend-missing`: the authorizations that the import suspended, or that a dry run
+    /// would suspend.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing_suspended: Option<Vec<String>>,
     /// Whether to print each missing authorization, instead of only their count.
     #[serde(skip)]
-    is_listed: bool,
+    prints_each: bool,
     #[serde(skip)]
     listed: ListedNumbers,
     #[serde(skip)]
@@ -55,7 +55,7 @@ fn number(it: &MissingAuthorization) -> String {
 }
 
 impl MissingFromFile {
-    /// Requests the node's comparison of the file's authorization numbers with the ledger.
+    /// Asks the node to compare the file's authorization numbers with the ledger.
     pub(super) async fn read(
         client: &Client,
         listed: ListedNumbers,
@@ -65,10 +65,10 @@ impl MissingFromFile {
             Err(error)
                 if error.code() == Some("unknown-path") && listed.suspend_missing.is_none() =>
             {
-                let missing = Some(by_listing(client, &listed, with_suspended).await?);
+                let missing = Some(find_missing_by_listing(client, &listed, with_suspended).await?);
                 return Ok(MissingFromFile {
                     missing,
-                    is_listed: true,
+                    prints_each: true,
                     ..MissingFromFile::default()
                 });
             }
@@ -77,11 +77,14 @@ impl MissingFromFile {
         found
             .authorizations
             .retain(|it| with_suspended || it.authorization.standing != "suspended");
-        let due = found.authorizations.iter().filter(|it| it.request.is_some());
+        let to_suspend = found.authorizations.iter().filter(|it| it.request.is_some());
         Ok(MissingFromFile {
             missing: Some(found.authorizations.iter().map(number).collect()),
-            missing_suspended: listed.suspend_missing.as_ref().map(|_| due.map(number).collect()),
-            is_listed: with_suspended,
+            missing_suspended: listed
+                .suspend_missing
+                .as_ref()
+                .map(|_| to_suspend.map(number).collect()),
+            prints_each: with_suspended,
             listed,
             found,
             failed: None,
@@ -91,8 +94,8 @@ impl MissingFromFile {
     /// Prints the missing authorizations, and what the import does about them.
     pub(super) fn print(&self, file: &str) {
         let numbers = self.missing.iter().flatten().enumerate().collect::<Vec<_>>();
-        let line = |(at, number): &(usize, &String)| {
-            let found = self.found.authorizations.get(*at);
+        let line = |(index, number): &(usize, &String)| {
+            let found = self.found.authorizations.get(*index);
             let name = found
                 .and_then(|it| it.authorization.name.as_deref())
                 .map(|it| format!(" ({})", output::plain(it)));
@@ -106,7 +109,7 @@ impl MissingFromFile {
                 change.unwrap_or_default()
             )
         };
-        if self.is_listed || self.missing_suspended.is_some() {
+        if self.prints_each || self.missing_suspended.is_some() {
             print_limited(&numbers, line, output::line);
         }
         let in_force = self
@@ -119,9 +122,9 @@ impl MissingFromFile {
             (None, _) if in_force > 0 => output::notice(format_args!(
                 "warning: {file} lacks {in_force} authorizations in force, which --report-missing lists; if it is the whole list, suspend them with --suspend-missing REASON"
             )),
-            (Some(due), None) => output::line(format_args!(
+            (Some(to_suspend), None) => output::line(format_args!(
                 "{file}: missing authorizations to suspend: {}",
-                due.len()
+                to_suspend.len()
             )),
             (_, Some(problem)) => output::notice(format_args!(
                 "{file}: no missing authorization is suspended: {}",
@@ -131,48 +134,51 @@ impl MissingFromFile {
         }
     }
 
-    /// Sends the suspensions. After a failure, the node compares again: another import may have
-    /// made the change.
+    /// Sends the suspensions. After a failure, requests the comparison again, because another
+    /// import may already have suspended the authorization.
     pub(super) async fn suspend(&mut self, client: &Client, verbose: bool) -> anyhow::Result<()> {
         let Some(suspended) = self.missing_suspended.as_mut().filter(|it| !it.is_empty()) else {
             return Ok(());
         };
-        let mut open = self.found.authorizations.clone();
-        open.retain(|it| it.request.is_some());
-        let planned = open.len();
+        let mut pending = self.found.authorizations.clone();
+        pending.retain(|it| it.request.is_some());
+        let planned = pending.len();
         let mut error = None;
         for attempt in 0..MAX_STALLED_ROUNDS {
-            let sent =
-                open.iter().map(|it| client.aeo_send(&it.request, Some(WAIT))).collect::<Vec<_>>();
+            let requests = pending
+                .iter()
+                .map(|it| client.aeo_send(&it.request, Some(WAIT)))
+                .collect::<Vec<_>>();
             let results: Vec<_> =
-                stream::iter(sent).buffer_unordered(STATUSES_IN_FLIGHT).collect().await;
+                stream::iter(requests).buffer_unordered(STATUSES_IN_FLIGHT).collect().await;
             if results.iter().all(|it| it.as_ref().is_ok_and(|it| it.height.is_some())) {
-                open.clear();
+                pending.clear();
                 break;
             }
             error = results.into_iter().filter_map(Result::err).max_by_key(ClientError::retryable);
             tokio::time::sleep(PAUSE).await;
-            let now = client.aeo_missing(&self.listed).await?.authorizations;
-            let in_force: BTreeSet<_> = now
+            let still_missing = client.aeo_missing(&self.listed).await?.authorizations;
+            let in_force: BTreeSet<_> = still_missing
                 .iter()
                 .filter(|it| it.authorization.standing != "suspended")
                 .map(number)
                 .collect();
-            open.retain(|it| in_force.contains(&it.authorization.number));
-            if open.is_empty() || (attempt > 0 && error.as_ref().is_some_and(|it| !it.retryable()))
+            pending.retain(|it| in_force.contains(&it.authorization.number));
+            if pending.is_empty()
+                || (attempt > 0 && error.as_ref().is_some_and(|it| !it.retryable()))
             {
                 break;
             }
         }
-        let left: BTreeSet<_> = open.iter().map(number).collect();
-        suspended.retain(|it| !left.contains(it));
+        let not_suspended: BTreeSet<_> = pending.iter().map(number).collect();
+        suspended.retain(|it| !not_suspended.contains(it));
         if verbose {
             output::line(format_args!(
                 "Missing authorizations suspended: {} of {planned}",
                 suspended.len()
             ));
         }
-        self.failed = (!left.is_empty()).then_some((left.len(), error));
+        self.failed = (!not_suspended.is_empty()).then_some((not_suspended.len(), error));
         Ok(())
     }
 
@@ -196,9 +202,9 @@ impl MissingFromFile {
     }
 }
 
-/// Finds the missing numbers by listing all authorizations, for an older node that cannot compare
-/// them itself.
-async fn by_listing(
+/// Finds the missing authorizations by listing all of the member's authorizations. This is the
+/// fallback for an older node that cannot do the comparison.
+async fn find_missing_by_listing(
     client: &Client,
     listed: &ListedNumbers,
     with_suspended: bool,
@@ -210,13 +216,13 @@ async fn by_listing(
     let mut cursor = None::<String>;
     loop {
         let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
-        let counts = |it: &str| {
+        let is_reportable = |it: &str| {
             matches!(it, "not-yet-valid" | "valid") || (with_suspended && it == "suspended")
         };
         missing.extend(
             page.authorizations
                 .into_iter()
-                .filter(|it| counts(&it.standing))
+                .filter(|it| is_reportable(&it.standing))
                 .map(|it| it.authorization.number),
         );
         cursor = page.next;

@@ -91,8 +91,8 @@ with terms that were amended since is a conflict, unless you specify --restore.
 /// The options of `aeo import`.
 #[derive(Debug, Default, clap::Args)]
 pub struct Options {
-    /// Compare the file with the ledger and print the differences as they were understood, without
-    /// changing anything
+    /// Compare the file with the ledger and print the differing rows as the import interprets them,
+    /// without changing anything
     #[arg(long, visible_alias = "diff")]
     dry_run: bool,
     /// Import the valid rows even if other rows are invalid
@@ -107,15 +107,15 @@ pub struct Options {
     /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
     #[arg(long, value_name = "REASON", value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     statuses: Option<ReasonClass>,
-    /// Let the row with this number end a suspension that a person made, although the row has no
-    /// date; may be repeated
+    /// End the manual suspension of this authorization, even though its row has no status date; may
+    /// be repeated
     #[arg(long, value_name = "NUMBER", requires = "statuses")]
     reinstate: Vec<String>,
-    /// Import the row with this number, but do not end its suspension; may be repeated
+    /// Import the row of this authorization, but do not end its suspension; may be repeated
     #[arg(long, value_name = "NUMBER", requires = "statuses")]
     keep_suspended: Vec<String>,
-    /// Suspend the authorizations in force that the file lacks, with this reason, and reinstate
-    /// those that it lists again
+    /// Suspend, with this reason, the authorizations that are in force but missing from the file,
+    /// and reinstate those that are back in the file
     #[arg(long, value_name = "REASON", value_parser = EnumParser(ReasonClass::ALL, ReasonClass::name))]
     suspend_missing: Option<ReasonClass>,
     /// Confirm that the file is complete although it lacks up to this many authorizations
@@ -125,7 +125,7 @@ pub struct Options {
     /// have a later last day
     #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
     first_day: Option<String>,
-    /// List the authorizations that the file lacks, also the suspended ones
+    /// List the authorizations that are missing from the file, including suspended ones
     #[arg(long)]
     report_missing: bool,
     /// Accept Mexican RFCs whose check digit does not fit; check first that they were issued with
@@ -221,7 +221,7 @@ async fn import_table(
     reading::print_notices(&name, &list.notices);
     report::print_unread(&name, &list);
     let unreadable = list.bad();
-    let all = list.bad() + list.rows.len();
+    let total_rows = list.bad() + list.rows.len();
     let List {
         rows,
         errors,
@@ -260,15 +260,20 @@ async fn import_table(
     report::print_errors(&report.file, &report.errors);
     // Report invalid rows even if planning failed, unless the node refused the file as a partner's
     // message.
-    let is_refused = |it: &anyhow::Error| {
+    let is_partner_message = |it: &anyhow::Error| {
         it.downcast_ref().and_then(ClientError::code) == Some("partner-message")
     };
-    if report.rows < all && !options.skip_bad && !planned.as_ref().is_err_and(is_refused) {
+    if report.rows < total_rows
+        && !options.skip_bad
+        && !planned.as_ref().is_err_and(is_partner_message)
+    {
         if unreadable > 0 {
             offer_draft();
         }
-        let message =
-            format!("nothing was imported: {} of {all} rows are invalid", all - report.rows);
+        let message = format!(
+            "nothing was imported: {} of {total_rows} rows are invalid",
+            total_rows - report.rows
+        );
         let hint = "correct the invalid rows, or import only the valid rows with --skip-bad";
         return Err(Failure::failed("bad-rows", message, hint).into());
     }
@@ -290,8 +295,9 @@ async fn import_table(
             prompts::confirm_partners(report.partners.len())?;
         }
         report.absence.suspend(&planner.client, verbose).await?;
-        apply::write(&planner, write_plan.due, &mut report, verbose).await?;
-        // A name is filed only for an authorization that the ledger has for this operator.
+        apply::write(&planner, write_plan.pending, &mut report, verbose).await?;
+        // Drop the names of refused rows: a name is stored only if the operator's authorization is
+        // on the ledger.
         let refused: BTreeSet<_> = report.refused.iter().map(RowError::place).collect();
         write_plan.names.retain(|it| !refused.contains(&it.row.place));
         if let Some(names) = report.names.as_mut().filter(|_| report.unfinished == 0) {
@@ -299,10 +305,10 @@ async fn import_table(
         }
     }
     report.print_names(verbose);
-    if verbose && report.rows < all {
+    if verbose && report.rows < total_rows {
         output::notice(format_args!(
-            "Skipped {} of {all} rows, which are invalid",
-            all - report.rows
+            "Skipped {} of {total_rows} rows, which are invalid",
+            total_rows - report.rows
         ));
     }
     Ok(report)
@@ -329,16 +335,16 @@ async fn plan<'a>(
     let client = if accept_irregular_rfc { client.accepting_irregular_rfc() } else { client };
     let planner = Planner { client, rows, options, input, mapping, accept_irregular_rfc };
     let mut progress = Progress::new("Planning", Some(rows.len()), verbose);
-    let on_plan = |at, planned| {
-        write_plan.add(at, planned, report);
+    let on_plan = |index, planned| {
+        write_plan.add(index, planned, report);
         progress.add(1);
     };
     planner.each(&Vec::from_iter(0..rows.len()), on_plan).await?;
     Ok(planner)
 }
 
-/// Reads and validates a file, and prompts the user about unrecognized remarks. Returns the rows,
-/// and the mapping extended by the remarks that the user called harmless.
+/// Reads and validates a file, and prompts the user about unrecognized remarks. Returns the rows
+/// and the mapping. Remarks that the user confirms as harmless are added to the mapping.
 fn read_with_prompts(
     table: &ImportTable<'_>,
     options: &Options,
@@ -381,14 +387,14 @@ fn read(
 
 /// Fails if any part of the import was refused, is in conflict or is unconfirmed.
 fn conclude(report: &Report) -> anyhow::Result<()> {
-    let again = "run the same import again: it resumes where it stopped";
+    let retry_hint = "run the same import again: it resumes where it stopped";
     if report.unfinished > 0 {
         let message = format!("the import of {} rows is not confirmed", report.unfinished);
-        return Err(Failure::retry("unfinished", message, again).into());
+        return Err(Failure::retry("unfinished", message, retry_hint).into());
     }
     if let Some(names) = report.names.as_ref().filter(|it| it.unfinished > 0) {
         let message = format!("the filing of {} company names is not confirmed", names.unfinished);
-        return Err(Failure::retry("unfinished", message, again).into());
+        return Err(Failure::retry("unfinished", message, retry_hint).into());
     }
     let refused = report.refused.len();
     let conflicts = report.conflicts.len();

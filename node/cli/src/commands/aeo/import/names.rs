@@ -1,7 +1,7 @@
-//! Files the company names from an import file as private `aeo` records.
+//! Stores the company names from an import file as private `aeo` records.
 //!
-//! A name that cannot be filed is reported and does not fail the import: the authorizations do not
-//! depend on it.
+//! A name that cannot be stored is reported. It does not fail the import, because the
+//! authorizations do not depend on it.
 
 use precinto_client::{
     Client, ClientError,
@@ -59,7 +59,7 @@ pub struct Renaming {
     pub to: String,
 }
 
-/// Names that were not filed for one cause.
+/// Names that were not filed, all for the same reason.
 #[derive(Debug, Serialize)]
 pub struct UnfiledNames {
     /// Lines of the rows.
@@ -76,8 +76,8 @@ pub struct UnfiledNames {
 /// A name that is to be filed.
 pub(super) struct NameToFile<'a> {
     pub row: &'a Row,
-    /// The version that the document follows, 0 for a new record; `None` if the node does not
-    /// compare documents.
+    /// The record version that the document replaces, or 0 for a new record. `None` if the node
+    /// does not compare documents.
     follows: Option<u32>,
     document: Box<RawValue>,
 }
@@ -125,51 +125,52 @@ impl Names {
         planned.document.map(|document| NameToFile { row, follows: follows.flatten(), document })
     }
 
-    /// Files the names.
+    /// Submits the names as records, in batches.
     pub(super) async fn file_all(
         &mut self,
         client: &Client,
-        wanted: &[NameToFile<'_>],
+        names: &[NameToFile<'_>],
         verbose: bool,
     ) {
-        let mut progress = Progress::new("Filing names", Some(wanted.len()), verbose);
-        for batch in wanted.chunks(BATCH) {
+        let mut progress = Progress::new("Filing names", Some(names.len()), verbose);
+        for batch in names.chunks(BATCH) {
             if self.unfinished > 0 {
                 self.unfinished += batch.len();
             } else {
-                self.file(client, batch).await;
+                self.file_batch(client, batch).await;
             }
             progress.add(batch.len());
         }
     }
 
-    /// Files a batch. Filing is idempotent, so unconfirmed records are sent again.
-    async fn file(&mut self, client: &Client, batch: &[NameToFile<'_>]) {
-        let mut open: Vec<&NameToFile<'_>> = batch.iter().collect();
+    /// Submits one batch. Filing is idempotent, so unconfirmed records are sent again.
+    async fn file_batch(&mut self, client: &Client, batch: &[NameToFile<'_>]) {
+        let mut pending: Vec<&NameToFile<'_>> = batch.iter().collect();
         for _ in 0..=MAX_STALLED_ROUNDS {
-            let documents: Vec<Box<RawValue>> = open.iter().map(|it| it.document.clone()).collect();
-            let follows = open.iter().map(|it| it.follows).collect();
+            let documents: Vec<Box<RawValue>> =
+                pending.iter().map(|it| it.document.clone()).collect();
+            let follows = pending.iter().map(|it| it.follows).collect();
             let options = FilingOptions::new(BatchMode::SkipBad, follows);
             match client.file_records_with(AEO, &documents, &options, Some(WAIT)).await {
                 Ok(results) => {
                     let mut results = results.into_iter().map(|it| it.filing);
-                    open.retain(|wanted| {
-                        !results.next().is_some_and(|it| self.settle(wanted.row, &it))
+                    pending.retain(|name| {
+                        !results.next().is_some_and(|it| self.record_outcome(name.row, &it))
                     });
                 }
                 Err(error) if error.retryable() => {}
-                Err(error) => return self.fail(open.iter().map(|it| it.row), &error),
+                Err(error) => return self.fail(pending.iter().map(|it| it.row), &error),
             }
-            if open.is_empty() {
+            if pending.is_empty() {
                 return;
             }
             tokio::time::sleep(PAUSE).await;
         }
-        self.unfinished += open.len();
+        self.unfinished += pending.len();
     }
 
     /// Counts the outcome of a filing. Returns whether the outcome is final.
-    fn settle(&mut self, row: &Row, filing: &Filing) -> bool {
+    fn record_outcome(&mut self, row: &Row, filing: &Filing) -> bool {
         let is_committed =
             filing.transaction.as_ref().is_some_and(|it| it.status == Status::Committed);
         if let Some(fault) = filing.faults.first() {
@@ -206,7 +207,7 @@ impl Names {
     /// Records that a row's name is not filed. Rows with the same `cause` are reported together.
     fn skip(&mut self, row: &Row, cause: &str, reason: &str, hint: &str) {
         match self.not_kept.iter_mut().find(|it| it.cause == cause) {
-            Some(known) => known.lines.push(row.place.line),
+            Some(group) => group.lines.push(row.place.line),
             None => self.not_kept.push(UnfiledNames {
                 lines: vec![row.place.line],
                 reason: reason.into(),

@@ -29,7 +29,8 @@ pub(super) struct Planner<'a> {
     pub client: Client,
     pub rows: &'a [Row],
     pub options: ImportOptions,
-    /// The file and its mapping, which a node of an earlier release reads itself.
+    /// The import file. An older node cannot plan parsed rows, so it is sent this file and
+    /// `mapping` instead.
     pub input: &'a File,
     pub mapping: &'a Mapping,
     pub accept_irregular_rfc: bool,
@@ -49,7 +50,7 @@ impl Planner<'_> {
         mut on_plan: impl FnMut(usize, PlannedRow),
     ) -> anyhow::Result<()> {
         let plan = async |batch: &[usize]| {
-            let rows: Vec<&Row> = batch.iter().map(|at| &self.rows[*at]).collect();
+            let rows: Vec<&Row> = batch.iter().map(|index| &self.rows[*index]).collect();
             self.client.aeo_plan(&rows, &self.options).await
         };
         let requests: Vec<_> = indexes.chunks(BATCH).map(plan).collect();
@@ -63,7 +64,7 @@ impl Planner<'_> {
                 return Err(outdated("it lacks --reinstate and --keep-suspended").into());
             }
             if code == Some("unknown-path") {
-                return self.by_preview(&indexes[done..], on_plan).await;
+                return self.plan_by_preview(&indexes[done..], on_plan).await;
             }
             for planned in response? {
                 on_plan(indexes[done], planned);
@@ -73,7 +74,7 @@ impl Planner<'_> {
         Ok(())
     }
 
-    async fn by_preview(
+    async fn plan_by_preview(
         &self,
         indexes: &[usize],
         mut on_plan: impl FnMut(usize, PlannedRow),
@@ -97,15 +98,15 @@ impl Planner<'_> {
             }
             other => other?,
         };
-        let placed =
+        let with_place =
             |it: PlannedRow| Some((Place { line: *it.lines.first()?, position: it.position }, it));
         let mut planned: BTreeMap<Place, PlannedRow> =
-            planned.into_iter().filter_map(placed).collect();
-        for &at in indexes {
+            planned.into_iter().filter_map(with_place).collect();
+        for &index in indexes {
             on_plan(
-                at,
+                index,
                 planned
-                    .remove(&self.rows[at].place)
+                    .remove(&self.rows[index].place)
                     .ok_or_else(|| outdated("it reads other rows from the file"))?,
             );
         }

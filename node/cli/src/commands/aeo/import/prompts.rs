@@ -1,5 +1,5 @@
-//! Prompts the user about columns and remarks that the import does not recognize. They might state
-//! a status, because the import cannot know every word for one.
+//! Prompts the user about columns and remarks that the import does not recognize. Such text might
+//! state a status, such as a suspension, in words that the import does not know.
 
 use std::io::{self, BufRead, IsTerminal, Read};
 
@@ -15,7 +15,7 @@ const MAX_REPLY_BYTES: u64 = 4096;
 /// # Errors
 /// If any reply is not yes.
 pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
-    if is_interactive() { ask(columns, io::stdin().lock()) } else { Ok(()) }
+    if is_interactive() { ask_columns(columns, io::stdin().lock()) } else { Ok(()) }
 }
 
 /// Asks whether to grant rows that duplicate a partner's authorizations, if the command runs on a
@@ -71,7 +71,7 @@ fn ask_remarks(remarks: &[String], mut replies: impl BufRead) -> io::Result<bool
     Ok(true)
 }
 
-fn ask(columns: &[UnknownColumn], mut replies: impl BufRead) -> anyhow::Result<()> {
+fn ask_columns(columns: &[UnknownColumn], mut replies: impl BufRead) -> anyhow::Result<()> {
     for UnknownColumn { heading, samples } in columns {
         output::notice(format_args!(
             "The column {heading:?} is not read. Its first values are {samples:?}.\n\
@@ -95,9 +95,11 @@ mod tests {
     fn every_column_needs_a_yes() {
         let columns =
             ["Tel", "Obs"].map(|it| UnknownColumn { heading: it.into(), samples: Vec::new() });
-        assert!(ask(&columns, &b"y\nYes\n"[..]).is_ok());
+        assert!(ask_columns(&columns, &b"y\nYes\n"[..]).is_ok());
         for replies in ["y\n", "y\n\n", "y\nno\n"] {
-            assert!(ask(&columns, replies.as_bytes()).unwrap_err().to_string().contains("Obs"));
+            assert!(
+                ask_columns(&columns, replies.as_bytes()).unwrap_err().to_string().contains("Obs")
+            );
         }
     }
 }

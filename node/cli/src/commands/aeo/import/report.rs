@@ -29,14 +29,14 @@ pub struct InterpretedRow {
     /// All valid rows.
     pub rows: Arc<Vec<Row>>,
     /// Index of the row.
-    pub at: usize,
+    pub index: usize,
     /// Status of the authorization after the import.
     pub standing: Option<Standing>,
 }
 
 impl InterpretedRow {
     fn row(&self) -> &Row {
-        &self.rows[self.at]
+        &self.rows[self.index]
     }
 
     fn values(&self) -> BTreeMap<&'static str, String> {
@@ -85,12 +85,14 @@ pub struct Amendment {
     /// `renewal`, `extension`, `correction` or `consent`; absent for an ordinary amendment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<String>,
-    /// The periods after the row's last day whose status the amendment does not change.
+    /// The periods that keep their status despite the amendment, although they are after the row's
+    /// last day.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) kept: Vec<KeptStatus>,
 }
 
-/// A new row whose number another member has granted to the same operator.
+/// A new row that duplicates another member's authorization: the number and the operator are the
+/// same.
 #[derive(Debug, Serialize)]
 pub struct PartnerDuplicate {
     #[serde(flatten)]
@@ -130,7 +132,8 @@ pub struct StatusRow {
     pub code: String,
     /// The planned action in words.
     pub detail: String,
-    /// If the change undoes a suspension or a reinstatement: the day on which that began.
+    /// If the change undoes a suspension or a reinstatement: the day on which that decision took
+    /// effect.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
     /// Whether the plan has a request that changes the status.
@@ -139,7 +142,7 @@ pub struct StatusRow {
     /// Whether this import has granted or amended the authorization.
     #[serde(skip)]
     pub has_terms: bool,
-    /// Whether the ledger has the change or the proposal after this import.
+    /// Whether the change or the proposal is on the ledger after this import.
     pub done: bool,
 }
 
@@ -216,13 +219,14 @@ impl Report {
             let mark = if it.undoes.is_some() { "CHECK: " } else { "" };
             format!("{}:{}: {}: {mark}{}", self.file, it.place, it.number, it.detail)
         };
-        let (mut due, others): (Vec<&StatusRow>, Vec<&StatusRow>) =
+        let (mut to_change, others): (Vec<&StatusRow>, Vec<&StatusRow>) =
             statuses.iter().partition(|it| it.is_due);
-        due.sort_by_key(|it| it.undoes.is_none());
-        due.iter().for_each(|it| output::line(format_args!("{}", text(it))));
+        to_change.sort_by_key(|it| it.undoes.is_none());
+        to_change.iter().for_each(|it| output::line(format_args!("{}", text(it))));
         print_limited(&others, text, output::line);
-        let count =
-            |codes: &[&str]| due.iter().filter(|it| codes.contains(&it.code.as_str())).count();
+        let count = |codes: &[&str]| {
+            to_change.iter().filter(|it| codes.contains(&it.code.as_str())).count()
+        };
         output::line(format_args!(
             "{}: statuses: {} to suspend, {} to reinstate, {} revocations to propose, {} without a change",
             self.file,
@@ -231,14 +235,14 @@ impl Report {
             count(&["revoke"]),
             others.len()
         ));
-        if let undone @ 1.. = due.iter().filter(|it| it.undoes.is_some()).count() {
+        if let undone @ 1.. = to_change.iter().filter(|it| it.undoes.is_some()).count() {
             output::notice(format_args!(
                 "warning: {undone} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
             ));
         }
     }
 
-    /// Prints how many of the planned changes of status the ledger has.
+    /// Prints how many of the planned status changes were recorded on the ledger.
     pub fn print_recorded(&self, planned: usize) {
         let done = || self.statuses.iter().flatten().filter(|it| it.done);
         output::line(format_args!("Recorded {} of {planned} changes of status", done().count()));
@@ -254,7 +258,7 @@ impl Report {
     pub fn print_names(&self, verbose: bool) {
         let (file, Some(names)) = (&self.file, &self.names) else { return };
         for UnfiledNames { lines, reason, hint, .. } in &names.not_kept {
-            let rows = rows_from(lines);
+            let rows = describe_rows(lines);
             output::notice(format_args!("{file}: names not kept ({rows}): {reason}; {hint}"));
         }
         if !verbose {
@@ -298,7 +302,7 @@ impl Report {
             self.print_statuses(statuses);
         }
         let file = &self.file;
-        let place = |at: Place, number: &str| format!("{file}:{at}: {number}");
+        let place = |position: Place, number: &str| format!("{file}:{position}: {number}");
         let successor = |it: &Successor| {
             format!("{}: applies to its successor {}", place(it.place, &it.number), it.successor)
         };
@@ -329,13 +333,15 @@ impl Report {
             format!("{}: {action}: {changes}{result}", place(row.place, &row.number))
         };
         print_limited(&self.to_amend, amendment, output::line);
-        // These lines have their own limit, so that ordinary amendments do not hide them.
-        let mut kept = Vec::new();
+        // Print the periods that keep their status as a separate list, so that ordinary amendments
+        // cannot use up the line limit.
+        let mut kept_period_lines = Vec::new();
         for it in &self.to_amend {
             let row = place(it.row.row().place, &it.row.row().number);
-            kept.extend(it.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
+            kept_period_lines
+                .extend(it.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
         }
-        print_limited(&kept, String::clone, output::line);
+        print_limited(&kept_period_lines, String::clone, output::line);
         let conflict = |it: &Conflict| {
             format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
         };
@@ -365,7 +371,7 @@ pub fn print_unread(file: &str, list: &List) {
 }
 
 /// Describes a group of rows by their count and their first line.
-fn rows_from(lines: &[u64]) -> String {
+fn describe_rows(lines: &[u64]) -> String {
     match lines {
         [] => "no rows".into(),
         [line] => format!("line {line}"),
@@ -386,19 +392,19 @@ pub fn print_errors(file: &str, errors: &[RowError]) {
 }
 
 pub(super) fn print_limited<T>(
-    all: &[T],
+    items: &[T],
     text: impl Fn(&T) -> String,
     print: impl Fn(fmt::Arguments<'_>),
 ) {
-    for one in all.iter().take(MAX_SHOWN) {
-        print(format_args!("{}", text(one)));
+    for item in items.iter().take(MAX_SHOWN) {
+        print(format_args!("{}", text(item)));
     }
-    if all.len() > MAX_SHOWN {
-        print(format_args!("... and {} more", all.len() - MAX_SHOWN));
+    if items.len() > MAX_SHOWN {
+        print(format_args!("... and {} more", items.len() - MAX_SHOWN));
     }
 }
 
-/// Writes all bad rows to a file: JSON Lines if its name says so, else CSV.
+/// Writes all row errors to a file. The file's extension selects JSON Lines, XLSX or CSV.
 ///
 /// # Errors
 /// If the file cannot be written.

@@ -17,17 +17,17 @@ use crate::remedy::with_flags;
 pub(super) struct WritePlan<'a> {
     rows: &'a Arc<Vec<Row>>,
     pub options: &'a Options,
-    pub due: Vec<PendingRow>,
+    pub pending: Vec<PendingRow>,
     pub names: Vec<NameToFile<'a>>,
 }
 
 impl<'a> WritePlan<'a> {
     pub(super) fn new(rows: &'a Arc<Vec<Row>>, options: &'a Options) -> WritePlan<'a> {
-        WritePlan { rows, options, due: Vec::new(), names: Vec::new() }
+        WritePlan { rows, options, pending: Vec::new(), names: Vec::new() }
     }
 
-    pub(super) fn add(&mut self, at: usize, mut planned: PlannedRow, report: &mut Report) {
-        let row = &self.rows[at];
+    pub(super) fn add(&mut self, index: usize, mut planned: PlannedRow, report: &mut Report) {
+        let row = &self.rows[index];
         let conflict = planned.errors.first().map(kind).cloned();
         let is_refused = !planned.errors.is_empty();
         if is_refused {
@@ -51,14 +51,14 @@ impl<'a> WritePlan<'a> {
             successor: it.to.clone(),
         }));
         let standing = planned.standing.as_ref().and_then(|it| it.parse().ok());
-        let understood = InterpretedRow { rows: Arc::clone(self.rows), at, standing };
+        let interpreted = InterpretedRow { rows: Arc::clone(self.rows), index, standing };
         match planned.verdict.as_deref() {
-            Some("new") => report.new.push(understood),
+            Some("new") => report.new.push(interpreted),
             Some("amend") => {
                 let mut changes = planned.differences.clone();
                 changes.retain(|it| !["name", "identifier", "number"].contains(&&*it.field));
                 report.to_amend.push(Amendment {
-                    row: understood,
+                    row: interpreted,
                     changes,
                     amendment: planned.amendment.take(),
                     kept: std::mem::take(&mut planned.kept),
@@ -70,10 +70,10 @@ impl<'a> WritePlan<'a> {
         let mut status = None;
         let mut is_granted = true;
         if let Some(it) = planned.status_change.take() {
-            let listed = report.statuses.get_or_insert_default();
-            status = it.request.map(|request| (listed.len(), request));
+            let status_rows = report.statuses.get_or_insert_default();
+            status = it.request.map(|request| (status_rows.len(), request));
             is_granted = it.code != "not-granted";
-            listed.push(StatusRow {
+            status_rows.push(StatusRow {
                 place: row.place,
                 number: row.number.clone(),
                 code: it.code,
@@ -85,14 +85,14 @@ impl<'a> WritePlan<'a> {
             });
         }
         let request = planned.request.take();
-        let writes = !self.options.dry_run;
-        if writes && (request.is_some() || status.is_some()) {
-            self.due.push(PendingRow { at, request, status, conflict });
+        let should_write = !self.options.dry_run;
+        if should_write && (request.is_some() || status.is_some()) {
+            self.pending.push(PendingRow { index, request, status, conflict });
         }
         if row.name.is_some() && is_granted && !is_refused {
-            let wanted =
+            let name_to_file =
                 report.names.get_or_insert_default().add(row, planned, self.options.restore);
-            self.names.extend(wanted.filter(|_| writes));
+            self.names.extend(name_to_file.filter(|_| should_write));
         }
     }
 
